@@ -5,7 +5,7 @@ import { rejectionScope } from '../kernel/thread/platform.js'
 import { importUserModule } from '../kernel/thread/user-module.js'
 import { ownScenario } from '../sim/own-scenario.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { exportedSystem } from '../user-actors/definition.js'
+import { reloadableSystem } from '../user-actors/definition.js'
 import { systemScenario } from '../user-actors/simulation.js'
 
 const loaded = new Map<string, Promise<Scenario>>()
@@ -23,7 +23,7 @@ export function loadScenario(file: string): Promise<Scenario> {
 
 async function load(file: string): Promise<Scenario> {
   const exports = await importUserModule(file)
-  const system = exportedSystem(exports)
+  const system = reloadableSystem(exports, () => importUserModule(file, { fresh: true }))
   if (system) return systemScenario(system, rejectionScope)
   const exported = exports['scenario'] ?? exports['default'] ?? ('run' in exports || 'play' in exports ? { ...exports } : undefined)
   if (exported === undefined) {

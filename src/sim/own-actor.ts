@@ -18,7 +18,12 @@ export interface OwnActor {
 export type Enter = <T>(run: () => T) => T
 
 /** The port that sends unhandled rejections to `handle` until `signal` aborts, for code that shares a thread. */
-export type RejectionScope = (signal: AbortSignal, handle: (error: unknown) => void, onTimer?: () => void) => Enter
+export type RejectionScope = (
+  signal: AbortSignal,
+  handle: (error: unknown) => void,
+  onTimer?: () => void,
+  onAmbient?: (call: string) => void,
+) => Enter
 
 /** Wraps `scope` so that a real timer makes the run inconclusive: its callback would run outside the simulation, or never. */
 export function reportingTimers(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {

@@ -1,6 +1,6 @@
 /** Wraps a user's actor as an instance of a kernel behaviour. */
 
-import { sleep } from '../base/clock.js'
+import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, codeOf, fromWire, messageOf } from '../base/errors.js'
 import { callback, custom } from '../base/schema.js'
 import type { Instance, Received } from '../kernel/behaviour.js'
@@ -8,11 +8,14 @@ import type { ActorRef, CallOptions, Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { Enter } from '../sim/own-actor.js'
 import { atLeast, check, checkOptions, scenarioName } from './definition.js'
+import { pack, parseStored, unpack } from './packing.js'
 import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
 
 /** The part of the kernel's Context that users' actors need. The model checker implements only this. */
 export interface WorkerContext extends Pick<Context, 'self' | 'clock' | 'random' | 'log' | 'signal' | 'spawn' | 'monitor' | 'finish'> {
   actor(name: string): Pick<ActorRef<Protocol>, 'call' | 'cast'>
+  /** The clock for a timer with this callback, so that the model checker can report which timers fired. */
+  clockFor?(run: () => unknown): Clock
 }
 
 /** The port behind one actor's stable storage. */
@@ -42,12 +45,26 @@ function checkUsage(checks: () => void): void {
   }
 }
 
+/** Why a simulation cannot check code that made this call. */
+export const ambientUse = (call: string): string => `used ${call}, which a seed cannot replay. Use the context's now(), random and timers`
+
+/** It also crashes the actor, because a retry loop would catch the error and send nothing. */
+function packed(context: WorkerContext, what: string, value: unknown, format: 'msgpack' | 'json' = 'msgpack'): unknown {
+  try {
+    return pack(value, format)
+  } catch (error) {
+    const refusal = Object.assign(new TypeError(`Cannot ${what}: ${messageOf(error)}`), { code: 'BadMessage' })
+    if (context.self.name !== scenarioName) context.spawn('invalid value', () => Promise.reject(refusal))
+    throw refusal
+  }
+}
+
 export function createEnvironment(context: WorkerContext, names: readonly string[]): Environment {
   const { clock, random, log, signal } = context
   const call = async (name: string, method: string, message: unknown, options: CallOptions = {}): Promise<unknown> => {
     checkUsage(() => checkOptions('call()', options, { timeoutMs: atLeast(1) }))
     try {
-      return await context.actor(name).call(method, message, options)
+      return unpack(await context.actor(name).call(method, packed(context, `send "${method}"`, message), options))
     } catch (error) {
       // A dead actor must not get to run its catch blocks.
       if (signal.aborted) return new Promise(() => {})
@@ -66,18 +83,19 @@ export function createEnvironment(context: WorkerContext, names: readonly string
     },
     actor(name) {
       checkName(name, names)
-      return { call: call.bind(undefined, name), cast: context.actor(name).cast } as never
+      const cast = (method: string, message: unknown) => context.actor(name).cast(method, packed(context, `send "${method}"`, message))
+      return { call: call.bind(undefined, name), cast } as never
     },
   }
 }
 
-const readAll = (file: StorageFile): Record<string, unknown> => Object.assign(Object.create(null), JSON.parse(file.read() ?? '{}'))
+const readAll = (file: StorageFile): Record<string, unknown> => Object.assign(Object.create(null), parseStored(file.read()))
 
-function createStorage(file: StorageFile, signal: AbortSignal): StableStorage {
+function createStorage(file: StorageFile, context: WorkerContext): StableStorage {
   return {
     get: (key) => readAll(file)[key] as never,
     set(key, value) {
-      if (!signal.aborted) file.write(JSON.stringify({ ...readAll(file), [key]: value }))
+      if (!context.signal.aborted) file.write(JSON.stringify(packed(context, 'store', { ...readAll(file), [key]: value }, 'json')))
     },
   }
 }
@@ -89,13 +107,13 @@ function createActorContext(
 ): ActorContext {
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
     checkUsage(() => check(`${kind}(): ms`, ms, atLeast(minMs)))
-    return context.clock[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
+    return (context.clockFor?.(run) ?? context.clock)[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
   }
   return {
     ...createEnvironment(context, names),
     name: context.self.name,
     incarnation: context.self.incarnation,
-    storage: createStorage(file, context.signal),
+    storage: createStorage(file, context),
     after: timer('after', 0),
     every: timer('every', 1),
     monitor(name, listener) {
@@ -143,13 +161,17 @@ export async function startWorker(
     // Not async: a handler that throws at once must crash the actor before it takes its next message.
     const handle = (message: never, { from }: Received): unknown => {
       try {
-        const result = enter(() => handler.call(handlers, message, from.name))
+        const result = enter(() => handler.call(handlers, unpack(message) as never, from.name))
         return result instanceof Promise ? result.catch(rethrow) : result
       } catch (error) {
         return rethrow(error)
       }
     }
-    calls[method] = handle
+    calls[method] = (message: never, received: Received) => {
+      const result = handle(message, received)
+      const reply = (value: unknown) => packed(context, `reply to "${method}"`, value)
+      return typeof (result as Promise<unknown> | undefined)?.then === 'function' ? Promise.resolve(result).then(reply) : reply(result)
+    }
     casts[method] = (message: never, received: Received) => {
       const result = handle(message, received)
       context.spawn(method, async () => void (await result))

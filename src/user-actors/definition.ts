@@ -1,4 +1,5 @@
 /** Builds and validates the definition of a system. Definitions are plain objects, so any copy of the package can run them. */
+
 import { CodedError, messageOf } from '../base/errors.js'
 import {
   anyObject,
@@ -25,6 +26,7 @@ import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { problemOfExpectedCrashes } from '../sim/crash-watch.js'
 import { type TracePresentation, userRole } from '../trace/event.js'
 import { faultKinds } from './model/protocol.js'
+import { cloneData } from './packing.js'
 import type {
   Actor,
   SupervisorDefinition,
@@ -71,7 +73,7 @@ export function worker<Config = undefined>(actor: Actor<Config>, options: Worker
   check('worker(): the actor', actor, callback)
   checkOptions('worker()', options, { config: anything, restart: oneOf('permanent', 'transient', 'temporary') })
   try {
-    return { ...structuredClone(options), type: 'worker', actor }
+    return { ...cloneData(options), type: 'worker', actor }
   } catch (error) {
     throw new CodedError('InvalidOption', `worker(): config must be plain data: ${messageOf(error)}`)
   }
@@ -105,8 +107,14 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
     expectedCrashes: anything,
     invariants: properties,
     eventually: properties,
+    sometimes: properties,
     linearizable: object({ initial: anything, apply: required(callback) }),
-    faults: object({ ...Object.fromEntries(faultKinds.map((kind) => [kind, wholeNumber()])), crashable: strings, longestMs: atLeast(1) }),
+    faults: object({
+      ...Object.fromEntries(faultKinds.map((kind) => [kind, wholeNumber()])),
+      crashable: strings,
+      optional: strings,
+      longestMs: atLeast(1),
+    }),
     completeState: boolean,
   })
   check(
@@ -126,6 +134,8 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
   }
   const names = [...workersOf(options).keys()]
   for (const name of options.faults?.crashable ?? []) check('defineSystem(): an entry of faults.crashable', name, oneOf(...names))
+  for (const name of options.faults?.optional ?? [])
+    check('defineSystem(): an entry of faults.optional', name, oneOf(...faultKinds, 'scenario', 'timers'))
   const problem = problemOfExpectedCrashes(options.expectedCrashes, names)
   if (problem) throw new CodedError('InvalidOption', `defineSystem(): ${problem}`)
   return { ...options, type: 'actor-system' }
@@ -137,6 +147,18 @@ export const isSystem = (value: unknown): value is SystemDefinition => typeOf(va
 export function exportedSystem({ default: exported }: Readonly<Record<string, unknown>>): SystemDefinition | undefined {
   return [exported, (exported as { default?: unknown } | undefined)?.default].find(isSystem)
 }
+
+/** exportedSystem(), with the means to load the module again. */
+export function reloadableSystem(
+  exports: Readonly<Record<string, unknown>>,
+  importAgain: () => Promise<Readonly<Record<string, unknown>>>,
+): SystemDefinition | undefined {
+  const system = exportedSystem(exports)
+  if (system && !reloadable.has(system)) reloadable.set(system, { ...system, reload: () => importAgain().then(exportedSystem) })
+  return system && reloadable.get(system)
+}
+
+const reloadable = new WeakMap<SystemDefinition, SystemDefinition>()
 
 function descendantsOf({ children }: SupervisorDefinition): [string, WorkerDefinition | SupervisorDefinition][] {
   return Object.entries(children).flatMap((entry) => [entry, ...(entry[1].type === 'supervisor' ? descendantsOf(entry[1]) : [])])

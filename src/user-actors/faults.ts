@@ -1,4 +1,5 @@
 /** The faults that a scenario can inject, and a record of which of them acted. */
+import type { Obligation } from '../base/obligations.js'
 import { custom } from '../base/schema.js'
 import type { ActorFault, MessageFault } from '../kernel/faults.js'
 import type { FaultHost } from '../kernel/host.js'
@@ -17,10 +18,19 @@ export interface FaultLog {
 type Faults = Pick<System, 'pause' | 'partition' | 'delay' | 'drop' | 'duplicate'>
 type Part = readonly [actors: readonly string[], fault: ActorFault | MessageFault]
 
+export const faultObligation = (description: string, hits: number): Obligation => ({
+  measured: hits,
+  met: `${description} acted`,
+  unmet: `${description} ${description.startsWith('kill()') ? 'found it down' : 'never affected a message'}`,
+})
+
+/** The number of the scenario's fault that a FaultSpec with this id is part of. */
+export const faultNumberOf = (id: string): number => Number.parseInt(id.slice(1), 10)
+
 export function createFaults(names: readonly string[], faults: FaultHost, log: FaultLog): Faults {
   let injected = 0
   faults.onFaultHit(({ id }) => {
-    if (log.idle.delete(Number.parseInt(id.slice(1), 10))) log.acted++
+    if (log.idle.delete(faultNumberOf(id))) log.acted++
   })
   const list = (given: Names): readonly string[] => {
     const all = [given].flat()

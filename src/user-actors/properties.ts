@@ -1,24 +1,31 @@
-/** Reads an actor's state, and evaluates `invariants` and `eventually` over the states of all actors. */
+/** Reads an actor's state, evaluates a system's properties over the states of all actors, and measures what they saw. */
 import { messageOf } from '../base/errors.js'
+import type { Obligation } from '../base/obligations.js'
+import { FieldWatch } from './field-watch.js'
+import { parseStored } from './packing.js'
 import { settleMs } from './scenario.js'
 import type { Properties, States, SystemDefinition } from './types.js'
-import { canonical } from './values.js'
+import { canonical, define, StateCopier, typeOf } from './values.js'
 
 /** An actor's state at one moment. It shares nothing with the actor. */
 export interface Snapshot {
   readonly values: States[string]
   /** Equal for equal values. */
   readonly text: string
+  /** Set if it lacks some object's private fields. */
+  readonly isPartial: boolean
 }
 
-/** Combines the stored JSON with what the actor exposes. Throws a TypeError if that is not an object of plain data. */
+/** Combines the stored values with what the actor exposes. Throws a TypeError if that is not an object of data. */
 export function snapshotOf(stored: string | undefined, read?: () => object, previous?: Snapshot): Snapshot {
   const exposed = read ? read() : {}
-  if (typeof exposed !== 'object' || exposed === null || Array.isArray(exposed) || exposed instanceof Promise)
-    throw new TypeError('The argument of expose() must return an object, as in expose(() => ({ count }))')
-  const text = `${stored ?? '{}'}${canonical(exposed)}`
+  if (typeOf(exposed) !== 'Object') throw new TypeError('The argument of expose() must return an object, as in expose(() => ({ count }))')
+  const copier = new StateCopier()
+  const values = copier.copy(exposed) as States[string]
+  const text = `${stored ?? '{}'}${canonical(values)}`
   if (text === previous?.text) return previous
-  return { text, values: { ...JSON.parse(stored ?? '{}'), ...(read && structuredClone({ ...exposed })) } }
+  for (const [key, value] of Object.entries(parseStored(stored))) if (!Object.hasOwn(values, key)) define(values, key, value)
+  return { text, values, isPartial: copier.isPartial }
 }
 
 export interface Broken {
@@ -26,27 +33,94 @@ export interface Broken {
   readonly message: string
 }
 
-export function brokenInvariant({ invariants }: SystemDefinition, states: States): Broken | undefined {
-  return firstBroken(invariants, states, (name) => `Invariant "${name}" does not hold`)
+interface Watched {
+  readonly kind: (typeof kinds)[number]
+  readonly name: string
+  readonly holds: Properties[string]
+  evaluated: number
+  held: number
+  readsState: boolean
 }
 
-export function unmetEventually({ eventually }: SystemDefinition, states: States): Broken | undefined {
-  return firstBroken(eventually, states, (name) => `"${name}" does not hold within ${settleMs / 1000} s after the faults end`)
+const kinds = ['invariants', 'sometimes', 'eventually'] as const
+
+const headlines = {
+  invariants: (name: string) => `Invariant "${name}" does not hold`,
+  sometimes: (name: string) => `Cannot evaluate "${name}"`,
+  eventually: (name: string) => `"${name}" does not hold within ${settleMs / 1000} s after the faults end`,
 }
 
-function firstBroken(properties: Properties = {}, states: States, headline: (name: string) => string): Broken | undefined {
-  for (const [property, holds] of Object.entries(properties))
-    try {
-      const result: unknown = holds(states)
-      if (result instanceof Promise) {
-        result.catch(() => {})
-        throw new TypeError('it returned a promise, but a property must be synchronous')
+/** Tracing a property's reads is slow, so after this many evaluations only a sample is traced. */
+const tracedAlways = 2_000
+const tracedOneIn = 17
+
+/** One watch can serve all the runs of a search. */
+export class PropertyWatch {
+  readonly #properties: readonly Watched[]
+  readonly #fields: FieldWatch
+
+  constructor(definition: SystemDefinition) {
+    this.#properties = kinds.flatMap((kind) =>
+      Object.entries(definition[kind] ?? {}).map(([name, holds]) => ({ kind, name, holds, evaluated: 0, held: 0, readsState: false })),
+    )
+    this.#fields = new FieldWatch(
+      definition,
+      this.#properties.map(({ holds }) => holds),
+    )
+  }
+
+  get isEmpty(): boolean {
+    return this.#properties.length === 0
+  }
+
+  /** Evaluates `invariants` and `sometimes`. Call it for each new state. */
+  broken(states: States): Broken | undefined {
+    this.#fields.see(states)
+    return this.#firstBroken('invariants', states) ?? this.#firstBroken('sometimes', states)
+  }
+
+  unmetEventually(states: States): Broken | undefined {
+    return this.#firstBroken('eventually', states)
+  }
+
+  obligations(): Obligation[] {
+    return [...this.#properties.map(obligationOf), ...this.#fields.obligations()]
+  }
+
+  #firstBroken(kind: Watched['kind'], states: States): Broken | undefined {
+    for (const one of this.#properties)
+      try {
+        if (one.kind === kind && !this.#evaluate(one, states) && kind !== 'sometimes')
+          return { property: one.name, message: headlines[kind](one.name) }
+      } catch (error) {
+        return { property: one.name, message: `${headlines[kind](one.name)}: ${messageOf(error)}` }
       }
-      if (result === false) return { property, message: headline(property) }
-      // `state.done` may be undefined, and a text may be a complaint. Neither can count as holding.
-      if (result !== true) throw new TypeError(`it returned ${canonical(result)}, but a property must return true or false`)
-    } catch (error) {
-      return { property, message: `${headline(property)}: ${messageOf(error)}` }
+    return undefined
+  }
+
+  #evaluate(property: Watched, states: States): boolean {
+    const { kind, holds } = property
+    const result: unknown = holds(states)
+    if (typeOf(result as object) === 'Promise') {
+      ;(result as Promise<unknown>).catch(() => {})
+      throw new TypeError('it returned a promise, but a property must be synchronous')
     }
-  return undefined
+    // `state.done` may be undefined, and a text may be a complaint. Neither can count as holding.
+    if (typeof result !== 'boolean' && (kind !== 'sometimes' || result))
+      throw new TypeError(`it returned ${canonical(result)}, but a property must return true or false`)
+    const isTraced = ++property.evaluated <= tracedAlways || property.evaluated % tracedOneIn === 0
+    if (isTraced && this.#fields.trace(holds, states)) property.readsState = true
+    if (result) property.held++
+    return result === true
+  }
+}
+
+function obligationOf({ kind, name, evaluated, held, readsState }: Watched): Obligation {
+  if (kind === 'sometimes') return { measured: held, met: `Sometimes "${name}"`, unmet: `Sometimes "${name}" never held` }
+  if (kind === 'eventually') return { measured: held, met: `Eventually "${name}"`, unmet: `Eventually "${name}" was never seen to hold` }
+  return {
+    measured: readsState ? evaluated : 0,
+    met: `Invariant "${name}"`,
+    unmet: `Invariant "${name}" never read an actor's state. It runs when stored or exposed values change, and cannot watch other variables`,
+  }
 }

@@ -4,7 +4,7 @@ import type { MonitoredRun } from '../sim/simulation.js'
 import { encodeValue, stateCharsMax } from '../trace/value.js'
 import type { WorkerPorts } from './behaviour.js'
 import { scenarioName, workersOf } from './definition.js'
-import { brokenInvariant, type Snapshot, snapshotOf, unmetEventually } from './properties.js'
+import { PropertyWatch, type Snapshot, snapshotOf } from './properties.js'
 import type { States, SystemDefinition } from './types.js'
 
 interface Watched {
@@ -15,13 +15,13 @@ interface Watched {
 }
 
 export class StateWatch {
-  readonly #definition: SystemDefinition
+  readonly properties: PropertyWatch
   readonly #actors: ReadonlyMap<string, Watched>
   #run: MonitoredRun | undefined
   #hasBegun = false
 
   constructor(definition: SystemDefinition) {
-    this.#definition = definition
+    this.properties = new PropertyWatch(definition)
     this.#actors = new Map([...workersOf(definition).keys()].map((name) => [name, { snapshot: snapshotOf(undefined) }]))
   }
 
@@ -46,18 +46,18 @@ export class StateWatch {
   }
 
   check(): void {
-    if (!this.#hasBegun || !(this.#definition.invariants || this.#run?.recordState)) return
+    if (!this.#hasBegun || (this.properties.isEmpty && !this.#run?.recordState)) return
     const changed = this.#refresh()
     if (changed !== undefined) this.#checkInvariants(changed)
   }
 
   unmet(): string | undefined {
-    this.#refresh()
-    return unmetEventually(this.#definition, this.#states())?.message
+    this.check()
+    return this.properties.unmetEventually(this.#states())?.message
   }
 
   #checkInvariants(actor: string): void {
-    const broken = brokenInvariant(this.#definition, this.#states())
+    const broken = this.properties.broken(this.#states())
     if (broken) this.#run?.fail(broken.message, actor)
   }
 

@@ -14,7 +14,7 @@ type UntypedActor = Actor<never, Record<string, (message?: unknown) => unknown>>
 type HandlersOf<A extends Actor<never>> = Awaited<ReturnType<A>>
 type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0] ? [message?: Parameters<F>[0]] : [message: Parameters<F>[0]]
 
-/** Refers to an actor by name, across restarts. Messages and replies are JSON values or Uint8Arrays, and are copied. */
+/** Refers to an actor by name, across restarts. Messages and replies are copied. They are JSON values, Sets, Maps, Dates, BigInts or bytes. */
 export interface ActorRef<H extends Handlers> {
   /** Waits for the handler's result. After 'ActorDown' or 'DeadlineExceeded', the handler may or may not have run. */
   call<M extends keyof H & string>(
@@ -36,7 +36,7 @@ export interface Environment {
   readonly log: Logger
 }
 
-/** JSON values that survive the actor's crashes, until the run ends. A write is atomic. */
+/** Values, of the same types as messages, that survive the actor's crashes, until the run ends. A write is atomic. */
 export interface StableStorage {
   get<T = unknown>(key: string): T | undefined
   /** `undefined` deletes the key. */
@@ -54,7 +54,7 @@ export interface ActorContext extends Environment {
   monitor(name: string, listener: (state: 'up' | 'down') => unknown): { cancel(): void }
   /** Exits normally. */
   stop(): void
-  /** Shows local variables to invariants and the trace viewer. `read` returns an object of plain data, and is called after each event. */
+  /** Shows local variables to invariants and the trace viewer. `read` returns an object of data, and is called after each event. */
   expose(read: () => object): void
 }
 
@@ -114,7 +114,7 @@ export interface System extends Environment {
 
 /** The most faults of each kind that the model checker may choose in one run. Each defaults to 0. */
 export interface FaultBudget {
-  /** Casts that are lost. */
+  /** Casts, calls and replies that are lost. A caller gets 'DeadlineExceeded'. */
   readonly drops?: number
   /** Casts that arrive twice. The copy can arrive late. */
   readonly duplicates?: number
@@ -128,6 +128,8 @@ export interface FaultBudget {
   readonly crashable?: readonly string[]
   /** How long a delay, a partition or an actor's downtime can last. Faults end this long after the scenario returns. Default 1000. */
   readonly longestMs?: number
+  /** What a search may pass without: kinds of fault that never act, idle faults of the 'scenario', and 'timers' that stay pending. */
+  readonly optional?: readonly ('drops' | 'duplicates' | 'reorders' | 'delays' | 'partitions' | 'crashes' | 'scenario' | 'timers')[]
 }
 
 /** Each actor's stored values and, while it runs, the values that it exposes. */
@@ -157,6 +159,8 @@ export interface SystemOptions {
   readonly invariants?: Properties
   /** Must all hold within 10 virtual seconds after the faults end. */
   readonly eventually?: Properties
+  /** Each must hold in some state of some run. Otherwise the search is inconclusive. */
+  readonly sometimes?: Properties
   /** Checks the operations of `system.record()` when the scenario returns. */
   readonly linearizable?: SequentialSpec
   /** If it is set, even to `{}`, simulations use the model checker, which chooses the faults and the order of all messages. */
@@ -167,4 +171,6 @@ export interface SystemOptions {
 
 export interface SystemDefinition extends SystemOptions {
   readonly type: 'actor-system'
+  /** Evaluates the system's module again, with new variables. The loader sets it, so that the model checker can find shared state. */
+  readonly reload?: () => Promise<SystemDefinition | undefined>
 }

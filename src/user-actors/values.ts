@@ -1,21 +1,119 @@
-/** A canonical text for users' values, to compare and hash them. Unlike JSON, it tells apart what JSON would lose, such as a Set or NaN. */
+/** Compares and copies users' values. Unlike JSON and structuredClone(), it keeps what a value means or refuses it by name. */
 
 const depthMax = 100
 
-/** Throws a TypeError for a value that is not plain data or is nested too deeply. */
-export function canonical(value: unknown, depth = 0): string {
-  if (typeof value === 'string') return JSON.stringify(value)
-  if (typeof value === 'function' || typeof value === 'symbol') throw new TypeError(`Expected plain data, got a ${typeof value}`)
-  if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? `${value}n` : String(value)
-  if (depth >= depthMax) throw new TypeError(`Expected plain data, got a value that is circular or has more than ${depthMax} levels`)
-  const all = (items: Iterable<unknown>): string => Array.from(items, (item) => canonical(item, depth + 1)).join(',')
-  if (Array.isArray(value)) return `[${all(value)}]`
-  if (value instanceof Uint8Array) return `bytes[${value.join(',')}]`
-  if (value instanceof Set) return `Set[${all(value)}]`
-  if (value instanceof Map) return `Map[${all(value)}]`
-  if (value instanceof Date) return `Date(${value.getTime()})`
-  const fields = Object.entries(value).flatMap(([key, field]) =>
-    field === undefined ? [] : [`${JSON.stringify(key)}:${canonical(field, depth + 1)}`],
-  )
-  return `{${fields.sort().join(',')}}`
+/** The built-in type, such as 'Set'. Unlike instanceof, it works across a test runner's realms. */
+export const typeOf = (value: object): string => (Array.isArray(value) ? 'Array' : Object.prototype.toString.call(value).slice(8, -1))
+
+/** The prototypes that the user's classes add to a built-in type, innermost first. */
+export function classesOf(value: object): object[] {
+  const classes: object[] = []
+  for (let level = Object.getPrototypeOf(value); level && !isBuiltIn(level); level = Object.getPrototypeOf(level)) classes.push(level)
+  return classes
 }
+
+const isBuiltIn = (prototype: object): boolean =>
+  prototype === Object.prototype ||
+  prototype === Array.prototype ||
+  (Object.hasOwn(prototype, 'constructor') && /\[native code\]\s*\}$/.test(String(prototype.constructor)))
+
+export const hasPrivateFields = (prototype: object): boolean => /\.#\w/.test(String(prototype.constructor))
+
+/** `path` has the keys that lead to the value. */
+export const refusal = (what: string, path: readonly string[]): TypeError =>
+  new TypeError(`Expected plain data, got ${what}${path.length > 0 ? ` in "${path.join('.')}"` : ''}`)
+
+export function checkDepth(depth: number): void {
+  if (depth >= depthMax) throw refusal(`a value that is circular or has more than ${depthMax} levels`, [])
+}
+
+/** A text that is equal for equal values. With `unordered`, the order within a Set or Map does not count. */
+export function canonical(value: unknown, unordered = false, depth = 0): string {
+  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, [])
+  if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? `${value}n` : String(value)
+  checkDepth(depth)
+  const all = (items: unknown): string[] => Array.from(items as unknown[], (item) => canonical(item, unordered, depth + 1))
+  const type = typeOf(value)
+  if (type === 'Array' && Object.keys(value).length === (value as unknown[]).length) return `[${all(value)}]`
+  if (type === 'Uint8Array' || type === 'ArrayBuffer') return `bytes[${new Uint8Array(value as ArrayBuffer)}]`
+  if (type === 'Date') return `Date(${Number(value)})`
+  const fields: string[] = []
+  for (const [key, field] of Object.entries(value))
+    if (field !== undefined) fields.push(`${JSON.stringify(key)}:${canonical(field, unordered, depth + 1)}`)
+  fields.sort()
+  if (type === 'Set' || type === 'Map') return `${type}[${[...(unordered ? all(value).sort() : all(value)), ...fields]}]`
+  if (type === 'Error' || type === 'RegExp') return `${value}{${fields}}`
+  return `${type === 'Array' ? `Array(${(value as unknown[]).length})` : (classesOf(value)[0]?.constructor.name ?? '')}{${fields}}`
+}
+
+/** Copies an actor's state for its properties. An instance keeps its class, and its getters keep the values that they have now. */
+export class StateCopier {
+  /** Set if the copy lacks some object's private fields. */
+  isPartial = false
+  readonly #path: string[] = []
+  /** The classes whose getters are being copied. A getter may return a new instance, which has the same getter. */
+  readonly #reading = new Set<object>()
+
+  copy(value: unknown): unknown {
+    if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, this.#path)
+    if (typeof value !== 'object' || value === null) return value
+    checkDepth(this.#path.length)
+    const type = typeOf(value)
+    if (type === 'Date' || type === 'RegExp' || type === 'ArrayBuffer' || (ArrayBuffer.isView(value) && type !== 'DataView'))
+      return structuredClone(value)
+    const copy = this.#containerOf(type, value) as Record<string, unknown>
+    for (const key of Object.getOwnPropertyNames(value)) {
+      if ((key === 'length' && type === 'Array') || (key === 'stack' && type === 'Error')) continue
+      const field = this.#field(key, (value as typeof copy)[key])
+      if (key === '__proto__') define(copy, key, field)
+      else copy[key] = field
+    }
+    const classes = classesOf(value)
+    for (const prototype of classes) this.#copyMembers(prototype, value, copy)
+    return classes.length > 0 || type === 'Error' ? Object.setPrototypeOf(copy, Object.getPrototypeOf(value)) : copy
+  }
+
+  #field(key: string, value: unknown): unknown {
+    this.#path.push(key)
+    try {
+      return this.copy(value)
+    } finally {
+      this.#path.pop()
+    }
+  }
+
+  #containerOf(type: string, value: object): object {
+    if (type === 'Object') return {}
+    if (type === 'Array') return new Array((value as unknown[]).length)
+    if (type === 'Error') return new Error()
+    if (type !== 'Set' && type !== 'Map') throw refusal(`a ${type}`, this.#path)
+    const items = Array.from(value as Set<unknown>, (item, i) => this.#field(String(i), item))
+    return type === 'Set' ? new Set(items) : new Map(items as [unknown, unknown][])
+  }
+
+  #copyMembers(prototype: object, original: object, copy: object): void {
+    this.isPartial ||= hasPrivateFields(prototype)
+    if (this.#reading.has(prototype)) return
+    this.#reading.add(prototype)
+    for (const [key, { get, value: method }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+      if (key === 'constructor' || Object.hasOwn(copy, key)) continue
+      try {
+        if (get) define(copy, key, this.#field(key, get.call(original)))
+        else if (/\.#\w/.test(String(method)))
+          throw new TypeError(`${prototype.constructor.name}.${key}() uses a private field. Expose its result, or make it a getter`)
+      } catch (error) {
+        // Only a property that reads this member is affected.
+        Object.defineProperty(copy, key, {
+          get() {
+            throw error
+          },
+        })
+      }
+    }
+    this.#reading.delete(prototype)
+  }
+}
+
+export const define = (target: object, key: string, value: unknown): object =>
+  Object.defineProperty(target, key, { value, enumerable: true, writable: true, configurable: true })

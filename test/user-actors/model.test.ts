@@ -28,7 +28,7 @@ t.test('each fault allows exactly its own outcomes', async (t) => {
   })
   const of = (faults) => endings({ root: tree({ tx, rx: log }), faults, scenario: (system) => system.actor('tx').cast('go') })
   t.same(await of({}), ['ab'])
-  t.same(await of({ delays: 1 }), ['ab'])
+  t.same(await of({ delays: 1, optional: ['delays'] }), ['ab'])
   t.same(await of({ drops: 1 }), ['a', 'ab', 'b'])
   t.same(await of({ duplicates: 1 }), ['aab', 'ab', 'aba', 'abb'])
   t.same(await of({ reorders: 1 }), ['ab', 'ba'])
@@ -37,10 +37,13 @@ t.test('each fault allows exactly its own outcomes', async (t) => {
   t.same(await of({ crashes: 1, crashable: ['rx'] }), ['', 'a', 'ab', 'b'])
 })
 
-t.test("calls and the scenario's messages are never lost, repeated or reordered", async (t) => {
-  const faults = { drops: 1, duplicates: 1, reorders: 1, partitions: 1 }
+t.test("calls are never repeated or reordered, and the scenario's messages are not lost either", async (t) => {
+  const faults = { drops: 1, duplicates: 1, reorders: 1, partitions: 1, optional: ['drops', 'duplicates', 'reorders', 'partitions'] }
   const tx = ({ actor }) => ({ go: () => Promise.all([...'ab'].map((item) => actor('rx').call('put', item))) })
-  t.same(await endings({ root: tree({ tx, rx: log }), faults, scenario: (system) => system.actor('tx').call('go') }), ['ab'])
+  t.same(
+    await endings({ root: tree({ tx, rx: log }), faults: { ...faults, drops: 0 }, scenario: (system) => system.actor('tx').call('go') }),
+    ['ab'],
+  )
   t.same(
     await endings({ root: tree({ rx: log }), faults, scenario: (system) => [...'ab'].map((item) => system.actor('rx').cast('put', item)) }),
     ['ab'],
@@ -57,7 +60,7 @@ t.test('a timer overtakes a message only with a delay, and only within longestMs
     endings({ root: tree({ rx }), faults, scenario: (system) => [system.actor('rx').cast('put', 'm')] && system.sleep(600) })
   t.same(await of({}), ['mt'])
   t.same(await of({ delays: 1 }), ['mt', 'tm'])
-  t.same(await of({ delays: 2, longestMs: 499 }), ['mt'])
+  t.same(await of({ delays: 2, longestMs: 499, optional: ['delays'] }), ['mt'])
 })
 
 t.test('a crash fails the calls to the actor, and monitors report it', async (t) => {

@@ -1,6 +1,7 @@
 /** The real clock, random seeds and event loop scheduling. Code that needs the machine's time or randomness gets it here. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { randomBytes } from 'node:crypto'
+import { watchAmbient } from '../../base/ambient-watch.js'
 import type { Clock } from '../../base/clock.js'
 
 /** Node's longest timer delay, about 24 days. Longer delays are treated as "never" and clamped. */
@@ -56,8 +57,26 @@ export function nextTurn(run: () => void): void {
   for (; scheduled < turnsAhead; scheduled++) setImmediate(turn)
 }
 
-const scope = new AsyncLocalStorage<{ readonly handle: (error: unknown) => void; readonly onTimer: (() => void) | undefined }>()
-const timerHook = createHook({ init: (_, type) => void (type === 'Timeout' && scope.getStore()?.onTimer?.()) })
+const scope = new AsyncLocalStorage<{
+  readonly handle: (error: unknown) => void
+  readonly onTimer: (() => void) | undefined
+  readonly onAmbient: ((call: string) => void) | undefined
+}>()
+/** The async resources that reveal a use of Node's own modules. */
+const ambientResources = new Map([
+  ['RANDOMBYTESREQUEST', 'random bytes of node:crypto'],
+  ['FSREQCALLBACK', 'node:fs'],
+  ['FSREQPROMISE', 'node:fs'],
+  ['TCPWRAP', 'a socket'],
+])
+const timerHook = createHook({
+  init(_, type) {
+    if (type === 'Timeout') scope.getStore()?.onTimer?.()
+    const resource = ambientResources.get(type)
+    if (resource) scope.getStore()?.onAmbient?.(resource)
+  },
+})
+let unwatchAmbient: (() => void) | undefined
 let rejectionScopes = 0
 
 /** For other 'unhandledRejection' listeners: whether the current rejection belongs to a scope. */
@@ -71,10 +90,16 @@ function dispatchRejection(error: unknown): void {
 
 /**
  * Returns a function that runs code whose unhandled rejections go to `handle` instead of ending the thread, until `signal` aborts.
- * `onTimer` is called when that code starts a real timer.
+ * `onTimer` is called when that code starts a real timer, and `onAmbient` when it uses the real clock, real randomness or I/O.
  */
-export function rejectionScope(signal: AbortSignal, handle: (error: unknown) => void, onTimer?: () => void): <T>(run: () => T) => T {
+export function rejectionScope(
+  signal: AbortSignal,
+  handle: (error: unknown) => void,
+  onTimer?: () => void,
+  onAmbient?: (call: string) => void,
+): <T>(run: () => T) => T {
   if (onTimer) timerHook.enable()
+  if (onAmbient) unwatchAmbient ??= watchAmbient((call) => scope.getStore()?.onAmbient?.(call))
   if (rejectionScopes++ === 0) process.on('unhandledRejection', dispatchRejection)
   // One turn later, because the abort itself can cause rejections.
   const close = () =>
@@ -83,10 +108,12 @@ export function rejectionScope(signal: AbortSignal, handle: (error: unknown) => 
       process.off('unhandledRejection', dispatchRejection)
       scope.disable()
       timerHook.disable()
+      unwatchAmbient?.()
+      unwatchAmbient = undefined
     })
   if (signal.aborted) close()
   else signal.addEventListener('abort', close, { once: true })
-  const store = { handle, onTimer }
+  const store = { handle, onTimer, onAmbient }
   return (run) => scope.run(store, run)
 }
 

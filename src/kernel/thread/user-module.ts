@@ -7,6 +7,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { resolve } from './resolve-hook.js'
 
 let isHookRegistered = false
+let copies = 0
 
 function seesTroupe(path: string): boolean {
   const parent = dirname(path)
@@ -22,8 +23,8 @@ function registerHook(): void {
   else Module.register(new URL('./resolve-hook.js', import.meta.url).href)
 }
 
-/** Throws 'FileUnusable'. */
-export async function importUserModule(file: string): Promise<Readonly<Record<string, unknown>>> {
+/** With `fresh`, an ES module is evaluated again, but not its imports. Throws 'FileUnusable'. */
+export async function importUserModule(file: string, { fresh = false } = {}): Promise<Readonly<Record<string, unknown>>> {
   const unusable = (why: string, cause?: unknown) => new CodedError('FileUnusable', `Cannot load the scenario "${file}": ${why}`, { cause })
   if (!existsSync(file)) throw unusable('file not found')
   if (/\.[cm]?tsx?$/.test(file) && !(process.features as { readonly typescript?: string | false }).typescript)
@@ -31,7 +32,7 @@ export async function importUserModule(file: string): Promise<Readonly<Record<st
   const path = realpathSync(file)
   if (!seesTroupe(path)) registerHook()
   try {
-    return await import(pathToFileURL(path).href)
+    return await import(`${pathToFileURL(path).href}${fresh ? `?copy=${++copies}` : ''}`)
   } catch (error) {
     throw unusable(messageOf(error), error)
   }

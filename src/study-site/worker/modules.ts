@@ -3,7 +3,7 @@ import { type ImportDeclaration, type Literal, type Node, parse } from 'acorn'
 import { simple } from 'acorn-walk'
 import assert from 'assert/'
 import { CodedError } from '../../base/errors.js'
-import { defineSystem, exportedSystem, supervisor, worker } from '../../user-actors/definition.js'
+import { defineSystem, reloadableSystem, supervisor, worker } from '../../user-actors/definition.js'
 import type { SystemDefinition } from '../../user-actors/types.js'
 
 const modules = new Map<string, object>([
@@ -58,7 +58,9 @@ function linked(code: string): string {
 }
 
 export async function loadSystem(code: string): Promise<SystemDefinition> {
-  const system = exportedSystem(await import(urlOf(`${linked(code)}\n//# sourceURL=${fileName}`)))
+  let copies = 0
+  const load = () => import(urlOf(`${linked(code)}\n// Copy ${copies++}\n//# sourceURL=${fileName}`))
+  const system = reloadableSystem(await load(), load)
   if (!system) throw new CodedError('InvalidOption', 'The default export must be made by defineSystem().')
   return system
 }

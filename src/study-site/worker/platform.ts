@@ -1,4 +1,5 @@
 /** What the model checker needs from a browser's event loop. Node's counterparts are in kernel/thread/platform.ts. */
+import { watchAmbient } from '../../base/ambient-watch.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
 
 const waiting: (() => void)[] = []
@@ -18,17 +19,21 @@ export function turn(callback: () => void): void {
   else nextTask(() => nextTask(callback))
 }
 
-const scopes = new Set<{ readonly handle: (error: unknown) => void; readonly onTimer: (() => void) | undefined }>()
+const scopes = new Set<{
+  readonly handle: (error: unknown) => void
+  readonly onTimer: (() => void) | undefined
+  readonly onAmbient: ((call: string) => void) | undefined
+}>()
 
 /** A browser cannot tell whose promise was rejected. Every open scope is told, and the model checker knows which actor is running. */
-export const rejectionScope: RejectionScope = (signal, handle, onTimer) => {
-  const scope = { handle, onTimer }
+export const rejectionScope: RejectionScope = (signal, handle, onTimer, onAmbient) => {
+  const scope = { handle, onTimer, onAmbient }
   if (!signal.aborted) scopes.add(scope)
   signal.addEventListener('abort', () => scopes.delete(scope), { once: true })
   return (run) => run()
 }
 
-/** Passes unhandled rejections and real timers to the open scopes. `onError` gets what belongs to none. */
+/** Passes unhandled rejections and real timers, clocks and randomness to the open scopes. `onError` gets what belongs to none. */
 export function watchEventLoop(onError: (error: unknown) => void): void {
   addEventListener('error', (event) => {
     event.preventDefault()
@@ -38,6 +43,9 @@ export function watchEventLoop(onError: (error: unknown) => void): void {
     event.preventDefault()
     if (scopes.size === 0) onError(event.reason)
     for (const { handle } of scopes) handle(event.reason)
+  })
+  watchAmbient((call) => {
+    for (const { onAmbient } of scopes) onAmbient?.(call)
   })
   for (const name of ['setTimeout', 'setInterval'] as const) {
     const start = globalThis[name]

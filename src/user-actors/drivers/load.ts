@@ -1,6 +1,6 @@
 import { CodedError } from '../../base/errors.js'
 import { importUserModule } from '../../kernel/thread/user-module.js'
-import { exportedSystem } from '../definition.js'
+import { reloadableSystem } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 
 /** What a thread is started with. */
@@ -11,7 +11,7 @@ export interface ThreadConfig {
 
 /** Throws 'FileUnusable' or 'InvalidScenario'. */
 export async function loadSystem(file: string): Promise<SystemDefinition> {
-  const system = exportedSystem(await importUserModule(file))
+  const system = reloadableSystem(await importUserModule(file), () => importUserModule(file, { fresh: true }))
   if (!system) throw new CodedError('InvalidScenario', `Cannot run ${file}: its default export must be made by defineSystem()`)
   return system
 }

@@ -47,7 +47,7 @@ export async function runThreads(
   const host = createThreadHost({ entryOf: () => threadEntry, seed, watchdog: {}, heapMiBDefault: 512, onLog })
   const watch = createCrashWatch(definition.expectedCrashes)
   const warnings = new Set<string>()
-  const unchecked = (['invariants', 'eventually', 'faults'] as const)
+  const unchecked = (['invariants', 'eventually', 'sometimes', 'faults'] as const)
     .filter((option) => Object.keys(definition[option] ?? {}).length > 0)
     .map((option) => `\`${option}\` applies only to a simulation, which can stop every actor between two events`)
   let failure: string | undefined

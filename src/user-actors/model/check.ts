@@ -1,10 +1,14 @@
 /** Searches a system for a failing run, at random or exhaustively, and shrinks it. */
+import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import type { SystemDefinition } from '../types.js'
+import { Evidence } from './evidence.js'
 import { type ExploreOptions, explore } from './explore.js'
-import { choicesTo, idsTo, type ModelOptions, type Position, withModel } from './model.js'
+import { checkIsolation } from './isolation.js'
+import { idsTo, type ModelOptions, type Position, withModel } from './model.js'
 import { confirm } from './play.js'
-import { type Budget, type CheckResult, type Covered, faultKinds } from './protocol.js'
+import { type Budget, type CheckResult, type Covered, faultKinds, type ModelRun } from './protocol.js'
 import { runAtRandom } from './random.js'
+import { RunOn, timersLeft } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
 import { faultCount, shrinkRun } from './shrink.js'
 
@@ -18,6 +22,8 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
 }
 
 const seedsDefault = 3_000
+/** Checking isolation replays a run three times. It is done for the first runs, up to a number of steps, and then for a sample. */
+const isolation = { runs: 30, steps: 3_000, oneIn: 40 }
 
 const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`
 
@@ -30,35 +36,74 @@ function describeBudget(budget: Partial<Budget> = {}): string {
 
 const describeSize = (position: Position): string => `${counted(position.steps, 'step')} and ${counted(faultCount(position), 'fault')}`
 
+type Conclusion = Omit<CheckResult, 'runs' | 'covered'>
+
+/** `scope` says what was searched. The summary adds what keeps it from passing, and any crash. */
+function conclude(scope: string, evidence: Evidence, obligations: readonly Obligation[]): Conclusion {
+  const { reasons, ...assessment } = decide([], obligations)
+  const [crash] = evidence.crashes
+  const notes = [
+    ...(reasons.length > 0 ? [`Inconclusive: ${reasons.join('; ').replace(/\.$/, '')}.`] : []),
+    ...(crash ? [`Undeclared crash of ${crash}. Set expectedCrashes to make that a failure.`] : []),
+  ]
+  return { ...assessment, summary: [scope, ...notes].join(' ') }
+}
+
+function failure(summary: string, evidence: Evidence, counterexample: ModelRun): Conclusion {
+  const met = evidence.obligations().filter(({ measured }) => measured > 0)
+  const { reasons: _, ...assessment } = decide([summary], [...met, outOfScope('The runs after the first failure')])
+  return { ...assessment, summary, counterexample }
+}
+
 export async function checkModel(definition: SystemDefinition, options: CheckOptions): Promise<CheckResult> {
   const { seeds = seedsDefault, schedules = [], onProgress, ...environment } = options
-  let [runs, inconclusive, withFaults, reason] = [0, 0, 0, '']
+  const [evidence, runOn] = [new Evidence(definition), new RunOn()]
+  let [runs, steps, inconclusive, withFaults, reason] = [0, 0, 0, 0, '']
   // The default order comes first, because a failure there is the easiest to understand.
   for (const schedule of [...schedules, '', ...Array.from({ length: seeds }, (_, i) => i + 1)]) {
     const own = { ...environment, seed: typeof schedule === 'number' ? String(schedule) : '1' }
-    const position = await withModel(definition, own, async (model) => {
+    const position = await withModel(definition, { ...own, evidence }, async (model) => {
       const start = await model.start()
-      const run = await (typeof schedule === 'number'
+      const end = await (typeof schedule === 'number'
         ? runAtRandom(model, start, own.seed)
         : complete(model, await follow(model, start, parseSchedule(schedule), true)))
-      return run.verdict?.outcome === 'failed' ? (await shrinkRun(model, run)).position : run
+      const run = await runOn.from(model, end, steps)
+      if (run.verdict?.outcome === 'failed') return (await shrinkRun(model, run)).position
+      if ((runs < isolation.runs && steps < isolation.steps) || runs % isolation.oneIn === 0) await checkIsolation(model, run)
+      return run
     })
     runs++
+    steps += position.steps
     onProgress?.(runs)
     if (position.verdict?.outcome === 'failed') {
       const summary = `Run ${runs} failed. Shrunk, it has ${describeSize(position)}.`
-      return { outcome: 'failed', summary, runs, counterexample: await confirm(definition, own, idsTo(position)) }
+      return { ...failure(summary, evidence, await confirm(definition, own, idsTo(position))), runs }
     }
-    if (choicesTo(position).some(({ cost, cut }) => cost || cut)) withFaults++
+    if (position.world.refused) return { ...conclude(`Stopped in run ${runs}.`, evidence, [unmeasured(position.world.refused)]), runs }
+    if (faultCount(position) > 0) withFaults++
     if (position.verdict?.outcome !== 'inconclusive') continue
     reason ||= position.verdict.message
     // Each of these takes as long as hundreds of ordinary runs.
     if (++inconclusive === runs && runs >= 10) break
   }
   const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}${faultKinds.some((kind) => definition.faults?.[kind]) ? `; ${withFaults} had a fault` : ''}`
-  if (inconclusive > 0)
-    return { outcome: 'inconclusive', summary: `No failure in ${sample}. ${inconclusive} were inconclusive: ${reason}`, runs }
-  return { outcome: 'passed', summary: `No failure in ${sample}. Random runs are a sample, not a proof.`, runs }
+  const obligations = [
+    { measured: runs - inconclusive, needed: runs, met: sample, unmet: `In ${counted(inconclusive, 'run')}: ${reason}` },
+    ...evidence.obligations(),
+    ...(runOn.leftTimers ? [timersLeft] : []),
+    outOfScope('The runs outside the random sample'),
+  ]
+  return { ...conclude(`No failure in ${sample}. Random runs are a sample, not a proof.`, evidence, obligations), runs }
+}
+
+/** The search computes each step of an actor once, so it could miss a variable that another actor changes later. */
+async function sampleIsolation(definition: SystemDefinition, options: ModelOptions): Promise<void> {
+  for (let run = 0, steps = 0; run < isolation.runs && steps < isolation.steps; run++)
+    steps += await withModel(definition, options, async (model) => {
+      const end = await runAtRandom(model, await model.start(), String(run))
+      await checkIsolation(model, end)
+      return end.steps
+    })
 }
 
 /** Searches every run within the budget and the bounds. */
@@ -66,33 +111,41 @@ export async function exhaustModel(
   definition: SystemDefinition,
   options: ModelOptions & ExploreOptions,
 ): Promise<CheckResult & { covered: Covered }> {
+  await sampleIsolation(definition, options)
   const merge = definition.completeState === true
-  const { failed, inconclusive, ...covered } = await withModel(definition, { ...options, merge }, (model) => explore(model, options))
+  const evidence = new Evidence(definition)
+  const { failed, inconclusive, leftTimers, ...covered } = await withModel(definition, { ...options, merge, evidence }, (model) =>
+    explore(model, options),
+  )
   const { states, transitions, skipped, runs, depth, limit } = covered
   const visited = `Visited ${counted(states, 'state')} and ${counted(transitions, 'transition')}; partial-order reduction skipped ${skipped} more`
   if (failed) {
+    const ids = parseSchedule((await confirm(definition, options, failed)).schedule)
     const { position } = await withModel(definition, options, async (model) =>
-      shrinkRun(
-        model,
-        await follow(model, await model.start(), parseSchedule((await confirm(definition, options, failed)).schedule), false),
-      ),
+      shrinkRun(model, await follow(model, await model.start(), ids, false)),
     )
     const summary = `${visited}. A run failed. Shrunk, it has ${describeSize(position)}.`
-    return { outcome: 'failed', summary, runs, covered, counterexample: await confirm(definition, options, idsTo(position)) }
+    return { ...failure(summary, evidence, await confirm(definition, options, idsTo(position))), runs, covered }
   }
-  const scope = `${limit ? `the first ${counted(depth, 'step')} of every run` : 'every run'} with ${describeBudget(definition.faults)}`
-  const isUnfinished = runs === 0 && (!definition.invariants || definition.eventually || definition.linearizable)
+  const acted = Object.fromEntries([...evidence.acted].map((kind) => [kind, definition.faults?.[kind]]))
+  const whole = inconclusive ? 'the runs that could be checked' : 'every run'
+  const scope = `${limit ? `the first ${counted(depth, 'step')} of ` : ''}${whole} with ${describeBudget(acted)}`
   const notes = [
     `${visited}. No failure in ${scope}, with the random numbers of seed ${options.seed}.`,
-    ...(limit === 'states' ? ['The search stopped at its limit of states.'] : []),
     ...(limit && runs === 0 ? ['No run reached its end, so only the invariants were checked.'] : []),
     ...(merge ? ['States with equal stored and exposed values were merged (completeState).'] : []),
-    ...(inconclusive ? [`Some runs were inconclusive: ${inconclusive.message}`] : []),
   ]
-  return {
-    outcome: limit === 'states' || inconclusive || isUnfinished ? 'inconclusive' : 'passed',
-    summary: notes.join(' '),
-    runs,
-    covered,
-  }
+  const obligations = [
+    ...(inconclusive ? [unmeasured(inconclusive.message)] : []),
+    {
+      measured: limit === 'states' ? 0 : states,
+      met: `${counted(states, 'state')}: ${scope}`,
+      unmet: 'The search stopped at its limit of states',
+    },
+    { measured: runs, unmet: 'No run reached its end', optional: Object.keys(definition.invariants ?? {}).length > 0 },
+    ...evidence.obligations(),
+    ...(limit ? [outOfScope(`The steps after the first ${depth}`)] : []),
+    ...(leftTimers ? [timersLeft] : []),
+  ]
+  return { ...conclude(notes.join(' '), evidence, obligations), runs, covered }
 }

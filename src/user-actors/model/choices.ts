@@ -5,12 +5,12 @@
 import { scenarioName } from '../definition.js'
 import type { Message } from './message.js'
 import type { ChoiceView, FaultKind } from './protocol.js'
-import type { Flight, Slot, World } from './world.js'
+import { type Flight, hasFired, type Slot, type World } from './world.js'
 
 export interface Choice {
   readonly id: string
-  /** 'end' ends the faults, some time after the scenario has returned. */
-  readonly type: ChoiceView['type'] | 'end'
+  /** 'end' ends the faults, some time after the scenario has returned. 'extend' postpones that until the next timer has fired. */
+  readonly type: ChoiceView['type'] | 'end' | 'extend'
   /** The virtual time at which it happens. */
   readonly at: number
   readonly cost?: FaultKind | undefined
@@ -44,9 +44,13 @@ export function sidesOf(names: readonly string[]): string[][] {
 
 const isPaused = ({ rules }: World, name: string): boolean => rules.some((rule) => rule.name === name && rule.spec.type === 'pause')
 
+/** Monitors and the scenario do not use the network. */
+export const isBetweenActors = ({ type, from, to }: Message): boolean => type !== 'monitor' && from !== scenarioName && to !== scenarioName
+
 /** Whether a partition, chosen or injected by the scenario, lies between the sender and the receiver. */
-export function isCut({ partition, rules }: World, { type, from, to }: Message): boolean {
-  if (type === 'monitor' || from === scenarioName || to === scenarioName) return false
+export function isCut({ partition, rules }: Pick<World, 'partition' | 'rules'>, message: Message): boolean {
+  const { from, to } = message
+  if (!isBetweenActors(message)) return false
   if (partition && partition.side.includes(from) !== partition.side.includes(to)) return true
   return rules.some(({ name, spec }) => name === from && spec.layer === 'message' && spec.type === 'cut' && spec.peers.includes(to))
 }
@@ -80,7 +84,7 @@ function queuesOf(world: World): Queued[] {
 export function choicesOf(world: World, limits: Limits): Choice[] {
   const { now, budget } = world
   const queued = queuesOf(world)
-  const timed = timedChoices(world, queued, limits)
+  const timed = timedChoices(world, queued)
   const due = timed.filter(({ at }) => at === now)
   const overtaking = budget.reorders > 0 ? queued.filter(({ flight, place }) => place === 'behind-casts' && flight.due <= now) : []
   return [
@@ -94,7 +98,7 @@ export function choicesOf(world: World, limits: Limits): Choice[] {
 }
 
 /** Everything that will happen without a further fault, each at its earliest time. */
-function timedChoices(world: World, queued: readonly Queued[], { longestMs }: Limits): Choice[] {
+function timedChoices(world: World, queued: readonly Queued[]): Choice[] {
   const { now, slots, partition, returned, calmAt } = world
   const choices: Choice[] = []
   const add = (id: string, type: Choice['type'], due: number, rest?: Partial<Choice>): void =>
@@ -106,8 +110,19 @@ function timedChoices(world: World, queued: readonly Queued[], { longestMs }: Li
     if (place === 'first') add(label, 'deliver', flight.due, { actor: flight.message.to, flight })
   for (const { name, timers } of slots)
     if (timers[0] && !isPaused(world, name)) add(`timer:${name}`, 'timer', timers[0].due, { actor: name })
-  if (returned && calmAt === undefined) add('end', 'end', returned.at + longestMs)
+  if (!returned || calmAt !== undefined) return choices
+  add('end', 'end', returned.faultsEndAt)
+  if (hasOnlyLateTimers(world, returned.faultsEndAt)) add('extend', 'extend', returned.faultsEndAt)
   return choices
+}
+
+/** Whether there are timers, and all are due after `at` and come from a site that has not fired. A run has finitely many of those. */
+function hasOnlyLateTimers(world: World, at: number): boolean {
+  const { slots } = world
+  return (
+    slots.some(({ timers }) => timers.length > 0) &&
+    slots.every(({ name, timers }) => timers.every(({ due, site }) => due > at && !hasFired(world, name, site)))
+  )
 }
 
 const isNextToStart = ({ slots }: World, { restart }: Slot): boolean =>
@@ -126,17 +141,17 @@ function laterChoices(world: World, timed: readonly Choice[], queued: readonly Q
   const overdue = queued.filter(({ flight, place }) => place === 'first' && flight.by < at)
   if (overdue.length === 0) return later
   if (budget.delays === 0 || at - now > longestMs || overdue.some(({ flight }) => flight.late)) return []
-  return later.filter(({ type }) => type !== 'end').map((choice) => ({ ...choice, cost: 'delays' }))
+  return later.filter(({ type }) => type !== 'end' && type !== 'extend').map((choice) => ({ ...choice, cost: 'delays' }))
 }
 
 function faultChoices({ now: at, budget, slots, partition }: World, queued: readonly Queued[], { crashable, sides }: Limits): Choice[] {
   const choices: Choice[] = []
   for (const { flight, label, place } of budget.drops + budget.duplicates > 0 ? queued : []) {
-    const { type, from, to: actor } = flight.message
-    if (type !== 'cast' || from === scenarioName) continue
+    const { type, to: actor } = flight.message
+    if (!isBetweenActors(flight.message)) continue
     if (budget.drops > 0)
-      choices.push({ id: `drop:${label}`, type: 'drop', at, cost: 'drops', actor, flight, redundant: place !== 'first' })
-    if (budget.duplicates > 0 && place === 'first')
+      choices.push({ id: `drop:${label}`, type: 'drop', at, cost: 'drops', actor, flight, redundant: place !== 'first' && type === 'cast' })
+    if (budget.duplicates > 0 && type === 'cast' && place === 'first')
       choices.push({ id: `dup:${label}`, type: 'duplicate', at, cost: 'duplicates', actor, flight })
   }
   for (const { name, local } of budget.crashes > 0 ? slots : [])

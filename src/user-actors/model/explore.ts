@@ -3,10 +3,12 @@
  * Deliveries to different actors commute, and sleep sets (Godefroid, 1996) take them in only one order. That skips transitions but no
  * state, so the invariants are still checked in each.
  */
+
 import { checkSignal } from '../definition.js'
 import type { Choice } from './choices.js'
-import type { Model, Position } from './model.js'
+import { idsTo, type Model, type Position } from './model.js'
 import type { Covered, Verdict } from './protocol.js'
+import { RunOn } from './run-on.js'
 import { keyOf } from './world.js'
 
 export interface ExploreOptions {
@@ -24,6 +26,8 @@ export interface Explored extends Covered {
   readonly failed?: readonly string[]
   /** The verdict of the first run that was inconclusive. */
   readonly inconclusive?: Verdict
+  /** See RunOn. */
+  readonly leftTimers: boolean
 }
 
 const statesDefault = 200_000
@@ -59,6 +63,10 @@ class Search {
   readonly #defaults = new Map<string, string>()
   readonly #texts = new Map<string, number>()
   readonly #covered = { states: 0, transitions: 0, skipped: 0, runs: 0, depth: 0 }
+  readonly #runOn = new RunOn()
+  /** The ends of runs that still have timers. */
+  readonly #ends: Pick<Node, 'position' | 'trail'>[] = []
+  #isRefused = false
   #next: Node[] = []
   #failed: string[] | undefined
   #inconclusive: Verdict | undefined
@@ -79,6 +87,8 @@ class Search {
       for (let node = level.pop(); node && !this.#failed; node = level.pop()) {
         if (covered.states >= states) return this.#result('states')
         await this.#expand(node)
+        if (this.#ends.length > 0) await this.#runEndsOn()
+        if (this.#isRefused) return this.#result()
         if (covered.states - reported < progressStates) continue
         reported = covered.states
         onProgress?.({ ...covered })
@@ -90,10 +100,24 @@ class Search {
     return this.#result()
   }
 
+  async #runEndsOn(): Promise<void> {
+    for (const { position, trail } of this.#ends.splice(0)) {
+      const last = await this.#runOn.from(this.#model, position, this.#covered.transitions)
+      if (last.verdict?.outcome === 'failed') this.#failed ??= [...idsOf(trail), ...idsTo(last).slice(1)]
+      if (last.verdict?.outcome === 'inconclusive') this.#inconclusive ??= last.verdict
+    }
+  }
+
   #result(limit?: Covered['limit']): Explored {
     const endless: Verdict = { outcome: 'inconclusive', property: '', message: 'Messages can circle for ever without time passing' }
     const [failed, inconclusive] = [this.#failed, this.#inconclusive ?? (hasCycle(this.#defaults) ? endless : undefined)]
-    return { ...this.#covered, ...(limit && { limit }), ...(failed && { failed }), ...(inconclusive && { inconclusive }) }
+    return {
+      ...this.#covered,
+      leftTimers: this.#runOn.leftTimers,
+      ...(limit && { limit }),
+      ...(failed && { failed }),
+      ...(inconclusive && { inconclusive }),
+    }
   }
 
   async #expand({ position, key, trail, asleep, only }: Node): Promise<void> {
@@ -122,6 +146,7 @@ class Search {
     if (choice) this.#covered.transitions++
     if (verdict?.outcome === 'failed') this.#failed ??= idsOf(trail)
     if (verdict?.outcome === 'inconclusive') this.#inconclusive ??= verdict
+    if (world.refused) [this.#isRefused, this.#inconclusive] = [true, verdict]
     const key = keyOf(world, this.#intern)
     const ids: readonly string[] = asleep.length === 0 ? none : asleep.map(({ id }) => id)
     const known = this.#visited.get(key)
@@ -132,6 +157,7 @@ class Search {
     if (!known) this.#covered.states++
     if (!known && verdict) this.#covered.runs++
     const position = { ...reached, previous: undefined, events: none, visible: none }
+    if (!known && position.beyond) this.#ends.push({ position, trail })
     if (!verdict) this.#next.push({ position, key, trail, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
   }
 

@@ -2,9 +2,11 @@
  * The local states of the actors. JavaScript cannot copy a running actor, but an actor is determined by its inputs. So a local state is a
  * list of inputs, and the step from it is computed once and remembered. A step from a state that no process is in replays that one actor.
  */
+
 import { CodedError } from '../../base/errors.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
 import type { Turn } from '../../sim/timeline.js'
+import { ambientUse } from '../behaviour.js'
 import { scenarioName, workersOf } from '../definition.js'
 import type { Snapshot } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
@@ -31,7 +33,7 @@ export interface LocalStep {
 export interface LocalOptions {
   readonly seed: string
   readonly turn: Turn
-  /** Attributes unhandled rejections and real timers to the actor that caused them. */
+  /** Attributes unhandled rejections and real timers, clocks and randomness to the actor that caused them. */
   readonly rejectionScope?: RejectionScope | undefined
   /** See SystemHost.skip. */
   readonly skip?: readonly number[] | undefined
@@ -55,9 +57,10 @@ export class Locals {
   #count = 0
 
   constructor(definition: SystemDefinition, options: LocalOptions) {
-    const onTimer = (): void =>
-      this.#running?.emit({ type: 'unchecked', text: 'The code started a real timer, which a simulation does not wait for' })
-    const enter = options.rejectionScope?.(this.#closed.signal, (error) => this.#running?.crash(error), onTimer) ?? ((run) => run())
+    const onTimer = (): void => this.#running?.refuse('started a real timer, which a simulation does not wait for')
+    const onAmbient = (call: string): void => this.#running?.refuse(ambientUse(call))
+    const enter =
+      options.rejectionScope?.(this.#closed.signal, (error) => this.#running?.crash(error), onTimer, onAmbient) ?? ((run) => run())
     this.#host = { definition, workers: workersOf(definition), seed: options.seed, skip: options.skip, enter }
     this.#options = options
   }
@@ -81,12 +84,12 @@ export class Locals {
   }
 
   async #compute(from: Local, input: Input, now: number, key: string): Promise<LocalStep> {
-    const process = this.#processes.get(from) ?? (await this.#replay(from))
+    const process = this.#processes.get(from) ?? (await this.replay(from))
     this.#processes.delete(from)
     const { effects, snapshot } = await this.#run(process, input, now, from.snapshot)
     const step: LocalStep = { from, input, now, effects, to: from }
     from.steps.set(process.readsTime ? `@${now} ${key}` : key, step)
-    const rest = this.#options.merge && from.name !== scenarioName ? process.signature() : undefined
+    const rest = this.#options.merge && from.name !== scenarioName && !snapshot.isPartial ? process.signature() : undefined
     const signature = rest && `${from.name} ${rest} ${snapshot.text}`
     const known = signature && this.#merged.get(signature)
     step.to = known || { id: this.#count++, name: from.name, snapshot, origin: step, steps: new Map() }
@@ -103,7 +106,8 @@ export class Locals {
     if (this.#processes.size > processesMax) this.#processes.delete(this.#processes.keys().next().value as Local)
   }
 
-  async #replay(local: Local): Promise<Process> {
+  /** Runs an actor alone, up to this state. Throws 'NotDeterministic'. */
+  async replay(local: Local): Promise<Process> {
     const steps: LocalStep[] = []
     for (let step = local.origin; step; step = step.from.origin) steps.push(step)
     const process = new Process(this.#host, local.name)
@@ -111,7 +115,7 @@ export class Locals {
       if (!(await this.#repeats(process, step)))
         throw new CodedError(
           'NotDeterministic',
-          `"${local.name}" acted differently on the same messages. Check for Date.now(), Math.random(), I/O or state in module variables.`,
+          `"${local.name}" acted differently on the same messages. Actors must not share state in module or closure variables, or use real time, randomness or I/O.`,
         )
     return process
   }
@@ -141,8 +145,9 @@ export class Locals {
     this.#running = process
     process.feed(input, now)
     await new Promise<void>(this.#options.turn)
+    const result = process.finish(previous)
     this.#running = undefined
-    return process.finish(previous)
+    return result
   }
 }
 

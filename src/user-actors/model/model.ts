@@ -1,9 +1,11 @@
 /** A user's system as a transition system: the first state, the choices in each state, and the verdict of a state that ends a run. */
+
 import { scenarioName, supervisorSpec, workersOf } from '../definition.js'
-import { brokenInvariant, snapshotOf, unmetEventually } from '../properties.js'
+import { type Broken, snapshotOf } from '../properties.js'
 import { settleMs } from '../scenario.js'
 import type { States, SystemDefinition } from '../types.js'
 import { type Choice, choicesOf, interrupted, type Limits, sidesOf } from './choices.js'
+import { Evidence, longestMsDefault } from './evidence.js'
 import { type LocalOptions, Locals } from './local.js'
 import type { Effect } from './process.js'
 import { type Budget, faultKinds, type Verdict } from './protocol.js'
@@ -24,18 +26,23 @@ export interface Position {
   /** Empty if there is a verdict. */
   readonly choices: readonly Choice[]
   readonly verdict: Verdict | undefined
+  /** The next timer of a run that has passed. See run-on.ts. */
+  readonly beyond: Choice | undefined
 }
 
 export interface ModelOptions extends LocalOptions {
   readonly signal?: AbortSignal | undefined
+  /** Collects the measurements of several models. */
+  readonly evidence?: Evidence | undefined
 }
 
-const stepsMax = 10_000
+export const stepsMax = 10_000
 
 export class Model {
   readonly definition: SystemDefinition
   readonly options: ModelOptions
   readonly budget: Budget
+  readonly evidence: Evidence
   readonly #rules: Rules
   readonly #limits: Limits
   readonly #names: readonly string[]
@@ -43,14 +50,15 @@ export class Model {
   constructor(definition: SystemDefinition, options: ModelOptions) {
     const names = [...workersOf(definition).keys()]
     const { faults = {} } = definition
-    const { longestMs = 1_000, crashable = names } = faults
+    const { longestMs = longestMsDefault, crashable = names } = faults
     const tree = supervisorSpec('root', definition.root, { entry: '', config: undefined })
     this.definition = definition
     this.options = options
     this.budget = Object.fromEntries(faultKinds.map((kind) => [kind, faults[kind] ?? 0])) as Budget
+    this.evidence = options.evidence ?? new Evidence(definition)
     this.#names = names
     this.#limits = { longestMs, crashable, sides: this.budget.partitions > 0 ? sidesOf(names) : [] }
-    this.#rules = { definition, tree, locals: new Locals(definition, options), seed: options.seed, longestMs }
+    this.#rules = { definition, tree, locals: new Locals(definition, options), evidence: this.evidence, seed: options.seed, longestMs }
   }
 
   close(): void {
@@ -66,7 +74,9 @@ export class Model {
   }
 
   async take(from: Position, choice: Choice): Promise<Position> {
-    const transition = new Transition(this.#rules, from.world)
+    const { world } = from
+    const settles = !world.hasSettled && (choice === from.beyond || (choice.type === 'extend' && isQuiet(world) && !this.#unmet(world)))
+    const transition = new Transition(this.#rules, settles ? { ...world, hasSettled: true } : world)
     await transition.apply(choice)
     return this.#positionOf(transition, from, choice)
   }
@@ -80,25 +90,33 @@ export class Model {
   #positionOf({ world, events, visible, isLocal }: Transition, previous: Position | undefined, choice: Choice | undefined): Position {
     const steps = previous ? previous.steps + 1 : 0
     const choices = choicesOf(world, this.#limits)
-    const verdict = world.failure ?? this.#violation(world, previous?.world) ?? this.#ending(world, choices, steps)
-    return { world, previous, choice, steps, events, visible, isLocal, choices: verdict ? [] : choices, verdict }
+    for (const { cost } of choices) if (cost && cost !== 'partitions') this.evidence.possible.add(cost)
+    const verdict = world.refused
+      ? inconclusive(world.refused)
+      : (world.failure ?? this.#violation(world, previous?.world) ?? this.#ending(world, choices, steps))
+    const beyond = verdict?.outcome === 'passed' ? choices[0] : undefined
+    return { world, previous, choice, steps, events, visible, isLocal, choices: verdict ? [] : choices, verdict, beyond }
   }
 
   #violation(world: World, before: World | undefined): Verdict | undefined {
-    if (!this.definition.invariants || before?.slots.every(({ snapshot }, i) => snapshot === world.slots[i]?.snapshot)) return undefined
-    const broken = brokenInvariant(this.definition, statesOf(world))
+    if (this.evidence.properties.isEmpty || before?.slots.every(({ snapshot }, i) => snapshot === world.slots[i]?.snapshot))
+      return undefined
+    const broken = this.evidence.properties.broken(statesOf(world))
     return broken && { outcome: 'failed', ...broken }
+  }
+
+  #unmet(world: World): Broken | undefined {
+    return world.hasSettled ? undefined : this.evidence.properties.unmetEventually(statesOf(world))
   }
 
   #ending(world: World, [next]: readonly Choice[], steps: number): Verdict | undefined {
     const { calmAt, now, unchecked } = world
-    const inconclusive = (message: string): Verdict => ({ outcome: 'inconclusive', property: '', message })
     if (calmAt === undefined && (!next || next.cost))
       return unchecked.length > 0
         ? inconclusive(unchecked.join('; '))
         : { outcome: 'failed', property: scenarioName, message: 'The scenario is still waiting, and no message or timer is left' }
     if (calmAt !== undefined && (!next || (next.type === 'timer' && next.at > now && isQuiet(world)))) {
-      const unmet = unmetEventually(this.definition, statesOf(world))
+      const unmet = this.#unmet(world)
       const isLast = !next || next.at > calmAt + settleMs
       if ((!unmet || isLast) && unchecked.length > 0) return inconclusive(unchecked.join('; '))
       if (!unmet) return { outcome: 'passed', property: '', message: '' }
@@ -119,6 +137,8 @@ export async function withModel<T>(definition: SystemDefinition, options: ModelO
   }
 }
 
+const inconclusive = (message: string): Verdict => ({ outcome: 'inconclusive', property: '', message })
+
 const isQuiet = ({ network, slots }: World): boolean => network.length === 0 && slots.every(({ restart }) => !restart)
 
 const statesOf = ({ slots }: World): States => Object.fromEntries(slots.slice(0, -1).map(({ name, snapshot }) => [name, snapshot.values]))
@@ -127,7 +147,6 @@ function firstWorld(names: readonly string[], budget: Budget, locals: Locals): W
   const empty = {
     incarnation: 0,
     stored: undefined,
-    snapshot: snapshotOf(undefined),
     timers: [],
     serving: [],
     monitors: [],
@@ -135,7 +154,7 @@ function firstWorld(names: readonly string[], budget: Budget, locals: Locals): W
   }
   return {
     now: 0,
-    slots: names.map((name): Slot => ({ ...empty, name, local: locals.root(name) })),
+    slots: names.map((name): Slot => ({ ...empty, name, snapshot: snapshotOf(undefined), local: locals.root(name) })),
     network: [],
     sent: 0,
     budget,
@@ -143,6 +162,9 @@ function firstWorld(names: readonly string[], budget: Budget, locals: Locals): W
     rules: [],
     restarts: [],
     returned: undefined,
+    fired: [],
+    hasSettled: false,
+    refused: undefined,
     calmAt: undefined,
     failure: undefined,
     crashes: [],

@@ -1,9 +1,11 @@
 /** Replays a schedule on a fresh model, and describes the position that it reaches. */
+
 import { CodedError } from '../../base/errors.js'
 import { epochMs } from '../../sim/timeline.js'
 import { keepTrace } from '../../trace/recorder.js'
 import { presentationOf } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
+import { checkIsolation } from './isolation.js'
 import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
 import type { ModelRun } from './protocol.js'
 import { createPathRecorder, hashOf } from './record.js'
@@ -24,7 +26,9 @@ export function playModel(definition: SystemDefinition, options: PlayOptions): P
   const { seed = '1', schedule = '', lenient = false } = options
   return withModel(definition, { ...options, seed }, async (model) => {
     const reached = await follow(model, await model.start(), parseSchedule(schedule), lenient)
-    return runOf(model, options.complete ? await complete(model, reached) : reached)
+    const position = options.complete ? await complete(model, reached) : reached
+    if (position.verdict) await checkIsolation(model, position)
+    return runOf(model, position)
   })
 }
 

@@ -2,6 +2,7 @@
  * One running incarnation of a user's actor or scenario. It has no link to any other: it takes one input at a time and lists its effects.
  * The same inputs therefore give the same effects, which local.ts relies on.
  */
+
 import type { Clock, Timer } from '../../base/clock.js'
 import { CodedError, codeOf, fromWire, messageOf, toWire, type WireError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
@@ -17,6 +18,7 @@ import type { Enter } from '../../sim/own-actor.js'
 import { epochMs } from '../../sim/timeline.js'
 import { startWorker, type WorkerContext } from '../behaviour.js'
 import { role, scenarioName } from '../definition.js'
+import { faultNumberOf } from '../faults.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
@@ -31,15 +33,19 @@ export type Input =
 export type Effect =
   | { readonly type: 'send'; readonly message: Message }
   | { readonly type: 'store'; readonly stored: string }
-  | { readonly type: 'timer'; readonly id: number; readonly ms: number }
+  // `site` stands for the code that set the timer.
+  | { readonly type: 'timer'; readonly id: number; readonly ms: number; readonly site: string }
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'monitor'; readonly name: string; readonly id: number }
   | { readonly type: 'exit'; readonly reason: ExitReason }
   | { readonly type: 'log'; readonly record: Omit<LogRecord, 'at'> }
-  | { readonly type: 'warning' | 'unchecked' | 'asked'; readonly text: string }
-  // Only the scenario has these.
+  | { readonly type: 'warning' | 'unchecked' | 'refused'; readonly text: string }
+  | ScenarioEffect
+
+export type ScenarioEffect =
+  | { readonly type: 'asked'; readonly text: string }
   | { readonly type: 'kill' | 'restart'; readonly name: string }
-  | { readonly type: 'fault'; readonly name: string; readonly spec: FaultSpec }
+  | { readonly type: 'fault'; readonly name: string; readonly spec: FaultSpec; readonly description: string }
   | { readonly type: 'heal'; readonly name: string; readonly id: string }
   | { readonly type: 'returned'; readonly value: unknown }
   | { readonly type: 'failed'; readonly verdict: Verdict }
@@ -72,7 +78,7 @@ export class Process {
   #exposed: (() => object) | undefined
   /** Requests that arrived before the actor's function returned. */
   readonly #early: Message[] = []
-  readonly #timers = new Map<number, { readonly run: () => void; readonly ms: number }>()
+  readonly #timers = new Map<number, { readonly run: () => void; readonly ms: number; readonly site: string }>()
   readonly #calls = new Map<number, (message: Message) => void>()
   readonly #monitors: (((event: MonitorEvent) => void) | undefined)[] = []
   #callCount = 0
@@ -104,8 +110,10 @@ export class Process {
   }
 
   finish(previous: Snapshot | undefined): { readonly effects: readonly Effect[]; readonly snapshot: Snapshot } {
+    const exposed = this.#exposed
+    const read = exposed && (() => this.#host.enter(exposed))
     try {
-      return { effects: this.#effects, snapshot: snapshotOf(this.#stored, this.#exited ? undefined : this.#exposed, previous) }
+      return { effects: this.#effects, snapshot: snapshotOf(this.#stored, this.#exited ? undefined : read, previous) }
     } catch (error) {
       this.crash(new TypeError(`expose(): ${messageOf(error)}`, { cause: error }))
       return { effects: this.#effects, snapshot: snapshotOf(this.#stored) }
@@ -115,7 +123,7 @@ export class Process {
   /** What the process remembers besides its state, or undefined if a suspended handler holds more. */
   signature(): string | undefined {
     if (!this.#instance || this.#suspended > 0 || this.#calls.size > 0 || this.#exited) return undefined
-    const timers = [...this.#timers].map(([id, { ms }]) => `${id}:${ms}`).sort()
+    const timers = [...this.#timers].map(([id, { ms, site }]) => `${id}:${ms}:${site}`).sort()
     return `${this.#incarnation} ${this.#callCount} ${this.#draws} ${timers} ${this.#monitors.map(Boolean)}`
   }
 
@@ -125,6 +133,11 @@ export class Process {
     const property = codeOf(error) === 'NotLinearizable' ? 'linearizable' : scenarioName
     if (this.#name === scenarioName) this.emit({ type: 'failed', verdict: { outcome: 'failed', property, message } })
     else this.emit({ type: 'exit', reason: { type: 'crashed', message, ...(programmingError && { programmingError }) } })
+  }
+
+  /** Ends the run as inconclusive, because the code did what the model cannot control. */
+  refuse(action: string): void {
+    this.emit({ type: 'refused', text: `${this.#name === scenarioName ? 'The scenario' : `Actor "${this.#name}"`} ${action}` })
   }
 
   emit(effect: Effect): void {
@@ -157,6 +170,7 @@ export class Process {
 
   #startScenario(): void {
     const { definition, seed, skip, enter } = this.#host
+    const progress = createProgress()
     const host = {
       seed,
       skip,
@@ -165,7 +179,8 @@ export class Process {
         restart: async (name: string) => this.emit({ type: 'restart', name }),
       },
       faults: {
-        fault: async (name: string, spec: FaultSpec) => this.emit({ type: 'fault', name, spec }),
+        fault: async (name: string, spec: FaultSpec) =>
+          this.emit({ type: 'fault', name, spec, description: progress.faults.idle.get(faultNumberOf(spec.id)) ?? spec.type }),
         heal: async (name: string, id: string) => {
           this.emit({ type: 'heal', name, id })
           return 0
@@ -177,7 +192,7 @@ export class Process {
       warn: (text: string) => this.emit({ type: 'warning', text }),
       onUnchecked: (text: string) => this.emit({ type: 'unchecked', text }),
     }
-    enter(() => playScenario(definition, this.#context(), host, createProgress())).then(
+    enter(() => playScenario(definition, this.#context(), host, progress)).then(
       (value) => this.emit({ type: 'returned', value }),
       (error) => this.crash(error),
     )
@@ -220,7 +235,8 @@ export class Process {
     const log = ({ at: _, ...record }: LogRecord): void => this.emit({ type: 'log', record })
     return {
       self: { role, name, incarnation },
-      clock: this.#clock(),
+      clock: this.#clock(`of sleep() in ${name}`),
+      clockFor: (run) => this.#clock(`\`${run}\``),
       random: counting(createRandom(`${this.#host.seed}/${name}/${incarnation}`), () => this.#draws++),
       log: createLogger(name, () => 0, log),
       signal,
@@ -246,7 +262,7 @@ export class Process {
         type: 'send',
         message: createMessage({ type: 'call', from: this.#name, to, method, id, incarnation: this.#incarnation }, value),
       })
-      const deadline = this.#after(timeoutMs, () => {
+      const deadline = this.#after(`of call "${method}"`, timeoutMs, () => {
         this.#calls.delete(id)
         reject(new CodedError('DeadlineExceeded', `Call ${method} to "${to}": no response within ${Math.round(timeoutMs)} ms`))
       })
@@ -259,7 +275,7 @@ export class Process {
     })
   }
 
-  #clock(): Clock {
+  #clock(site: string): Clock {
     const monotonic = (): number => {
       this.readsTime = true
       return this.#now
@@ -267,25 +283,25 @@ export class Process {
     return {
       monotonic,
       now: () => epochMs + Math.floor(monotonic()),
-      after: (ms, run) => this.#after(ms, run),
+      after: (ms, run) => this.#after(site, ms, run),
       every: (ms, run) => {
         const tick = (): void => {
-          timer = this.#after(ms, tick)
+          timer = this.#after(site, ms, tick)
           run()
         }
-        let timer = this.#after(ms, tick)
+        let timer = this.#after(site, ms, tick)
         return { cancel: () => timer.cancel() }
       },
     }
   }
 
   /** Timers take the lowest free id, so that equal states have equal ids. */
-  #after(ms: number, run: () => void): Timer {
+  #after(site: string, ms: number, run: () => void): Timer {
     let id = 1
     while (this.#timers.has(id)) id++
-    const timer = { run, ms }
+    const timer = { run, ms, site }
     this.#timers.set(id, timer)
-    this.emit({ type: 'timer', id, ms })
+    this.emit({ type: 'timer', id, ms, site })
     return {
       cancel: () => {
         if (this.#timers.get(id) !== timer) return

@@ -1,4 +1,5 @@
 /** The results of the model checker. All values are JSON, so they can cross to a page or another thread. */
+import type { Assessment } from '../../base/obligations.js'
 import type { TraceFile } from '../../trace/event.js'
 
 export const faultKinds = ['drops', 'duplicates', 'reorders', 'delays', 'partitions', 'crashes'] as const
@@ -82,8 +83,7 @@ export interface Covered {
 }
 
 /** What a search found and covered. */
-export interface CheckResult {
-  readonly outcome: Verdict['outcome']
+export interface CheckResult extends Assessment {
   /** One or two sentences on what was covered. */
   readonly summary: string
   readonly runs: number

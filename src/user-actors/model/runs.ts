@@ -9,7 +9,7 @@ export const parseSchedule = (schedule: string): string[] => schedule.split(/[\s
 /** Takes the choice with this id. Undefined if it is not on offer. */
 async function takeId(model: Model, from: Position, id: string): Promise<Position | undefined> {
   const whole = id.split('!')[0]
-  const choice = from.choices.find((one) => one.id === whole)
+  const choice = (from.beyond ? [from.beyond] : from.choices).find((one) => one.id === whole)
   const next = choice && (await model.take(from, choice))
   if (!next || whole === id) return next
   const cut = model.interruptions(next).find((one) => one.id === id)

@@ -1,6 +1,8 @@
 /** Shrinks a failing run of a model to one with fewer faults, and then fewer steps, that fails in the same way. */
+
 import { shrink } from '../../base/shrink.js'
 import { faultsIn } from './choices.js'
+import { checkIsolation } from './isolation.js'
 import { choicesTo, idsTo, type Model, type Position } from './model.js'
 import { type Budget, faultKinds } from './protocol.js'
 import { runAtRandom } from './random.js'
@@ -9,6 +11,9 @@ import { complete, follow } from './runs.js'
 const trialsMax = 2_000
 /** The number of random runs that look for the failure with one fault less, for each kind of fault that it has. */
 const retriesMax = 300
+
+/** Shrinking a long run stops after this many steps in all. */
+const workMax = 600_000
 
 export const faultCount = (position: Position): number => choicesTo(position).reduce((sum, choice) => sum + faultsIn(choice), 0)
 
@@ -23,25 +28,30 @@ function kindOf({ verdict }: Position): string {
 }
 
 export async function shrinkRun(model: Model, failed: Position): Promise<{ readonly position: Position; readonly tries: number }> {
+  await checkIsolation(model, failed)
   const kind = kindOf(failed)
   let best = failed
   let tries = 0
+  let work = 0
   const accept = (candidate: Position): boolean => {
     tries++
+    work += candidate.steps
     if (kindOf(candidate) !== kind || compare(candidate, best) > 0) return false
     best = candidate
     return true
   }
   // With no spare budget, a step that would now need a fault is skipped.
   const replay = async (ids: readonly string[]): Promise<boolean> =>
-    accept(await complete(model, await follow(model, await model.start(usedBy(best)), ids, true)))
+    work < workMax && accept(await complete(model, await follow(model, await model.start(usedBy(best)), ids, true)))
   /** Removing steps cannot reach a failure that needs another order, so this searches again with a smaller budget. */
   const retry = async (): Promise<void> => {
     const used = usedBy(best)
     for (const spare of faultKinds.filter((one) => used[one] > 0)) {
       const first = await model.start({ ...used, [spare]: used[spare] - 1 })
-      for (let i = 0; i < retriesMax; i++, tries++) {
+      for (let i = 0; i < retriesMax && work < workMax; i++, tries++) {
         const run = await runAtRandom(model, first, `${model.options.seed}/${spare}/${i}`)
+        // These steps are not remembered, so they cost more.
+        work += 3 * run.steps
         if (kindOf(run) === kind && (await replay(idsTo(run)))) return
       }
     }

@@ -1,4 +1,5 @@
 /** Applies one choice to a world, and returns the next. */
+
 import { unreachable } from '../../base/assert.js'
 import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
@@ -7,13 +8,14 @@ import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { createCrashWatch } from '../../sim/crash-watch.js'
 import { snapshotOf } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
-import { type Choice, isCut } from './choices.js'
+import { type Choice, isBetweenActors, isCut } from './choices.js'
+import type { Evidence } from './evidence.js'
 import type { Locals } from './local.js'
 import { createMessage, failureOf, type Message } from './message.js'
-import type { Effect, Input } from './process.js'
+import type { Effect, Input, ScenarioEffect } from './process.js'
 import { type Budget, faultKinds } from './protocol.js'
 import { recover } from './supervision.js'
-import type { Flight, Slot, World } from './world.js'
+import { type Flight, hasFired, type Slot, type World } from './world.js'
 
 /** What a transition did, for its trace. */
 export type ModelEvent =
@@ -27,10 +29,12 @@ export interface Rules {
   readonly definition: SystemDefinition
   readonly tree: SupervisorSpec
   readonly locals: Locals
+  readonly evidence: Evidence
   readonly seed: string
   readonly longestMs: number
 }
 
+const chosenCrash: ExitReason = { type: 'killed', message: 'the model checker crashed it' }
 const noBudget = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budget
 
 /** The effects that leave other actors, and the order of their steps, alone. */
@@ -65,6 +69,7 @@ export class Transition {
     if (cut) world.budget = { ...world.budget, crashes: world.budget.crashes - 1 }
     if (cost === 'delays') this.#delay(actor, at)
     world.now = at
+    this.#measureHeld()
     switch (type) {
       case 'deliver':
         await this.#deliver(index, choice)
@@ -73,9 +78,10 @@ export class Transition {
         return
       case 'drop':
         world.network.splice(index, 1)
+        if (this.#slot(actor).local) this.#rules.evidence.acted.add('drops')
         return this.#fault(flight.message.from, `${flight.message.method} to ${actor} is dropped`)
       case 'duplicate':
-        world.network.push({ ...flight, by: Math.max(at, flight.due) + this.#rules.longestMs, late: true, loose: true })
+        world.network.push({ ...flight, by: Math.max(at, flight.due) + this.#rules.longestMs, late: true, loose: true, isCopy: true })
         return this.#fault(flight.message.from, `${flight.message.method} to ${actor} is duplicated`)
       case 'timer':
         return this.#fire(actor, cut)
@@ -92,6 +98,8 @@ export class Transition {
         return
       case 'end':
         return void Object.assign(world, { calmAt: at, budget: noBudget, rules: [] })
+      case 'extend':
+        return this.#extend()
       default:
         return unreachable(type)
     }
@@ -121,16 +129,44 @@ export class Transition {
     this.events.push({ type: 'fault', actor, detail })
   }
 
+  /** The extra millisecond keeps the faults in force for the messages that the timer causes. */
+  #extend(): void {
+    const world = this.#world
+    const due = Math.min(...world.slots.flatMap(({ timers }) => timers[0]?.due ?? []))
+    world.returned = { value: world.returned?.value, faultsEndAt: due + 1 }
+  }
+
+  /** Credits the faults that are holding back a message or a timer. */
+  #measureHeld(): void {
+    const { network, partition, rules, now } = this.#world
+    if (!partition && rules.length === 0) return
+    for (const { message } of network) if (message.type !== 'cast') this.#measureCut(message)
+    for (const { name, spec, description } of rules)
+      if (
+        spec.type === 'pause' &&
+        (network.some(({ message }) => message.to === name) || this.#slot(name).timers.some(({ due }) => due <= now))
+      )
+        this.#rules.evidence.injected(description, 1)
+  }
+
+  #measureCut(message: Message): void {
+    const { partition, rules } = this.#world
+    const { evidence } = this.#rules
+    if (isCut({ partition, rules: [] }, message)) evidence.acted.add('partitions')
+    for (const rule of rules) if (isCut({ partition: undefined, rules: [rule] }, message)) evidence.injected(rule.description, 1)
+  }
+
   #delay(actor: string, at: number): void {
     const world = this.#world
     const by = world.now + this.#rules.longestMs
     world.network = world.network.map((flight) => (flight.by < at && !flight.late ? { ...flight, by, late: true } : flight))
+    this.#rules.evidence.acted.add('delays')
     this.#fault(actor, 'the messages in flight are delayed')
   }
 
   async #deliver(index: number, { cost, cut }: Choice): Promise<void> {
     const { network } = this.#world
-    const { message, serial } = network.splice(index, 1)[0] as Flight
+    const { message, serial, isCopy } = network.splice(index, 1)[0] as Flight
     if (cost === 'reorders') {
       for (const [i, flight] of network.slice(0, index).entries())
         if (flight.message.link === message.link) network[i] = { ...flight, loose: true }
@@ -138,6 +174,8 @@ export class Transition {
     }
     const { local, serving } = this.#slot(message.to)
     if (!local) return void this.events.push({ type: 'note', actor: message.to, detail: `${message.method} from ${message.from} is lost` })
+    if (isCopy) this.#rules.evidence.acted.add('duplicates')
+    if (cost === 'reorders') this.#rules.evidence.acted.add(cost)
     if (message.type === 'call') this.#update(message.to, { serving: [...serving, message] })
     this.events.push({ type: 'received', message, serial })
     await this.#run(message.to, { type: 'message', message }, cut)
@@ -145,9 +183,12 @@ export class Transition {
 
   async #fire(name: string, cut: number | undefined): Promise<void> {
     const [timer, ...timers] = this.#slot(name).timers
+    const { id, site } = timer as Slot['timers'][number]
     this.#update(name, { timers })
+    this.#rules.evidence.timer(site, 'fired')
+    if (!hasFired(this.#world, name, site)) this.#world.fired = [...this.#world.fired, { name, site }]
     this.events.push({ type: 'note', actor: name, detail: 'timer fires' })
-    await this.#run(name, { type: 'timer', id: timer?.id ?? 0 }, cut)
+    await this.#run(name, { type: 'timer', id }, cut)
     this.isLocal = false
   }
 
@@ -163,6 +204,7 @@ export class Transition {
 
   #perform(name: string, effect: Effect): void {
     const world = this.#world
+    const { evidence } = this.#rules
     const { timers, monitors } = this.#slot(name)
     switch (effect.type) {
       case 'send':
@@ -170,8 +212,12 @@ export class Transition {
       case 'store':
         return this.#update(name, { stored: effect.stored })
       case 'timer':
-        return this.#update(name, { timers: [...timers, { id: effect.id, due: world.now + effect.ms }].sort((a, b) => a.due - b.due) })
+        evidence.timer(effect.site, 'set')
+        return this.#update(name, {
+          timers: [...timers, { id: effect.id, site: effect.site, due: world.now + effect.ms }].sort((a, b) => a.due - b.due),
+        })
       case 'cancel':
+        for (const { id, site } of timers) if (id === effect.id) evidence.timer(site, 'cancelled')
         return this.#update(name, { timers: timers.filter(({ id }) => id !== effect.id) })
       case 'monitor':
         this.#update(name, { monitors: [...monitors, effect] })
@@ -184,21 +230,35 @@ export class Transition {
         return void (world.warnings = [...new Set([...world.warnings, effect.text])])
       case 'unchecked':
         return void (world.unchecked = [...new Set([...world.unchecked, effect.text])])
+      case 'refused':
+        return void (world.refused ??= effect.text)
+      default:
+        return this.#performForScenario(effect)
+    }
+  }
+
+  #performForScenario(effect: ScenarioEffect): void {
+    const world = this.#world
+    const { evidence, longestMs } = this.#rules
+    switch (effect.type) {
       case 'asked':
         return void (world.asked = [...world.asked, effect.text])
       case 'kill':
+        evidence.injected(`kill() of ${effect.name}`, this.#slot(effect.name).local ? 1 : 0)
         this.#fault(effect.name, 'killed by the scenario')
         return this.#slot(effect.name).local && this.#exit(effect.name, { type: 'killed', message: 'killed by the scenario' }, 0)
       case 'restart':
         this.#stop(effect.name, { type: 'shutdown', message: 'restarted by the scenario' })
         return this.#update(effect.name, { restart: { due: world.now, by: world.now, after: undefined } })
       case 'fault':
-        world.rules = [...world.rules, { name: effect.name, spec: effect.spec, draws: 0 }]
+        world.rules = [...world.rules, { name: effect.name, spec: effect.spec, description: effect.description, draws: 0 }]
+        evidence.injected(effect.description, 0)
         return this.#fault(effect.name, `${effect.spec.type} ${effect.spec.id}`)
       case 'heal':
         return void (world.rules = world.rules.filter((rule) => rule.name !== effect.name || rule.spec.id !== effect.id))
       case 'returned':
-        return void (world.returned = { at: world.now, value: effect.value })
+        if (world.unchecked.length === 0) evidence.returned++
+        return void (world.returned = { faultsEndAt: world.now + longestMs, value: effect.value })
       case 'failed':
         return void (world.failure ??= effect.verdict)
       default:
@@ -219,7 +279,8 @@ export class Transition {
     this.events.push({ type: 'sent', message, serial })
     if (isReply && !(receiver.local && receiver.incarnation === incarnation)) return
     if (type === 'call' && !receiver.local) return this.#send(failureOf(message, 'ActorNotRunning'))
-    if (type === 'cast' && isCut(world, message)) return
+    if (isBetweenActors(message) && from !== to) this.#rules.evidence.possible.add('partitions')
+    if (type === 'cast' && isCut(world, message)) return this.#measureCut(message)
     const { copies, delayMs } = this.#injected(message)
     const due = world.now + delayMs
     for (let i = 0; i < copies; i++) world.network.push({ message, serial, due, by: due, late: false, loose: false })
@@ -230,20 +291,26 @@ export class Transition {
     const result = { copies: 1, delayMs: 0 }
     if (this.#world.rules.length === 0 || type === 'monitor') return result
     this.#world.rules = this.#world.rules.map((rule) => {
-      const { name, spec, draws } = rule
+      const { name, spec, description, draws } = rule
       if (name !== from || spec.layer !== 'message' || !spec.peers.includes(to)) return rule
-      if (spec.type === 'delay') result.delayMs += spec.delayMs
+      if (spec.type === 'delay') {
+        result.delayMs += spec.delayMs
+        this.#rules.evidence.injected(description, 1)
+      }
       if (type !== 'cast' || (spec.type !== 'drop' && spec.type !== 'duplicate')) return rule
-      if (createRandom(`${this.#rules.seed}/${name}/${spec.id}/${draws}`).chance(spec.probability))
+      if (createRandom(`${this.#rules.seed}/${name}/${spec.id}/${draws}`).chance(spec.probability)) {
         result.copies *= spec.type === 'drop' ? 0 : 2
+        this.#rules.evidence.injected(description, 1)
+      }
       return { ...rule, draws: draws + 1 }
     })
     return result
   }
 
   #crash(name: string): void {
+    this.#rules.evidence.acted.add('crashes')
     this.#fault(name, 'crash')
-    this.#exit(name, { type: 'killed', message: 'the model checker crashed it' }, this.#rules.longestMs)
+    this.#exit(name, chosenCrash, this.#rules.longestMs)
   }
 
   /** An actor ends without its supervisor having asked. It can stay down for `downMs` longer than the supervisor's delay. */
@@ -253,12 +320,13 @@ export class Transition {
     const message = watch.exited(name, reason)
     world.crashes = [...world.crashes, ...watch.crashes()]
     if (message !== undefined) world.failure ??= { outcome: 'failed', property: 'crash', message }
+    else if (watch.crashes()[0]?.expected === false) this.#rules.evidence.crashes.add(`${name}: ${reason.message}`)
     this.#stop(name, reason)
     const { actors, delayMs, restarts, gaveUp } = recover(this.#rules.tree, name, reason, world)
     world.restarts = restarts
     for (const one of gaveUp) this.#perform(name, { type: 'warning', text: `Supervisor "${one}" gave up after too many restarts` })
     if (gaveUp.includes('root'))
-      world.failure ??= { outcome: 'failed', property: 'crash', message: `The root supervisor gave up on "${name}"` }
+      world.failure ??= { outcome: 'failed', property: 'crash', message: `The root supervisor gave up on "${name}": ${reason.message}` }
     const due = world.now + delayMs
     for (const [i, one] of actors.entries()) {
       this.#stop(one, { type: 'shutdown', message: `restarted with "${name}"` })
@@ -269,8 +337,10 @@ export class Transition {
   /** Casts in flight stay there, so a late one reaches the next incarnation. Calls fail, as they do when a link closes. */
   #stop(name: string, reason: ExitReason): void {
     const world = this.#world
-    const { local, stored, serving } = this.#slot(name)
+    const { local, stored, serving, timers } = this.#slot(name)
     if (!local) return
+    // Had the model checker not crashed the actor, its timers would still have to fire.
+    if (reason !== chosenCrash) for (const { site } of timers) this.#rules.evidence.timer(site, 'cancelled')
     const closed = world.network.filter(({ message }) => message.to === name && message.type !== 'cast')
     world.network = world.network.filter((flight) => !closed.includes(flight))
     this.#update(name, { local: undefined, snapshot: snapshotOf(stored), timers: [], serving: [], monitors: [] })

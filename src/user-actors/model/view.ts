@@ -1,6 +1,8 @@
 /** Describes choices, messages and actors for a reader. */
+
 import { unreachable } from '../../base/assert.js'
 import { encodeValue, inlineValue, shorten, stateCharsMax } from '../../trace/value.js'
+import { unpack } from '../packing.js'
 import { canonical } from '../values.js'
 import type { Choice } from './choices.js'
 import { type Message, payloadOf } from './message.js'
@@ -13,7 +15,7 @@ const valueCharsMax = 120
 
 export function messageView(message: Message): MessageView {
   const { from, to, type, method } = message
-  const value = payloadOf(message)
+  const value = unpack(payloadOf(message))
   return { from, to, type, method, value: value === undefined ? '' : encodeValue(value) }
 }
 
@@ -48,6 +50,8 @@ function actionText({ type, at, cost, actor, flight, side = [] }: Choice, { now,
       return 'Heal the partition'
     case 'end':
       return `End the faults${when}`
+    case 'extend':
+      return 'Allow faults until the next timer'
     default:
       return unreachable(type)
   }
@@ -66,7 +70,7 @@ export function choiceView(choice: Choice, world: World, visible: readonly Effec
   const cost = cut ? 'crashes' : choice.cost
   return {
     id,
-    type: type === 'end' ? 'timer' : type,
+    type: type === 'end' || type === 'extend' ? 'timer' : type,
     text: `${actionText(choice, world)}${crash}`,
     ...(actor !== undefined && { actor }),
     ...(flight && { message: world.network.indexOf(flight) }),

@@ -20,6 +20,7 @@ export interface Flight extends Window {
   readonly late: boolean
   /** It is outside the order of its link. */
   readonly loose: boolean
+  readonly isCopy?: boolean
 }
 
 export interface Slot {
@@ -30,7 +31,7 @@ export interface Slot {
   readonly stored: string | undefined
   readonly snapshot: Snapshot
   /** Earliest first. */
-  readonly timers: readonly { readonly id: number; readonly due: number }[]
+  readonly timers: readonly { readonly id: number; readonly due: number; readonly site: string }[]
   /** The calls that it has received and not answered. */
   readonly serving: readonly Message[]
   readonly monitors: readonly { readonly name: string; readonly id: number }[]
@@ -42,6 +43,7 @@ export interface Slot {
 interface Rule {
   readonly name: string
   readonly spec: FaultSpec
+  readonly description: string
   /** The number of random decisions that it has made. */
   readonly draws: number
 }
@@ -59,7 +61,13 @@ export interface World {
   /** The recent restarts of each supervisor. */
   readonly restarts: readonly { readonly supervisor: string; readonly at: number }[]
   /** Set when the scenario has returned. */
-  readonly returned: { readonly at: number; readonly value: unknown } | undefined
+  readonly returned: { readonly faultsEndAt: number; readonly value: unknown } | undefined
+  /** The sites of the timers that each actor has fired. A timer that is set there again may repeat for ever. */
+  readonly fired: readonly { readonly name: string; readonly site: string }[]
+  /** The run could have passed already, and goes on for its timers. `eventually` is not checked again. */
+  readonly hasSettled: boolean
+  /** What the code did that the model cannot control. */
+  readonly refused: string | undefined
   /** When the faults ended. */
   readonly calmAt: number | undefined
   readonly failure: Verdict | undefined
@@ -69,6 +77,9 @@ export interface World {
   /** The faults that the scenario asked for. */
   readonly asked: readonly string[]
 }
+
+export const hasFired = ({ fired }: World, name: string, site: string): boolean =>
+  fired.some((one) => one.name === name && one.site === site)
 
 /** Equal for states with the same future. `intern` shortens a text to a number. */
 export function keyOf(world: World, intern: (text: string) => number): string {
@@ -86,7 +97,19 @@ export function keyOf(world: World, intern: (text: string) => number): string {
       ? `${local.id}${timers.map(({ id, due }) => ` ${id}@${due}`)}${serving.map(({ key }) => ` ${intern(key)}`)}`
       : `-${intern(JSON.stringify([incarnation, stored, restart]))}`,
   )
-  const rest = [now, faultKinds.map((kind) => budget[kind]), partition, rules, restarts, returned?.at, calmAt, unchecked]
+  const fired = world.fired.map(({ name, site }) => `${name} ${intern(site)}`).sort()
+  const rest = [
+    now,
+    faultKinds.map((kind) => budget[kind]),
+    partition,
+    rules,
+    restarts,
+    returned?.faultsEndAt,
+    calmAt,
+    unchecked,
+    world.hasSettled,
+    fired,
+  ]
   // join() makes one flat string, which takes far less memory than a chain of concatenations.
   return [actors.join(), [...links.values()].sort().join(), loose.sort().join(), intern(JSON.stringify(rest))].join('|')
 }

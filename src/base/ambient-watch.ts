@@ -1,0 +1,51 @@
+/** Reports uses of the real clock, real randomness and the network, which a seed cannot replay. It works in Node and in a browser. */
+
+const watched = [
+  'Date.now',
+  'Date',
+  'performance.now',
+  'process.hrtime.bigint',
+  'process.hrtime',
+  'process.uptime',
+  'Math.random',
+  'crypto.randomUUID',
+  'crypto.getRandomValues',
+  'setImmediate',
+  'fetch',
+]
+
+type Owner = Record<string, unknown> | undefined
+
+/** Wraps the global functions, which still work. `onUse` gets a text such as 'Date.now()'. Returns a function that restores them. */
+export function watchAmbient(onUse: (call: string) => void): () => void {
+  const restorers = watched.map((path) => wrap(path, onUse))
+  return () => {
+    for (const restore of restorers) restore?.()
+  }
+}
+
+function wrap(path: string, onUse: (call: string) => void): (() => void) | undefined {
+  const keys = path.split('.')
+  const key = keys.pop() as string
+  const owner = keys.reduce((parent, name) => parent?.[name] as Owner, globalThis as Owner)
+  const original = owner?.[key]
+  if (!owner || typeof original !== 'function') return undefined
+  const isOwn = Object.hasOwn(owner, key)
+  const wrapper = new Proxy(original, {
+    apply(target, self, args) {
+      onUse(`${path}()`)
+      return Reflect.apply(target, self, args)
+    },
+    construct(target, args, subclass) {
+      if (args.length === 0) onUse(`new ${path}()`)
+      return Reflect.construct(target, args, subclass)
+    },
+  })
+  Reflect.set(owner, key, wrapper)
+  return () => {
+    // A test's fake timers may have replaced it since.
+    if (owner[key] !== wrapper) return
+    if (isOwn) owner[key] = original
+    else delete owner[key]
+  }
+}

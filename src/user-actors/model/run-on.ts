@@ -1,0 +1,43 @@
+/**
+ * Continues a run that has passed, while it has timers. A system with a repeating timer never ends, and its bug may wait for a long timeout
+ * or for the tenth missed heartbeat. This part of a run has the default order and no faults.
+ */
+import { outOfScope } from '../../base/obligations.js'
+import { checkSignal } from '../definition.js'
+import { settleMs } from '../scenario.js'
+import type { Choice } from './choices.js'
+import { type Model, type Position, stepsMax } from './model.js'
+
+/** Slow timers get this many steps, however much time that takes. */
+const stepsMin = 100
+/** The steps that a search may spend here at first, and the share of its other steps that it may add. */
+const allowance = { first: 30_000, share: 0.25 }
+
+export const timersLeft = outOfScope('Timers that keep repeating after the faults end: they ran for a limited time, in one order')
+
+export class RunOn {
+  /** Whether some run still had a timer when it was stopped. */
+  leftTimers = false
+  #spent = 0
+  /** Set once a timer was too far away for the limit of steps. */
+  #hasGivenUp = false
+
+  /** Returns a later position that does not pass, or else `end`. `searched` is the number of steps of the search so far. */
+  async from(model: Model, end: Position, searched: number): Promise<Position> {
+    if (!end.beyond) return end
+    const isAffordable = this.#spent < allowance.first + searched * allowance.share
+    const until = Math.max(end.world.now + settleMs, ...end.world.slots.flatMap(({ timers }) => timers.map(({ due }) => due)))
+    const isEnough = ({ steps, world }: Position): boolean =>
+      (!isAffordable || (world.now > until && steps >= end.steps + stepsMin)) &&
+      (this.#hasGivenUp || !world.slots.some(({ timers }) => timers.some(({ site }) => model.evidence.awaits(site))))
+    let position = end
+    while ((position.beyond || !position.verdict) && !isEnough(position) && position.steps < stepsMax - 1) {
+      checkSignal(model.options.signal)
+      position = await model.take(position, position.beyond ?? (position.choices[0] as Choice))
+      this.#spent++
+    }
+    this.#hasGivenUp ||= position.steps >= stepsMax - 1
+    this.leftTimers ||= position.beyond !== undefined || !position.verdict
+    return position.verdict && position.verdict.outcome !== 'passed' ? position : end
+  }
+}
