@@ -17,7 +17,9 @@ export async function powerOff(parts: KubeletParts, losesUnsynced: boolean): Pro
     await Promise.all(containers.map(({ id }) => runtime.stopContainer(id, 0)))
     return (config.runtime === 'oci' && (await runtime.detachDisks?.(config.directory, losesUnsynced))) || 0
   }
-  const [, cut] = await Promise.all([Promise.all(sandboxes.map(({ id }) => runtime.removeSandbox(id))), detachDisks()])
+  // The sandboxes stay listed as dead, so that the next kubelet repeats the init containers, as after a reboot.
+  const [, cut] = await Promise.all([Promise.all(sandboxes.map(({ id }) => runtime.stopSandbox(id))), detachDisks()])
+  await Promise.all((await runtime.list()).containers.map(({ id }) => runtime.removeContainer(id)))
   await removeMemoryVolumes(parts)
   return cut
 }
