@@ -154,6 +154,7 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   echo "host all all all $method" >>"$PGDATA/pg_hba.conf"
   echo "listen_addresses = '*'" >>"$PGDATA/postgresql.conf"
   [ "$database" = postgres ] || echo "CREATE DATABASE \\"$database\\"" | postgres --single postgres
+  initdb --sync-only
 fi
 exec "$@"`
 
