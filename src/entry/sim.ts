@@ -10,6 +10,7 @@ import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { LogRecord } from '../base/log.js'
+import type { Assessment } from '../base/obligations.js'
 import { signal as abortSignal, anyObject, boolean, callback, either, number, string, strings } from '../base/schema.js'
 import { parsePlan } from '../chaos/plan/parse-plan.js'
 import { jobsEntry } from '../cluster/topology/entries.js'
@@ -23,7 +24,7 @@ import { directedPoints, executeRun, type RunResult, type RunSpec } from '../sim
 import type { ScenarioContext } from '../sim/scenario-context.js'
 import { scenarioOf } from '../sim/scenarios/catalog.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { groupRuns, isNotable } from '../sim/tally.js'
+import { groupRuns, isNotable, pointsLeft, Tally } from '../sim/tally.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
 export type { CauseStep, Explanation } from '../api/causes/explanation.js'
@@ -86,7 +87,7 @@ export interface SimRun extends RunResult {
   readonly replay: SimOptions
 }
 
-export interface SimRuns {
+export interface SimRuns extends Assessment {
   readonly runs: number
   readonly failed: readonly SimRun[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -148,7 +149,7 @@ export async function directed(
   scenario: AnyScenario,
   given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
 ): Promise<SimRuns> {
-  const { strategy: _, ...known } = manyOptions
+  const { strategy: _, plan: __, ...known } = manyOptions
   checkCall('directed()', given, { ...known, points: positiveInteger })
   const { points: most, ...options } = given
   const found = await resolve(scenario)
@@ -158,6 +159,7 @@ export async function directed(
     found,
     points.slice(0, most).map(({ number }) => ({ strategy: `directed:${number}` })),
     options,
+    points,
   )
 }
 
@@ -214,7 +216,12 @@ function runLocally(
   return executeRun(spec, { turn: nextTurn, scenario, signal, ...(onLog ? { onLog } : {}) }).finally(() => checkSignal(signal))
 }
 
-async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>[], options: ManyOptions): Promise<SimRuns> {
+async function many(
+  { scenario, file }: Found,
+  all: readonly Partial<SimOptions>[],
+  options: ManyOptions,
+  points?: readonly { readonly pattern: string }[],
+): Promise<SimRuns> {
   const { untilFail = false, onRun, signal, ...common } = options
   const threads = availableParallelism()
   // Each pool thread can load a module, but a scenario object cannot leave this thread.
@@ -228,6 +235,7 @@ async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>
     return { ...(await result), replay }
   }
   const notable: SimRun[] = []
+  const tally = new Tally()
   let runs = 0
   const pending: Promise<SimRun>[] = []
   try {
@@ -240,6 +248,7 @@ async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>
       }
       const run = await pending.shift()
       if (!run) break
+      tally.add(points ? `${points[runs]?.pattern} points` : 'seeds', run)
       runs++
       onRun?.(run)
       if (isNotable(run)) notable.push(run)
@@ -249,5 +258,5 @@ async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>
   } finally {
     await pool?.close()
   }
-  return { runs, ...groupRuns(notable) }
+  return { ...tally.assess(points && pointsLeft(runs, points.length)), runs, ...groupRuns(notable) }
 }

@@ -1,25 +1,26 @@
 /**
- * Exhaustive exploration: runs a small scenario once per interleaving, depth first, like loom and Shuttle's DFS. The runs differ in the
+ * Exhaustive exploration: runs a small scenario once per interleaving, varying the earliest decisions first. The runs differ in the
  * order in which each actor receives its pending messages. The search is bounded by the number of varied decisions and the number of runs,
  * and the result reports whether a bound cut it short.
  */
 import { CodedError } from '../base/errors.js'
+import { type Assessment, type Obligation, outOfScope } from '../base/obligations.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import type { Crash } from './crash-watch.js'
 import { type RunEnvironment, runScenario } from './run-scenario.js'
 import type { Scenario } from './scenarios/scenario.js'
-import { createExploration, formatDeviations, ofOneActor, recorded } from './schedule/script.js'
+import { createExploration, type Exploration, formatDeviations, ofOneActor, recorded } from './schedule/script.js'
 import type { SimulationResult } from './simulation.js'
-import { hasCrashed } from './tally.js'
+import { hasCrashed, Tally } from './tally.js'
 
 export interface ExhaustOptions {
   readonly scenario: Scenario
   readonly seed: string
   readonly mutants?: readonly string[] | undefined
   /** The number of decisions to vary in each run. Default: 12. */
-  readonly depth?: number
+  readonly depth?: number | undefined
   /** The maximum number of runs. Default: 1000. */
-  readonly ordersMax?: number
+  readonly ordersMax?: number | undefined
   readonly onRun?: (run: OrderRun) => void
 }
 
@@ -30,7 +31,7 @@ interface OrderRun {
   readonly schedule: string
 }
 
-export interface Exhausted {
+export interface Exhausted extends Assessment {
   readonly orders: number
   /** Whether every interleaving of the first `depth` decisions was run. */
   readonly complete: boolean
@@ -72,6 +73,7 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
   let crashes: readonly Crash[] | undefined
   let unchecked: readonly string[] | undefined
   const warnings = new Set<string>()
+  const tally = new Tally()
   while (!failed && !environment.signal?.aborted) {
     const schedule = exploration.next()
     complete = schedule === undefined
@@ -88,9 +90,9 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
       schedule: { ...schedule, strategy: recording },
       options: { plan: planWithoutFaults(seed), explore },
     }
-    const outcome = await runScenario(request, environment)
-    const { result } = outcome
-    if (unchecked?.length !== 0) unchecked = outcome.unchecked
+    const { result, assessment } = await runScenario(request, environment)
+    tally.add('interleavings', { ...result, ...assessment })
+    if (unchecked?.length !== 0) unchecked = assessment.unchecked ?? []
     if (hasCrashed(result)) crashes ??= result.crashes
     for (const warning of result.warnings ?? []) warnings.add(warning)
     const run = { number: ++orders, result, schedule: formatDeviations(recording.deviations) }
@@ -98,6 +100,7 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
     if (!result.ok) failed = run
   }
   return {
+    ...tally.assess(failed ? [] : boundsOf(options, exploration, complete)),
     orders,
     complete,
     cutShort: exploration.cutShort,
@@ -106,4 +109,21 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
     ...(warnings.size > 0 && { warnings: [...warnings] }),
     ...(unchecked && unchecked.length > 0 && { unchecked }),
   }
+}
+
+/** A search with bounds of the user's must complete. One with the default bounds passes for the depth that it completed. */
+function boundsOf({ depth, ordersMax }: ExhaustOptions, { covered, cutShort }: Exploration, complete: boolean): Obligation[] {
+  const isWhole = complete && !cutShort
+  const unmet = 'the remaining interleavings: the search reached its limit of runs. Raise the limit, or lower the depth.'
+  return [
+    { measured: Number(complete), unmet, optional: (depth ?? ordersMax) === undefined && covered > 0 },
+    {
+      measured: covered,
+      met: `every order of ${isWhole ? 'all' : 'the first'} ${covered} scheduling decisions`,
+      unmet: isWhole ? 'any other order: no actor had two events to choose from' : unmet,
+      optional: true,
+    },
+    ...(isWhole ? [] : [outOfScope('the order of later decisions')]),
+    outOfScope(`the order of events more than ${windowMs} ms apart`),
+  ]
 }

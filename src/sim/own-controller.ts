@@ -65,19 +65,23 @@ const role = 'cluster'
 export interface ControllerProgress {
   /** The total over all incarnations. */
   reconciles: number
+  /** Those that returned without an error. */
+  succeeded: number
+  /** The key that is being reconciled. */
+  current?: string | undefined
   /** The keys whose last reconcile failed or has not returned, each with a description. */
   unfinished: Record<string, string>
 }
 
 export function ownControllerActor(name: string, controller: OwnController, rejectionScope: RejectionScope): OwnActor {
-  let progress: ControllerProgress = { reconciles: 0, unfinished: {} }
+  let progress: ControllerProgress = { reconciles: 0, succeeded: 0, unfinished: {} }
   return {
     name,
     behaviour: {
       role,
       init(context) {
         // Use a new object, because a killed incarnation's reconcile keeps running and updates the old one.
-        progress = { reconciles: progress.reconciles, unfinished: Object.create(null) }
+        progress = { reconciles: progress.reconciles, succeeded: progress.succeeded, unfinished: Object.create(null) }
         const work = run(context, controller, progress, rejectionScope(context.signal, context.crash))
         return { inspect: () => ({ waiting: work.size, ...progress }), terminate: () => work.shutDown() }
       },
@@ -114,9 +118,11 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
       const request = splitKey(key)
       progress.reconciles++
+      progress.current = key
       progress.unfinished[key] ??= 'has not returned'
       try {
         const result = await enter(() => startReconcile(client, queue.triggerOf(key)?.trigger, (own) => reconcile(own, request, cache)))
+        progress.succeeded++
         delete progress.unfinished[key]
         queue.forget(key)
         if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs)
@@ -126,6 +132,7 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
         context.log.warn('reconcile failed', { key, error: messageOf(error) })
         queue.addRateLimited(key)
       }
+      progress.current = undefined
       queue.done(key)
     }
   })

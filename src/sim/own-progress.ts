@@ -1,11 +1,14 @@
 /** The end of a run with a user's controllers: waits for their retries, and reports those that did not work. */
 import { sleep } from '../base/clock.js'
+import { type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import type { ControllerProgress } from './own-controller.js'
 import type { ScenarioContext } from './scenario-context.js'
 import type { ScenarioOptions } from './scenarios/scenario.js'
 
 const retryMsMin = 15_000
 const retryMsMax = 120_000
+/** A reconcile that takes this long after the faults is taken to block its controller's only worker. */
+const blockedMs = 10_000
 const pollMs = 200
 const keysMax = 5
 
@@ -14,20 +17,41 @@ async function progressOf({ supervisor }: ScenarioContext, name: string): Promis
 }
 
 /** A backoff that grew during the faults looks like idleness. It doubles each time, so it is about as long as the run so far. */
-export async function awaitControllers(sim: ScenarioContext, names: readonly string[]): Promise<void> {
+export async function awaitControllers(sim: ScenarioContext, names: readonly string[], { onUnchecked }: ScenarioOptions): Promise<void> {
   const { clock } = sim.context
   const deadline = clock.monotonic() + Math.min(retryMsMax, Math.max(retryMsMin, clock.monotonic()))
-  for (const name of names)
-    while (Object.keys((await progressOf(sim, name))?.unfinished ?? {}).length > 0 && clock.monotonic() < deadline)
+  for (const name of names) {
+    let progress = await progressOf(sim, name)
+    let sinceMs = clock.monotonic()
+    while (progress && Object.keys(progress.unfinished).length > 0 && clock.monotonic() < deadline) {
+      const { reconciles } = progress
       await sleep(clock, pollMs)
+      progress = await progressOf(sim, name)
+      if (progress?.reconciles !== reconciles) sinceMs = clock.monotonic()
+    }
+    if (progress?.current !== undefined && clock.monotonic() - sinceMs > blockedMs)
+      onUnchecked?.(`Controller "${name}" is blocked: the reconcile of ${progress.current} has not returned`)
+  }
 }
 
-export async function reportControllers(sim: ScenarioContext, names: readonly string[], { onUnchecked }: ScenarioOptions): Promise<void> {
+export async function reportControllers(sim: ScenarioContext, names: readonly string[], { onMeasured }: ScenarioOptions): Promise<void> {
   for (const name of names) {
     const progress = await progressOf(sim, name)
-    if (progress?.reconciles === 0)
-      onUnchecked?.(`Controller "${name}" never reconciled an object. Check its \`watches\` and the workload.`)
-    for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax))
+    onMeasured?.(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
+    for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax)) {
       sim.warn(`Controller "${name}": the reconcile of ${key} ${state}`)
+      onMeasured?.(outOfScope(`the unfinished work of controller "${name}" on ${key}`))
+    }
+  }
+}
+
+function mustHaveWorked(name: string, { reconciles, succeeded }: ControllerProgress): Obligation {
+  return {
+    measured: succeeded,
+    met: `controller "${name}": ${succeeded} of ${reconciles} reconciles succeeded`,
+    unmet:
+      reconciles === 0
+        ? `Controller "${name}" never reconciled an object. Check its \`watches\` and the workload.`
+        : `Controller "${name}" never completed a reconcile`,
   }
 }

@@ -12,6 +12,7 @@ import type { EndStateMask } from '../chaos/invariants/kubernetes/same-end-state
 import { type ExpectedCrash, problemOfExpectedCrashes } from './crash-watch.js'
 import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
+import { countEvaluations } from './own-invariant.js'
 import { awaitControllers, reportControllers } from './own-progress.js'
 import type { ScenarioContext } from './scenario-context.js'
 import { runChecked } from './scenarios/checkers.js'
@@ -96,15 +97,17 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
       const scope = reportingTimers(rejectionScope, `${workloadField}()`, options.onUnchecked)
       const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in ${workloadField}(): ${messageOf(cause)}`, { cause })))
       const names = Object.keys(controllers)
+      const counted = allInvariants.map(countEvaluations)
       await runChecked(sim, options, {
         work: () => enter(async () => workload(sim)),
-        converged: () => awaitControllers(sim, names),
+        converged: () => awaitControllers(sim, names, options),
         faultsMs,
         workload: false,
-        invariants: allInvariants,
+        invariants: counted,
         mask: endMask,
         mustBecomeIdle: true,
       }).finally(() => reportControllers(sim, names, options))
+      for (const obligation of counted.flatMap((one) => one.obligations())) options.onMeasured?.(obligation)
     },
   }
 }

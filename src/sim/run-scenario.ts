@@ -1,6 +1,7 @@
 /** Runs one scenario in one simulated cluster and collects what it reports. Every kind of exploration goes through here. */
 import { type CodedError, codeOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
+import { type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
 import type { HostObserver } from '../kernel/recording.js'
@@ -8,6 +9,7 @@ import type { TraceRecorder } from '../trace/recorder.js'
 import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
 import type { Schedule } from './schedule/strategy.js'
 import { type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
+import { assessRun, type RunAssessment } from './tally.js'
 import type { Turn } from './timeline.js'
 
 /** The parts of a run that are not plain data. The caller supplies them. */
@@ -43,10 +45,9 @@ export interface ScenarioOutcome {
   readonly chaos?: ChaosResult | undefined
   /** Set if the plan does not fit the running actors (code 'InvalidPlan'). */
   readonly refused?: CodedError | undefined
-  /** See ScenarioOptions.onJudged. Absent if no history was checked. */
+  /** See ScenarioOptions.onChecked. Absent if no history was checked. */
   readonly judged?: number | undefined
-  /** See ScenarioOptions.onUnchecked. */
-  readonly unchecked: readonly string[]
+  readonly assessment: RunAssessment
 }
 
 /** Runs the scenario. Never rejects. */
@@ -57,8 +58,9 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   let chaos: ChaosResult | undefined
   let judged: number | undefined
   let refused: CodedError | undefined
-  const unchecked = new Set<string>()
-  const onUnchecked = (reason: string): void => void unchecked.add(reason)
+  const obligations: Obligation[] = []
+  const onMeasured = (obligation: Obligation): void => void obligations.push(obligation)
+  const onUnchecked = (reason: string): void => onMeasured(unmeasured(reason))
   const { nodes, replicas } = scenario
   const cluster = {
     topology: scenario.topology,
@@ -79,6 +81,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     // The user chose no particular step of a random plan, so it is enough that one took effect.
     if (one.verdict.outcome === 'inconclusive' && (options?.plan || one.steps.every(({ hits }) => hits === 0)))
       for (const reason of one.verdict.reasons) onUnchecked(reason)
+    obligations.push(...stepObligations(one))
     options?.onResult?.(one)
   }
   const onChecked = (operations: number): void => {
@@ -86,10 +89,25 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     options?.onChecked?.(operations)
   }
   const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, (sim) =>
-    scenario.run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked }).catch((error: unknown) => {
+    scenario.run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured }).catch((error: unknown) => {
       if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
       throw error
     }),
   )
-  return { result, plan, chaos, judged, unchecked: [...unchecked], refused }
+  const met = `the assertions of the scenario and its actors, over ${result.events} events`
+  onMeasured({ measured: result.events, met, unmet: 'The run had no events' })
+  return { result, plan, chaos, judged, assessment: assessRun(result, obligations), refused }
+}
+
+/** Lists what the plan's steps did. The chaos runner has decided which of them had to act. */
+function stepObligations({ steps, verdict }: ChaosResult): Obligation[] {
+  if (steps.length === 0) return [outOfScope('the faults of a plan: it has no steps')]
+  return steps
+    .filter(({ name }) => !verdict.reasons.some((reason) => reason.includes(`"${name}"`)))
+    .map(({ name, hits }) => ({
+      measured: hits,
+      met: `step "${name}" (hits: ${hits})`,
+      unmet: `step "${name}" never took effect`,
+      optional: true,
+    }))
 }

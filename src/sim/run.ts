@@ -3,6 +3,7 @@
  */
 
 import { CodedError } from '../base/errors.js'
+import type { Assessment } from '../base/obligations.js'
 import { type Plan, summarize } from '../chaos/plan/plan.js'
 import { type Coverage, recordCoverage } from './coverage.js'
 import { injectionPoints, runPoint } from './directed/explore.js'
@@ -18,6 +19,7 @@ import type { Deviation, Schedule } from './schedule/strategy.js'
 import type { SimulationResult } from './simulation.js'
 import type { Steppable } from './stepper/session.js'
 import { type Swarm, swarmOf } from './swarm.js'
+import type { RunAssessment } from './tally.js'
 
 /** Plain data, so that a sweep can send it to other threads. */
 export interface RunSpec {
@@ -42,16 +44,12 @@ export interface RunSpec {
   readonly coverage?: boolean | undefined
 }
 
-export interface RunResult extends SimulationResult {
+export interface RunResult extends SimulationResult, RunAssessment {
   readonly scenario: string
   /** The strategy used. For 'portfolio' and 'swarm', the one they selected. */
   readonly strategy: string
   /** Describes the swarm configuration or the directed fault. */
   readonly about?: string
-  /** True if a step of the plan never took effect, or `unchecked` is set. */
-  readonly inconclusive?: boolean
-  /** What was requested but could not be injected or observed. Such a run has neither failed nor passed. */
-  readonly unchecked?: readonly string[]
   /** Number of client operations checked. Absent if the scenario checks none. */
   readonly judged?: number
   /** A one-line summary of the faults. Absent if the scenario has fixed faults. */
@@ -85,8 +83,8 @@ interface Bounds {
   readonly states?: number | undefined
 }
 
-interface Searched {
-  readonly outcome: 'passed' | 'failed' | 'inconclusive'
+interface Searched extends Partial<Assessment> {
+  readonly outcome: Assessment['outcome']
   readonly summary: string
   readonly covered: { readonly runs: number; readonly limit?: string }
   readonly counterexample?: { readonly schedule: string }
@@ -126,15 +124,15 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     outcome = point
     about = point.point?.about ?? 'no faults'
   }
-  const { result, chaos, judged, unchecked } = outcome
+  const { result, chaos, judged, assessment } = outcome
   if (outcome.refused) throw outcome.refused
   return {
     ...result,
     scenario: scenario.name,
     strategy,
     ...(about === undefined ? {} : { about }),
-    ...(chaos?.verdict.outcome === 'inconclusive' || unchecked.length > 0 ? { inconclusive: true } : {}),
-    ...(unchecked.length > 0 ? { unchecked } : {}),
+    ...(chaos?.steps.some(({ hits }) => hits === 0) && { inconclusive: true }),
+    ...assessment,
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
     ...(injected.length > 0 && { injected }),

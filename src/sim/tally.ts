@@ -1,16 +1,31 @@
-/** Sorts the runs of a sweep by what a user should know about them. */
+/** The obligations of one run, and of a search of many. */
+import { type Assessment, decide, type Obligation, outOfScope } from '../base/obligations.js'
 import type { Crash } from './crash-watch.js'
 
-interface Run {
+interface Run extends Partial<Assessment> {
   readonly ok: boolean
+  readonly message: string
   readonly crashes?: readonly Crash[] | undefined
   readonly unchecked?: readonly string[] | undefined
+}
+
+export interface RunAssessment extends Assessment {
+  /** True if a step of the plan never took effect, or `unchecked` is set. */
+  readonly inconclusive?: boolean
+  /** The part of `notChecked` that prevents a pass. */
+  readonly unchecked?: readonly string[]
+}
+
+export function assessRun({ ok, message }: Run, obligations: readonly Obligation[]): RunAssessment {
+  const { reasons: _, ...assessment } = decide(ok ? [] : [message], obligations)
+  const unchecked = decide([], obligations).reasons
+  return { ...assessment, ...(unchecked.length > 0 && { inconclusive: true, unchecked }) }
 }
 
 /** Reports whether a run passed but had an undeclared crash. */
 export const hasCrashed = ({ ok, crashes = [] }: Run): boolean => ok && crashes.some(({ expected }) => !expected)
 
-export const isInconclusive = ({ ok, unchecked = [] }: Run): boolean => ok && unchecked.length > 0
+const isInconclusive = ({ ok, unchecked = [] }: Run): boolean => ok && unchecked.length > 0
 
 export const isNotable = (run: Run): boolean => !run.ok || hasCrashed(run) || isInconclusive(run)
 
@@ -18,3 +33,52 @@ export function groupRuns<T extends Run>(runs: readonly T[]): { failed: T[]; cra
   const [crashed, inconclusive] = [runs.filter(hasCrashed), runs.filter(isInconclusive)]
   return { failed: runs.filter(({ ok }) => !ok), ...(crashed.length > 0 && { crashed }), ...(inconclusive.length > 0 && { inconclusive }) }
 }
+
+/** The most reasons of inconclusive runs that a search keeps. */
+const reasonsMax = 10
+
+/** Code outside the simulator's control was not tested, and no other run makes up for that. */
+const escapedSimulation = (reason: string): boolean => reason.includes(' started a real timer')
+
+/** Counts the runs of a search. Runs are samples, and a fault need not act in each, so a group needs only one conclusive run. */
+export class Tally {
+  readonly groups = new Map<string, Record<Assessment['outcome'] | 'runs', number>>()
+  readonly #failures: string[] = []
+  readonly #reasons = new Set<string>()
+  #neverChecked: readonly string[] | undefined
+
+  /** `group` is a plural noun, such as 'seeds'. */
+  add(group: string, { outcome, message, notChecked, unchecked = [] }: Run & Assessment): void {
+    const counts = this.groups.get(group) ?? { runs: 0, passed: 0, failed: 0, inconclusive: 0 }
+    this.groups.set(group, counts)
+    counts.runs++
+    counts[outcome]++
+    if (outcome === 'failed') return void this.#failures.push(message)
+    for (const reason of unchecked) if (this.#reasons.size < reasonsMax || escapedSimulation(reason)) this.#reasons.add(reason)
+    this.#neverChecked = this.#neverChecked?.filter((line) => notChecked.includes(line)) ?? notChecked
+  }
+
+  /** `bounds` are the obligations of the search itself. */
+  assess(bounds: readonly Obligation[] = []): Assessment {
+    const always = this.#neverChecked ?? []
+    const { reasons: _, ...assessment } = decide(this.#failures, [
+      ...[...this.groups].flatMap(([group, { runs, passed, failed, inconclusive }]) => {
+        const unmet = `${inconclusive} of ${runs} ${group} were inconclusive`
+        const met = `${passed} of ${runs} ${group} passed`
+        return [{ measured: passed + failed, met, unmet }, ...(inconclusive > 0 ? [outOfScope(unmet)] : [])]
+      }),
+      ...bounds,
+      ...[...this.#reasons].map((reason) => ({
+        measured: 0,
+        unmet: always.includes(reason) ? reason : `in some runs: ${reason}`,
+        optional: !escapedSimulation(reason),
+      })),
+      ...always.map(outOfScope),
+    ])
+    return assessment
+  }
+}
+
+/** The points that a directed search left out. A whole cluster has thousands, so a limit does not prevent a pass. */
+export const pointsLeft = (runs: number, all: number): Obligation[] =>
+  runs < all ? [outOfScope(`${all - runs} of ${all} points did not run`)] : []

@@ -32,10 +32,10 @@ t.test('the seed determines a swarm configuration, and configurations vary', asy
 t.test("Raft's invariants hold in every interleaving of an election", { timeout: 300_000 }, async (t) => {
   const orders: number[] = []
   const few = await exhaustive('election', { depth: 5 })
-  t.same({ ...few, orders: 0 }, { orders: 0, complete: true, cutShort: true, failed: undefined })
+  t.has(few, { outcome: 'passed', complete: true, cutShort: true, failed: undefined })
   t.ok(few.orders >= 6, `${few.orders} orders`)
   const bounded = await exhaustive('election', { depth: 12, ordersMax: 10 })
-  t.same(bounded, { orders: 10, complete: false, cutShort: true, failed: undefined })
+  t.has(bounded, { outcome: 'inconclusive', orders: 10, complete: false, cutShort: true, failed: undefined })
   for (const depth of [1, 2, 3]) orders.push((await exhaustive('election', { depth })).orders)
   t.ok(
     orders.every((count, at) => count > (orders[at - 1] ?? 0) && count < few.orders),

@@ -7,6 +7,7 @@ import { assert as invariant } from '../../src/base/assert.js'
 import { configMaps, directed, exhaustive, secrets, simulate, sleep, sweep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { simulate as simulateWorld } from '../../src/sim/simulation.js'
+import { assessRun, Tally } from '../../src/sim/tally.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
@@ -77,10 +78,49 @@ t.test('a controller that does not work is reported', { timeout }, async (t) => 
   const once = await run(() => ++calls === 1 && detached(new Error('once'))())
   t.match(once, { ok: true, crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
   t.match(await run(() => Promise.reject(new Error('quota'))), { ok: true, warnings: [/default\/shop keeps failing: quota/] })
-  t.match(await run(() => new Promise(nothing)), { ok: true, warnings: [/default\/shop has not returned/] })
+  t.match(await run(() => new Promise(nothing)), {
+    ok: true,
+    outcome: 'inconclusive',
+    notChecked: [/is blocked/],
+    warnings: [/default\/shop has not returned/],
+  })
   const deaf = { controllers: { mine: { watches: secrets, reconcile: nothing } } }
   t.match(await run(nothing, deaf), { inconclusive: true, unchecked: [/"mine" never reconciled/] })
   await t.rejects(directed(scenarioOf(nothing, deaf)), { code: 'NoPoints' })
+})
+
+t.test('a pass needs a measurement of each controller and invariant', { timeout }, async (t) => {
+  const checking = (checker) => ({ invariants: [{ name: 'Mine', begin: () => checker }] })
+  const passed = await run(nothing, checking({ finish: nothing }))
+  t.equal(passed.outcome, 'passed')
+  t.match(passed.checked.join('\n'), /on \d+ changes.*controller "mine": \d+ of.*"Mine" \(evaluations: 1\)/s)
+  const failing = { controllers: { mine: { watches: configMaps, reconcile: () => Promise.reject(new Error('quota')) } } }
+  for (const [reason, more] of [
+    [/"Mine" was never evaluated/, checking({ check: () => [{ objects: [], message: 'broken' }] })],
+    [/"Mine" was still pending at the end: no copy/, checking({ tick: nothing, pending: () => [{ objects: [], message: 'no copy' }] })],
+    [/"mine" never completed a reconcile/, failing],
+  ])
+    t.match(await run(nothing, more), { ok: true, outcome: 'inconclusive', notChecked: [reason], unchecked: [reason] }, String(reason))
+})
+
+t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
+  const twice = (reconcile) => sweep(scenarioOf(reconcile), { plan, seeds: 2 })
+  t.match(await twice(nothing), { outcome: 'passed', checked: ['2 of 2 seeds passed'], notChecked: [/no steps/] })
+  t.has(await twice(() => assert.fail()), { outcome: 'failed' })
+  let calls = 0
+  t.match(await twice(() => ++calls === 1 && void setTimeout(nothing)), {
+    outcome: 'inconclusive',
+    notChecked: [/in some runs: .*real timer/],
+  })
+  t.match(await directed('race', { points: 1 }), { outcome: 'passed', checked: [/1 of 1 crash-after/], notChecked: [/points did not run/] })
+  const tally = new Tally()
+  const add = (group, measured) => tally.add(group, { ok: true, ...assessRun({ ok: true }, [{ measured, unmet: 'idle' }]) })
+  t.equal(tally.assess().outcome, 'inconclusive')
+  add('crashes', 1)
+  add('crashes', 0)
+  t.has(tally.assess(), { outcome: 'passed', notChecked: ['1 of 2 crashes were inconclusive'] })
+  add('stale views', 0)
+  t.has(tally.assess(), { outcome: 'inconclusive', notChecked: ['1 of 1 stale views were inconclusive'] })
 })
 
 t.test('a healthy controller passes although its backoff is longer than the idle time', { timeout }, async (t) => {
@@ -108,8 +148,8 @@ t.test('a search that would test nothing, or ignore a field, is refused', async 
 
 t.test('an exhaustive search says whether it was complete', { timeout }, async (t) => {
   const { orders } = await exhaustive('race', { depth: 1 })
-  t.has(await exhaustive('race', { depth: 1, ordersMax: orders }), { orders, complete: true })
-  t.has(await exhaustive('race', { depth: 1, ordersMax: orders - 1 }), { orders: orders - 1, complete: false })
+  t.has(await exhaustive('race', { depth: 1, ordersMax: orders }), { orders, complete: true, outcome: 'passed' })
+  t.has(await exhaustive('race', { depth: 1, ordersMax: orders - 1 }), { orders: orders - 1, complete: false, outcome: 'inconclusive' })
 })
 
 t.test('troupe sim', { timeout }, async (t) => {
@@ -137,6 +177,8 @@ t.test('troupe sim', { timeout }, async (t) => {
     [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\nnot checked: drop\(\) of casts from a to a/],
     [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\nnot checked: /],
     [['--scenario', 'race', '--strategy', 'directed', '--plan', never], 2, /Cannot use --plan/],
+    [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
+    [['--scenario', 'race', '--strategy', 'exhaustive', '--orders', '1', '--json'], 7, /"outcome":"inconclusive".*limit of runs/],
   ]) {
     const [exit, text] = await new Promise((resolve) =>
       execFile(process.execPath, [main, 'sim', ...args], { cwd }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr])),

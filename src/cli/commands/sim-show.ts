@@ -1,9 +1,10 @@
 /** The output of `troupe sim`: results, replay commands and coverage tables. */
 
+import type { Assessment } from '../../base/obligations.js'
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { hasCrashed, isInconclusive } from '../../sim/tally.js'
+import { hasCrashed } from '../../sim/tally.js'
 import { print, table } from '../output.js'
 
 export interface CompletedRun {
@@ -30,11 +31,17 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
   )
 }
 
+/** Prints what a run or a search covered. It goes to stderr, because stdout has one entry for each run. */
+export function showAssessment({ outcome, checked, notChecked }: Assessment, json: boolean): void {
+  const lines = [...checked.map((line) => `Checked: ${line}`), ...notChecked.map((line) => `Not checked: ${line}`), `Outcome: ${outcome}`]
+  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked }) : lines.join('\n')}\n`)
+}
+
 export const numbered = (steps: readonly string[]): string[] => steps.map((text, index) => `${String(index + 1).padStart(4)}. ${text}`)
 
 function verdictOf(result: RunResult): string {
   if (!result.ok) return 'FAILED'
-  if (isInconclusive(result)) return 'INCONCLUSIVE'
+  if (result.outcome === 'inconclusive') return 'INCONCLUSIVE'
   if (hasCrashed(result)) return 'ok, but an actor crashed'
   return result.inconclusive ? 'ok, but a fault never took effect' : 'ok'
 }

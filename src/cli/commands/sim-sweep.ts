@@ -6,7 +6,7 @@ import { createJobPool } from '../../kernel/thread/pool.js'
 import { type Coverage, mergeCoverage } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { hasCrashed, isInconclusive } from '../../sim/tally.js'
+import { hasCrashed } from '../../sim/tally.js'
 import type { CompletedRun } from './sim-show.js'
 
 export interface SweepOptions {
@@ -23,8 +23,6 @@ export interface SweepOptions {
 export interface SweepResult {
   readonly failed: readonly CompletedRun[]
   readonly runs: number
-  /** The number of runs that neither failed nor passed. */
-  readonly inconclusive: number
   readonly coverage: Coverage | undefined
   /** Whether Ctrl-C ended the sweep early. */
   readonly interrupted: boolean
@@ -69,7 +67,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       if (!completed) break
       const { result } = completed
       runs++
-      if (isInconclusive(result)) inconclusive++
+      if (result.outcome === 'inconclusive') inconclusive++
       if (hasCrashed(result)) crashed++
       events += result.events
       virtualMs += result.virtualMs
@@ -99,7 +97,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
     `${interrupted ? 'Interrupted after ' : ''}${runs} ${what} in ${seconds.toFixed(1)} s: ${counts.join(', ')}; ${Math.round((runs * 60) / seconds)} ${what}/min, ` +
       `${Math.round(events / seconds)} events/s, ${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}\n`,
   )
-  return { failed, runs, inconclusive, coverage, interrupted }
+  return { failed, runs, coverage, interrupted }
 }
 
 /** Names the run whose thread ended, as by process.exit(), an uncaught exception or a full heap. */

@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
+import { type Outcome, unmeasured } from '../../base/obligations.js'
 import { parsePlanText } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
@@ -11,12 +12,12 @@ import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
 import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
-import { isInconclusive, isNotable } from '../../sim/tally.js'
+import { isNotable, pointsLeft, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
-import { type CompletedRun, describeCoverage, remarksOn, show } from './sim-show.js'
+import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
 
 export interface SimOptions {
@@ -79,21 +80,35 @@ async function search(options: SimOptions): Promise<number> {
     if (log) process.stdout.write(log.text())
     show(completed, json)
     await reportCoverage(options, completed.result.coverage)
-    return finish([completed], options, own, { inconclusive: isInconclusive(completed.result) })
+    if (!json && completed.result.outcome === 'passed') showAssessment(completed.result, false)
+    return finish([completed], options, own, completed.result)
   }
   const specs = function* () {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
   }
-  const { failed, runs, inconclusive, coverage, interrupted } = await sweep({
+  const tally = new Tally()
+  const { failed, coverage, interrupted } = await sweep({
     specs: specs(),
     ...(seeds === undefined ? {} : { of: seeds }),
     what: 'seeds',
     untilFail,
-    onRun: (completed) => show(completed, json),
+    onRun(completed) {
+      tally.add('seeds', completed.result)
+      show(completed, json)
+    },
   })
   await reportCoverage(options, coverage)
-  // Seeds are samples, and a fault need not act in each of them.
-  return finish(failed, options, own, { interrupted, inconclusive: inconclusive === runs })
+  const assessment = tally.assess(interrupted ? [interruption] : [])
+  showAssessment(assessment, json)
+  return finish(failed, options, own, { ...assessment, interrupted })
+}
+
+const interruption = unmeasured('the rest of the search, which was interrupted')
+
+const exitCodeOf: Readonly<Record<Outcome, number>> = {
+  passed: exitCodes.ok,
+  failed: exitCodes.failed,
+  inconclusive: exitCodes.inconclusive,
 }
 
 function refuse(option: string, why: string): never {
@@ -192,28 +207,29 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const kinds = new Set(all.map(({ kind }) => kind)).size
   const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
   process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
-  const counts = new Map<string, { points: number; failed: number; never: number }>()
+  const tally = new Tally()
   const byStrategy = new Map(points.map((point) => [`directed:${point.number}`, point]))
-  const { failed, inconclusive, coverage, interrupted } = await sweep({
+  const { failed, runs, coverage, interrupted } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),
     of: points.length,
     what: 'points',
     untilFail,
     onRun(completed) {
-      const { ok, inconclusive = false } = completed.result
-      const pattern = byStrategy.get(completed.spec.strategy ?? '')?.pattern ?? ''
-      const count = counts.get(pattern) ?? { points: 0, failed: 0, never: 0 }
-      counts.set(pattern, { points: count.points + 1, failed: count.failed + (ok ? 0 : 1), never: count.never + (inconclusive ? 1 : 0) })
+      tally.add(`${byStrategy.get(completed.spec.strategy ?? '')?.pattern} points`, completed.result)
       if (isNotable(completed.result) || completed.result.warnings || json) show(completed, json)
     },
   })
-  const rows = [...counts].map(([pattern, count]) => [pattern, `${count.points}`, `${count.failed}`, `${count.never}`])
+  const rows = [...tally.groups].map(([group, count]) => [
+    group.replace(/ points$/, ''),
+    `${count.runs}`,
+    `${count.failed}`,
+    `${count.inconclusive}`,
+  ])
   process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await reportCoverage(options, coverage)
-  if (points.length < all.length)
-    process.stderr.write(`Not checked: ${all.length - points.length} of ${all.length} points. Raise --points to run them.\n`)
-  // Points are derived from one run, and some never trigger even on a correct system. Each of those has been printed.
-  return finish(failed, options, own, { interrupted, inconclusive: inconclusive === points.length })
+  const assessment = tally.assess([...pointsLeft(runs, all.length), ...(interrupted ? [interruption] : [])])
+  showAssessment(assessment, json)
+  return finish(failed, options, own, { ...assessment, interrupted })
 }
 
 /** Visits every state of a system that declares its faults. */
@@ -221,15 +237,23 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
   const { json = false, depth, states } = options
   if (options.orders !== undefined) refuse('orders', 'the model checker counts states; use --states')
   if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
-  const { outcome, summary, covered, counterexample } = await checker.exhaust(spec, { depth, states }, { turn: nextTurn })
+  const {
+    outcome,
+    checked = [],
+    notChecked = [],
+    summary,
+    covered,
+    counterexample,
+  } = await checker.exhaust(spec, { depth, states }, { turn: nextTurn })
   process.stderr.write(`${summary}\n`)
   if (counterexample) {
     show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
     return exitCodes.failed
   }
   const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
-  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, summary, covered })}\n`)
-  return outcome === 'passed' ? exitCodes.ok : exitCodes.inconclusive
+  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered })}\n`)
+  else showAssessment({ outcome, checked, notChecked }, false)
+  return exitCodeOf[outcome]
 }
 
 /** One run for each interleaving of a small scenario. */
@@ -237,25 +261,26 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
   const { exhaust } = await import('../../sim/exhaustive.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
   if (options.states !== undefined) refuse('states', 'it requires a system that sets `faults`')
+  if (spec.plan?.steps.length) refuse('plan', '--strategy exhaustive injects no faults')
+  if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
   if (spec.skip) refuse('skip-faults', 'with --strategy exhaustive it requires a system that sets `faults`')
   const { failed, ...found } = await exhaust(
-    { scenario, seed: spec.seed, mutants: spec.mutants, depth, ...(ordersMax === undefined ? {} : { ordersMax }) },
+    { scenario, seed: spec.seed, mutants: spec.mutants, depth: options.depth, ordersMax },
     { turn: nextTurn },
   )
-  const { orders, complete, cutShort, unchecked } = found
+  const { orders, complete, cutShort } = found
   const whole = cutShort ? `the first ${depth} scheduling decisions` : 'the whole run'
   process.stderr.write(
     `Ran ${orders} interleavings (${complete ? `complete search of ${whole}` : `partial search of ${whole}`}): ${failed ? 'one failed' : 'none failed'}\n`,
   )
   if (!failed) {
-    for (const line of json ? [JSON.stringify(found)] : remarksOn(found)) process.stdout.write(`${line}\n`)
+    for (const line of json ? [JSON.stringify(found)] : remarksOn({ ...found, unchecked: [] })) process.stdout.write(`${line}\n`)
     if (scenario.skippable)
       process.stderr.write(
         'Only events within 5 ms of each other were reordered. Set `faults` in the system to search all orders and faults.\n',
       )
-    if (!complete)
-      process.stderr.write('Not checked: the remaining interleavings. Lower --depth or raise --orders to complete the search.\n')
-    return unchecked ? exitCodes.inconclusive : exitCodes.ok
+    if (!json) showAssessment(found, false)
+    return exitCodeOf[found.outcome]
   }
   // Run the failure again exactly as the printed replay command would.
   const { planWithoutFaults } = await import('../../sim/exhaustive.js')
@@ -270,7 +295,7 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
       `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
     )
   show(completed, json)
-  return finish([completed], options, scenario, { inconclusive: false })
+  return finish([completed], options, scenario, found)
 }
 
 /** Returns the exit code. With --shrink, it first minimizes the first failure. */
@@ -278,13 +303,12 @@ async function finish(
   completed: readonly CompletedRun[],
   { json = false, shrink = false }: SimOptions,
   own: Scenario | undefined,
-  { interrupted = false, inconclusive }: { readonly interrupted?: boolean; readonly inconclusive: boolean },
+  { interrupted = false, outcome }: { readonly interrupted?: boolean; readonly outcome: Outcome },
 ): Promise<number> {
   const first = completed.find(({ result }) => !result.ok)
   if (!first && interrupted) return 128 + constants.signals.SIGINT
-  if (!first) return inconclusive ? exitCodes.inconclusive : exitCodes.ok
-  if (shrink) await showShrunk(first, own, json)
-  return exitCodes.failed
+  if (first && shrink) await showShrunk(first, own, json)
+  return exitCodeOf[outcome]
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {

@@ -59,7 +59,9 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
     invariants: [...kubernetesInvariants, ...invariants, ...(reference ? [sameEndState(reference, whole)] : [])],
   })
   let lastChangeAt = 0
+  let changes = 0
   observeObjects(sim, (event) => {
+    changes++
     recordViolations(sim, monitor.observe(event))
     if (isUnmasked(event, whole)) lastChangeAt = clock.monotonic()
   })
@@ -81,6 +83,17 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   if (mustBecomeIdle || directed) await awaitIdle(sim, monitor, () => lastChangeAt)
   recordViolations(sim, monitor.finish())
   mustHold(monitor.violations)
+  options.onMeasured?.({
+    measured: changes,
+    met: `the Kubernetes invariants, on ${changes} changes in the store`,
+    unmet: 'The invariants saw no change in the store',
+  })
+  if (reference)
+    options.onMeasured?.({
+      measured: reference.length,
+      met: 'the final state, against the run without faults',
+      unmet: 'The run without faults left no object to compare',
+    })
   onEnd?.(monitor.cluster.everything())
 }
 

@@ -2,6 +2,7 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
+import type { Obligation } from '../../base/obligations.js'
 import { describeViolation, type Violation } from '../../chaos/invariants/violation.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { RandomPlanOptions } from '../../chaos/plan/random-plan.js'
@@ -30,6 +31,8 @@ export interface ScenarioOptions {
   readonly onChecked?: (operations: number) => void
   /** Called for what could not be injected or observed. It makes the run inconclusive. */
   readonly onUnchecked?: (reason: string) => void
+  /** Called with what the scenario had to measure, and how much it did. */
+  readonly onMeasured?: (obligation: Obligation) => void
   /** Called with the final objects, once the cluster is idle. */
   readonly onEnd?: (objects: readonly KubeObject[]) => void
   /** The numbers of the scenario's own faults to leave out, from 1. */

@@ -43,7 +43,7 @@ export const store: Scenario = {
   description: 'runs store clients under random faults; checks linearizability, watch guarantees and Raft invariants',
   topology: 'store',
   settings: storeOf,
-  async run(sim, { seed, plan: given, draw = randomPlan, onPlan, onResult, onChecked, onUnchecked }) {
+  async run(sim, { seed, plan: given, draw = randomPlan, onPlan, onResult, onChecked, onUnchecked, onMeasured }) {
     const { context, faultTarget } = sim
     const recorder = createHistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>(() => context.clock.monotonic())
     const members = watchMembers(sim)
@@ -75,6 +75,10 @@ export const store: Scenario = {
     const checked = checkStoreHistory(history, { stepsMax: stepsOfSearchMax })
     onChecked?.(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
     if (checked.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
+    else {
+      const measured = history.operations.filter(({ outcome }) => outcome === 'ok').length
+      onMeasured?.({ measured, met: `linearizability of ${measured} successful operations`, unmet: 'No client operation succeeded' })
+    }
     for (const violation of sortedByTime(checked.violations)) sim.violated(violation)
     mustHold([...members.violations, ...checked.violations])
     await Promise.race([storeMustServe(sim, await pickMinority(sim, seed, fewestVoters(members))), members.broken])

@@ -48,6 +48,8 @@ export interface Exploration {
   readonly runs: number
   /** Whether any run had more than `depth` decisions. */
   readonly cutShort: boolean
+  /** The number of leading decisions whose schedules had all run before the last call to `next`. */
+  readonly covered: number
 }
 
 /** Selects the indexes of the candidates to branch on. */
@@ -60,8 +62,9 @@ export type Among = (candidates: readonly Candidate[]) => readonly number[]
 export const ofOneActor: Among = (candidates) => candidates.flatMap(({ actor }, at) => (actor === candidates[0]?.actor ? [at] : []))
 
 /**
- * Enumerates, depth first, all schedules of the first `depth` decisions that `counts` accepts. The first run is in time order. Each run
- * must finish before the next call to `next`.
+ * Enumerates all schedules of the first `depth` decisions that `counts` accepts: those of the first decision, then those of the first two,
+ * and so on, so that a search that ends early is complete to some depth. The first run is in time order. Each run must finish before the
+ * next call to `next`.
  */
 export function createExploration({
   depth,
@@ -74,8 +77,9 @@ export function createExploration({
   readonly counts?: (candidates: readonly Candidate[]) => boolean
   readonly among?: Among
 }): Exploration {
-  /** The choices of the last run, each with its number of alternatives. */
-  let path: { choice: number; of: number }[] | undefined
+  /** The untried prefixes of choices, by length. A run continues in time order after its prefix. */
+  const untried: (number[][] | undefined)[] = [[[]]]
+  let length = 0
   let runs = 0
   let cutShort = false
   return {
@@ -85,17 +89,14 @@ export function createExploration({
     get cutShort() {
       return cutShort
     },
+    get covered() {
+      return Math.max(0, length - 1)
+    },
     next() {
-      if (path) {
-        // Backtrack to the deepest decision that has an untried alternative.
-        while (path.length > 0 && (path.at(-1)?.choice ?? 0) + 1 >= (path.at(-1)?.of ?? 0)) path.pop()
-        const last = path.at(-1)
-        if (!last) return undefined
-        last.choice++
-      }
+      while (length < untried.length && !untried[length]?.length) length++
+      const taken = untried[length]?.pop()
+      if (!taken) return undefined
       runs++
-      const taken = path ?? []
-      path = taken
       let at = 0
       return {
         windowMs,
@@ -109,8 +110,10 @@ export function createExploration({
               return 0
             }
             const known = taken[at++]
-            if (known) return open[Math.min(known.choice, open.length - 1)] ?? 0
-            taken.push({ choice: 0, of: open.length })
+            if (known !== undefined) return open[Math.min(known, open.length - 1)] ?? 0
+            const alike = (untried[at] ??= [])
+            for (let choice = 1; choice < open.length; choice++) alike.push([...taken, choice])
+            taken.push(0)
             return 0
           },
         },

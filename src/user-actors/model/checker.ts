@@ -4,6 +4,7 @@ import type { Crash } from '../../sim/crash-watch.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
 import type { CheckedScenario, RunResult, RunSpec } from '../../sim/run.js'
 import type { RunEnvironment } from '../../sim/run-scenario.js'
+import { assessRun } from '../../sim/tally.js'
 import type { SystemDefinition } from '../types.js'
 import { exhaustModel } from './check.js'
 import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
@@ -91,7 +92,7 @@ function resultOf(position: Position, { seed, schedule }: RunSpec, scenario: str
     ...(world.crashes.length > 0 && { crashes: tally(world.crashes) }),
     ...(world.warnings.length > 0 && { warnings: world.warnings }),
     ...(world.asked.length > 0 && { injected: world.asked }),
-    ...(verdict?.outcome === 'inconclusive' && { inconclusive: true, unchecked: [message] }),
+    ...assessRun({ ok, message }, [{ measured: verdict?.outcome === 'inconclusive' ? 0 : 1, met: `${steps} steps`, unmet: message }]),
     // The steps of a random run are too many to be worth reading.
     ...(!ok && schedule !== undefined && { steps: stepViews(position).map(({ text }) => text) }),
   }
