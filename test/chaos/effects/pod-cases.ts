@@ -1,9 +1,11 @@
 /** Run by pods.test.ts, as root and as an ordinary user: the rows of pod-rows.ts, and faults that end before they are healed. */
 import t from 'tap'
+import { PodInjection } from '../../../src/chaos/pods/pod-injection.js'
 import { openImageStore } from '../../../src/index.js'
 import { startCluster, until } from '../../support/cluster.js'
 import { eventually, nodePortService } from '../../support/network-cluster.js'
-import { pod } from '../support.js'
+import { programsOf } from '../../support/troupe.js'
+import { pod, workload } from '../support.js'
 import { podRows } from './pod-rows.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
@@ -77,3 +79,115 @@ for (const [type, variants] of Object.entries(podRows))
       await until('the effect is gone', async () => !row.sees.test(await observe()), 30_000)
     })
   }
+
+/** Injects a fault, and resolves with the Injection that a plan's verdict is built on. */
+async function inject(fault): Promise<PodInjection> {
+  const { start } = PodInjection.prototype
+  let injection: PodInjection | undefined
+  PodInjection.prototype.start = function () {
+    injection = this
+    start.call(this)
+  }
+  await chaos.inject(fault).finally(() => Object.assign(PodInjection.prototype, { start }))
+  return injection
+}
+
+async function lapseOf(injection) {
+  await until(`${injection.fault.type} ends`, () => injection.measure().then(() => injection.lapses().length > 0), 100_000)
+  await chaos.heal(injection.id)
+  return { ...injection.lapses()[0], hits: injection.hits() }
+}
+
+/** Injects a fault of each mechanism, and gives each one hit. */
+async function injectAll(name) {
+  const faults = [
+    { type: 'pod-partition', externalTargets: [`${other}:53`] },
+    { type: 'pod-traffic', delay: { latency: 1 }, externalTargets: [peer] },
+    { type: 'pod-http', target: 'Request', port: 80, abort: true },
+    ...(has.tracer ? [{ type: 'pod-io-error', volumePath: '/data', methods: ['mkdir'] }] : []),
+  ]
+  const injections = []
+  for (const fault of faults) injections.push(await inject({ ...fault, ...named(name) }))
+  await sh(name, 'nslookup -type=a -retry=1 -timeout=1 a.test $OTHER; ping -c 1 $PEER; wget -qO- $OTHER; mkdir /data/a')
+  return injections
+}
+
+async function assertEnded(t, injections, expected) {
+  for (const injection of injections) t.match(await lapseOf(injection), { ...expected, hits: 1 }, injection.fault.type)
+}
+
+test('pod-http resets an outgoing connection from before the fault', async (t) => {
+  const reply = sh('victim', `(until rm /data/go 2>/dev/null; do sleep 0.1; done; printf 'GET /name HTTP/1.0\\r\\n\\r\\n') | nc $PEER 80`)
+  await until('it is connected', async () => /:0050 01 /.test(await sh('victim', 'cat /proc/net/tcp')), 100_000)
+  const { id } = await chaos.inject({ type: 'pod-http', target: 'Request', port: 80, abort: true, ...named('victim') })
+  await sh('victim', 'touch /data/go')
+  t.notMatch(await reply, /peer/)
+  await chaos.heal(id)
+})
+
+test('ends: a container restart ends only stress, and a deletion ends the rest without losing their hits', async (t) => {
+  await start('short')
+  const injections = await injectAll('short')
+  const stress = has.cgroups && (await inject({ type: 'pod-stress', stressors: { cpu: { load: 1 } }, ...named('short') }))
+  await chaos.inject({ type: 'container-kill', containerNames: ['app'], ...named('short') })
+  await waitFor('short', ({ status }) => status.containerStatuses[0].restartCount === 1)
+  if (stress) t.match(await lapseOf(stress), { reason: /container ended|worker was killed/, isComplete: undefined })
+  for (const injection of injections) t.same([await injection.measure(), injection.lapses()], [1, []])
+  const failure = await inject({ type: 'pod-failure', ...named('short') })
+  await client.delete('pod/short')
+  await assertEnded(t, injections, { target: 'default/short', reason: /deleted|sandbox/ })
+  t.match(await lapseOf(failure), { reason: 'the pod was deleted' })
+})
+
+test('ends: a replica in its grace period, and a partition from it', async (t) => {
+  await cluster.apply(workload('ReplicaSet', 'web', 1, { ...serverSpec, terminationGracePeriodSeconds: 300 }))
+  await cluster.waitFor('replicaset/web', ({ status }) => status?.readyReplicas === 1, { timeoutMs: 200_000 })
+  const web = { selector: { labelSelectors: { app: 'web' } } }
+  const own = await inject({ type: 'pod-partition', ...web })
+  const replica = own.actors[0].split('/')[1]
+  const fromOne = await inject({ type: 'pod-partition', ...named('victim'), target: web })
+  const fromTwo = await inject({ type: 'pod-partition', ...named('victim'), target: named(replica, 'peer') })
+  const kill = async () => (await inject({ type: 'pod-kill', gracePeriod: 300, ...named(replica) })).hits()
+  t.same([await kill(), await kill()], [1, 0], 'deleting it again does nothing')
+  t.match(await lapseOf(own), { reason: 'the pod was deleted' })
+  t.match(await lapseOf(fromOne), { target: 'default/victim', reason: `its last peer, default/${replica}, was deleted` })
+  await chaos.heal(fromTwo.id)
+  t.same(fromTwo.lapses(), [])
+})
+
+test('ends: containers that are not restarted', async (t) => {
+  const containers = [
+    server,
+    container('second', 'sleep 999'),
+    { ...container('small', 'sleep 999'), resources: { limits: { memory: '32Mi' } } },
+  ]
+  await start('once', { containers, restartPolicy: 'Never' })
+  if (has.tracer) {
+    const skew = await inject({ type: 'pod-clock-skew', timeOffset: '1h', ...named('once') })
+    await chaos.inject({ type: 'container-kill', containerNames: ['app'], ...named('once') })
+    t.match(await lapseOf(skew), { reason: 'the pod no longer runs the container' })
+  }
+  if (has.cgroups) {
+    const stress = await inject({
+      type: 'pod-stress',
+      stressors: { memory: { size: '64MB' } },
+      containerNames: ['small'],
+      ...named('once'),
+    })
+    t.match(await lapseOf(stress), { reason: 'the container ran out of memory', isComplete: true, hits: 1 })
+  }
+  t.match(await lapseOf(await inject({ type: 'pod-failure', ...named('once') })), { reason: 'the pod terminated', isComplete: true })
+})
+
+test('ends: the node stops, and then the runtime server', async (t) => {
+  const injections = await injectAll('victim')
+  const { id } = await chaos.inject({ type: 'node-stop', nodes: '*' })
+  await assertEnded(t, injections, { reason: "the pod's sandbox was stopped" })
+  await chaos.heal(id)
+  await start('last')
+  const partition = await inject({ type: 'pod-partition', ...named('last') })
+  await sh('last', 'ping -c 1 -W 1 $SERVICE')
+  await partition.measure()
+  process.kill(programsOf(process.pid).findLast(({ command }) => command.includes('oci/server')).pid, 'SIGKILL')
+  await assertEnded(t, [partition], { reason: 'the runtime server ended' })
+})
