@@ -5,6 +5,7 @@ import type { Operation } from '../chaos/history.js'
 import { type Counterexample, checkLinearizable } from '../chaos/invariants/linearizable.js'
 import type { Model } from '../chaos/invariants/model.js'
 import { check } from './definition.js'
+import type { OperationView } from './model/protocol.js'
 import type { SequentialSpec, System } from './types.js'
 import { canonical } from './values.js'
 
@@ -12,6 +13,15 @@ export interface OperationLog {
   readonly record: System['record']
   /** Throws 'NotLinearizable'. */
   check(onUnchecked: (reason: string) => void): void
+}
+
+export class NotLinearizable extends CodedError {
+  readonly operations: readonly OperationView[]
+
+  constructor(operations: readonly Operation[], counterexample: Counterexample<unknown, unknown>) {
+    super('NotLinearizable', explain(counterexample))
+    this.operations = operations.map((operation) => viewOf(operation, counterexample))
+  }
 }
 
 export function createOperationLog(spec: SequentialSpec | undefined): OperationLog {
@@ -33,7 +43,7 @@ export function createOperationLog(spec: SequentialSpec | undefined): OperationL
       if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked('Linearizability: no recorded operation returned')
       const result = checkLinearizable(modelOf(spec), operations)
       if (result.verdict === 'unknown') onUnchecked(`Linearizability: the search gave up after ${result.steps} steps`)
-      if (result.verdict === 'illegal') throw new CodedError('NotLinearizable', explain(result.counterexample))
+      if (result.verdict === 'illegal') throw new NotLinearizable(operations, result.counterexample)
     },
   }
 }
@@ -66,4 +76,17 @@ function explain({ prefix, unplaced, state }: Counterexample<unknown, unknown>):
         `  ${canonical(operation.input)} returned ${canonical(operation.output)}, expected ${canonical(expected)}`,
     ),
   ].join('\n')
+}
+
+function viewOf({ input, output, call, return: end }: Operation, { prefix, unplaced }: Counterexample<unknown, unknown>): OperationView {
+  const place = prefix.findIndex((one) => one.call === call) + 1
+  const misfit = unplaced.find(({ operation }) => operation.call === call)
+  return {
+    input: canonical(input),
+    call,
+    ...(end !== undefined && { return: end }),
+    ...(output !== undefined && { output: canonical(output) }),
+    ...(place > 0 && { place }),
+    ...(misfit && { expected: canonical(misfit.expected) }),
+  }
 }

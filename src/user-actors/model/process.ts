@@ -4,7 +4,7 @@
  */
 
 import type { Clock, Timer } from '../../base/clock.js'
-import { CodedError, codeOf, fromWire, messageOf, toWire, type WireError } from '../../base/errors.js'
+import { CodedError, fromWire, messageOf, toWire, type WireError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { createLogger, type LogRecord } from '../../base/log.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
@@ -19,6 +19,7 @@ import { epochMs } from '../../sim/timeline.js'
 import { startWorker, type WorkerContext } from '../behaviour.js'
 import { role, scenarioName } from '../definition.js'
 import { faultNumberOf } from '../faults.js'
+import { NotLinearizable } from '../operations.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
@@ -130,8 +131,9 @@ export class Process {
   crash(error: unknown): void {
     const message = messageOf(error)
     const programmingError = programmingErrorOf(error)
-    const property = codeOf(error) === 'NotLinearizable' ? 'linearizable' : scenarioName
-    if (this.#name === scenarioName) this.emit({ type: 'failed', verdict: { outcome: 'failed', property, message } })
+    const broken =
+      error instanceof NotLinearizable ? { property: 'linearizable', operations: error.operations } : { property: scenarioName }
+    if (this.#name === scenarioName) this.emit({ type: 'failed', verdict: { outcome: 'failed', ...broken, message } })
     else this.emit({ type: 'exit', reason: { type: 'crashed', message, ...(programmingError && { programmingError }) } })
   }
 

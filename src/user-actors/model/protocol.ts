@@ -37,11 +37,26 @@ export interface ActorView {
   readonly changed: readonly string[]
 }
 
+/** An operation of a history that is not linearizable. Values are JSON text, and `call` and `return` number the history's events. */
+export interface OperationView {
+  readonly input: string
+  readonly call: number
+  /** Absent if it failed or did not return. */
+  readonly return?: number
+  readonly output?: string
+  /** Its place in the longest valid order, from 1. */
+  readonly place?: number
+  /** Set if it could have come next in that order, had it returned this. */
+  readonly expected?: string
+}
+
 export interface Verdict {
   readonly outcome: 'passed' | 'failed' | 'inconclusive'
   /** The property that failed, such as an invariant's name. Empty otherwise. */
   readonly property: string
   readonly message: string
+  /** Set if the property is 'linearizable'. */
+  readonly operations?: readonly OperationView[]
 }
 
 /** A run, up to some step. */
