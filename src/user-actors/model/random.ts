@@ -1,35 +1,124 @@
 /**
- * Runs a model with random choices. As in swarm testing, each run first draws its own settings: how often it uses each kind of fault, and
- * how it orders messages. Most bugs need one message to be kept back for long, which uniform choices seldom do.
+ * Runs a model with random choices. As in swarm testing, each run first draws its own settings: how often it uses each kind of fault, how long
+ * faults last, and how it orders messages. Most bugs need a message or an actor to be kept back for long, which uniform choices seldom do.
  */
+
 import { createRandom, type Random } from '../../base/random.js'
 import { checkSignal } from '../definition.js'
-import type { Choice } from './choices.js'
+import { type Choice, isBetweenActors } from './choices.js'
 import type { Model, Position } from './model.js'
+import { isChange, isOrigin, type Pace, paceOf } from './pace.js'
 import { type Budget, type FaultKind, faultKinds } from './protocol.js'
 
 /** The chance that a step ignores the priorities, so that a loop of messages cannot starve the others. */
 const fairness = 0.02
 
+/** The rates of faults suit a run of this many steps. In a longer one they would spend the budget at its start. */
+const stepsTypical = 40
+/** The number of recent messages that show which actor is the busiest. */
+const recentMessages = 12
+
 export async function runAtRandom(model: Model, from: Position, seed: string): Promise<Position> {
   const random = createRandom(`model/${seed}`)
-  const rates = ratesOf(from.world.budget, random)
+  const hasFaults = faultKinds.some((kind) => from.world.budget[kind] > 0)
+  const faults = hasFaults ? new FaultPicker(from.world.budget, await paceOf(model), random) : undefined
+  const isHeld = holds(random)
   const restartsAtOnce = random.chance(0.7)
   const priorityOf = priorities(random)
   const choose = (position: Position): Choice => {
-    const [first] = position.choices
-    if (restartsAtOnce && first?.type === 'restart') return first
     const free = position.choices.filter(({ cost }) => !cost)
-    return faultAt(position, rates, random) ?? (random.chance(fairness) ? random.pick(free) : highest(free, priorityOf))
+    const released = free.filter((choice) => !isHeld(choice, position))
+    const open = released.length > 0 ? released : free
+    if (restartsAtOnce && open[0]?.type === 'restart') return open[0]
+    return faults?.pick(position) ?? (random.chance(fairness) ? random.pick(open) : highest(open, priorityOf))
   }
   let position = from
   while (!position.verdict) {
     checkSignal(model.options.signal)
     const next = await model.take(position, choose(position))
-    const cuts = next.verdict || !random.chance(rates.crashes / 3) ? [] : model.interruptions(next)
+    const cuts = !next.verdict && faults?.interrupts(next) ? model.interruptions(next) : []
     position = cuts.length > 0 ? await model.take(position, random.pick(cuts)) : next
   }
   return position
+}
+
+/** Draws a length for each partition, downtime and late message. Returns whether a choice would end one of them before that. */
+function holds(random: Random): (choice: Choice, position: Position) => boolean {
+  const chance = random.pick([0, 0.5, 0.9, 1])
+  const ends = new Map<unknown, number>()
+  return ({ type, actor, flight }, { world: { now, partition, slots } }) => {
+    const restart = type === 'restart' ? slots.find(({ name }) => name === actor)?.restart : undefined
+    const fault = type === 'heal' ? partition : flight?.late ? flight : restart
+    if (!fault) return false
+    if (!ends.has(fault)) {
+      const share = random.chance(chance) ? random.pick([random.float() ** 3, random.float(), random.float(), 1]) : 0
+      ends.set(fault, now + share * (fault.by - now))
+    }
+    return now < (ends.get(fault) as number)
+  }
+}
+
+class FaultPicker {
+  readonly #random: Random
+  readonly #rates: Budget
+  /** Scales the rates at a position. */
+  readonly #weightOf: (position: Position) => number
+  /** The chance that the end of a fault brings the next, before the system has recovered. */
+  readonly #followUp: number
+  /** The chance that an outage hits the busiest actor, which is often a leader. */
+  readonly #aim: number
+
+  constructor(budget: Budget, { steps, changes, origins }: Pace, random: Random) {
+    const isLong = steps > stepsTypical
+    const evenly = () => stepsTypical / steps
+    const atChanges = (position: Position) => (isChange(position) ? Math.min(2, stepsTypical / changes) : 0)
+    const atOrigins = (position: Position) => (isOrigin(position) ? Math.min(3, stepsTypical / origins) : 0)
+    this.#random = random
+    this.#rates = ratesOf(budget, random)
+    this.#weightOf = isLong
+      ? random.pick([() => 1, evenly, () => evenly() / 3, changes > 3 ? atChanges : evenly, origins > 0 ? atOrigins : evenly])
+      : () => 1
+    this.#followUp = random.pick(isLong ? [0, 0.5, 1] : [0, 0, 0, 0.5])
+    this.#aim = random.pick(isLong ? [0, 0.5, 0.9] : [0])
+  }
+
+  interrupts(position: Position): boolean {
+    return this.#random.chance((this.#rates.crashes * this.#weightOf(position)) / 3)
+  }
+
+  pick(position: Position): Choice | undefined {
+    const { choices, choice: last, world } = position
+    const random = this.#random
+    const follows = (last?.type === 'heal' || last?.type === 'restart') && random.chance(this.#followUp)
+    // Such a run saves its next outage for the end of this one.
+    const saves = this.#followUp === 1 && (world.partition || world.slots.some(({ restart }) => restart))
+    const weight = this.#weightOf(position)
+    const isDrawn = (kind: FaultKind): boolean =>
+      isOutage(kind) && (follows || saves) ? follows : random.chance(this.#rates[kind] * weight)
+    const kind = random.pick(faultKinds.filter((one) => isDrawn(one) && choices.some(({ cost }) => cost === one)))
+    if (!kind) return undefined
+    const all = choices.filter(({ cost }) => cost === kind)
+    const hitting = (name: string | undefined) => all.filter(({ actor, side }) => (side ? side.includes(name ?? '') : actor === name))
+    if (isOutage(kind) && random.chance(this.#aim)) return random.pick(hitting(busiest(position))) ?? random.pick(all)
+    // Any other actor could as well have crashed after its own last step.
+    return random.pick(kind === 'crashes' && !follows && random.chance(0.85) ? hitting(last?.actor) : all)
+  }
+}
+
+const isOutage = (kind: FaultKind): boolean => kind === 'partitions' || kind === 'crashes'
+
+/** The actor that has lately sent and received the most messages. */
+function busiest(position: Position): string | undefined {
+  const counts = new Map<string, number>()
+  let seen = 0
+  for (let one: Position | undefined = position; one && seen < recentMessages; one = one.previous)
+    for (const event of one.events) {
+      if (!('message' in event) || !isBetweenActors(event.message)) continue
+      const name = event.type === 'sent' ? event.message.from : event.message.to
+      counts.set(name, (counts.get(name) ?? 0) + 1)
+      seen++
+    }
+  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0]
 }
 
 /** The chance of each fault at each step. One kind can hide another's bug, so the more kinds there are, the more often each is off. */
@@ -38,14 +127,6 @@ function ratesOf(budget: Budget, random: Random): Budget {
   const rateOf = (kind: FaultKind): number =>
     random.chance(kind === 'crashes' ? 0.1 : off) ? 0 : random.pick([0.01, 0.04, 0.08, 0.12, 0.25])
   return Object.fromEntries(faultKinds.map((kind) => [kind, rateOf(kind)])) as Budget
-}
-
-function faultAt({ choices, choice: last }: Position, rates: Budget, random: Random): Choice | undefined {
-  const kinds = faultKinds.filter((kind) => random.chance(rates[kind]) && choices.some(({ cost }) => cost === kind))
-  const kind = random.pick(kinds)
-  // Any other actor could as well have crashed after its own last step.
-  const isAimed = kind === 'crashes' && random.chance(0.85)
-  return random.pick(choices.filter(({ cost, actor }) => cost && cost === kind && (!isAimed || actor === last?.actor)))
 }
 
 /** A run gives a lasting priority to each message, or to each kind of message on a link, or it makes a few links slow. */
@@ -58,6 +139,7 @@ function priorities(random: Random): (choice: Choice) => number {
   }
   return ({ type, flight }) => {
     if (type === 'restart' || type === 'heal') return random.float() * random.float()
+    if (type === 'extend') return 3 * random.float()
     if (!flight) return random.float()
     if (mode === 'link') return random.float() * (lasting(flight.message.link) < 0.2 ? 0.01 : 1)
     // A duplicate has the serial number of its original, and should not follow it at once.

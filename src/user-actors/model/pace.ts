@@ -1,0 +1,35 @@
+/** Measures a system's run without faults, so that random runs can spread their faults over its whole length. */
+
+import type { SystemDefinition } from '../types.js'
+import { isBetweenActors } from './choices.js'
+import { type Model, type Position, pathTo, withModel } from './model.js'
+import { complete } from './runs.js'
+
+export interface Pace {
+  readonly steps: number
+  /** The steps that changed an actor's state. */
+  readonly changes: number
+  /** The changes that no other actor caused. */
+  readonly origins: number
+}
+
+const known = new WeakMap<SystemDefinition, Pace>()
+
+/** Whether the last step changed what an actor stores or exposes, as a heartbeat usually does not. */
+export const isChange = ({ world, previous }: Position): boolean =>
+  world.slots.some(({ snapshot }, i) => snapshot.text !== previous?.world.slots[i]?.snapshot.text)
+
+/** Whether a timer or the scenario has just changed an actor's state. The other actors do not know of that yet. */
+export const isOrigin = (position: Position): boolean =>
+  position.choice !== undefined && !(position.choice.flight && isBetweenActors(position.choice.flight.message)) && isChange(position)
+
+/** The same for every seed. */
+export async function paceOf({ definition, options: { turn, signal, rejectionScope } }: Model): Promise<Pace> {
+  const measure = async (model: Model): Promise<Pace> => {
+    const path = pathTo(await complete(model, await model.start()))
+    return { steps: path.length, changes: path.filter(isChange).length, origins: path.filter(isOrigin).length }
+  }
+  const pace = known.get(definition) ?? (await withModel(definition, { seed: '1', turn, signal, rejectionScope }, measure))
+  known.set(definition, pace)
+  return pace
+}
