@@ -1,17 +1,20 @@
-/** Run by pods.test.ts, as root and as an ordinary user: the rows of pod-rows.ts, and faults that end before they are healed. */
+/** Run by pods.test.ts, as root and as an ordinary user: the pod and node rows, and faults that end before they are healed. */
 import t from 'tap'
 import { PodInjection } from '../../../src/chaos/pods/pod-injection.js'
 import { openImageStore } from '../../../src/index.js'
+import { loopObstacle } from '../../../src/kernel/drivers/loop-support.js'
 import { startCluster, until } from '../../support/cluster.js'
 import { eventually, nodePortService } from '../../support/network-cluster.js'
 import { programsOf } from '../../support/troupe.js'
+import { outputOf } from '../power-support.js'
 import { pod, workload } from '../support.js'
+import { nodeRows } from './node-rows.js'
 import { podRows } from './pod-rows.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, replicas: 1 })
 const { client, chaos } = cluster
-const has = { cgroups: process.getuid() === 0, tracer: process.arch === 'x64' }
+const has = { loop: !loopObstacle(), cgroups: process.getuid() === 0, tracer: process.arch === 'x64' }
 const test = (name, body) => t.test(name, { timeout: 300_000 }, body)
 const waitFor = (name, condition) => cluster.waitFor(`pod/${name}`, condition, { timeoutMs: 200_000 })
 const named = (...names) => ({ selector: { pods: { default: names } } })
@@ -191,3 +194,25 @@ test('ends: the node stops, and then the runtime server', async (t) => {
   process.kill(programsOf(process.pid).findLast(({ command }) => command.includes('oci/server')).pid, 'SIGKILL')
   await assertEnded(t, [partition], { reason: 'the runtime server ended' })
 })
+
+// These come last, because they remove the other pods.
+for (const [type, variants] of Object.entries(nodeRows))
+  for (const [variant, row] of Object.entries(variants)) {
+    if (row.needs && !has[row.needs]) continue
+    test(`${type}: ${variant}`, async (t) => {
+      const fault = { type, nodes: 'node-1' }
+      await cluster.reset()
+      if (row.objects) await cluster.apply(row.objects)
+      const stop = row.idleIfStopped && (await chaos.inject(fault))
+      const idle = await run(fault, 100, (event) => stop && event.type === 'injected' && void chaos.heal(stop.id))
+      t.same(summaryOf(idle), ['inconclusive', false, false], 'with nothing to act on')
+
+      await start('victim', { volumes: [{ name: 'data', ...row.volume }] })
+      await sh('victim', row.before)
+      const busy = await run(fault, 100)
+      t.same([busy.verdict.outcome, busy.steps[0].hits], ['passed', 1], 'with something to act on', { reasons: busy.verdict.reasons })
+      t.match(await outputOf(cluster, 'victim', row.busy), row.sees)
+      await client.delete('pod/victim', { gracePeriodSeconds: 1 })
+      await until('its volume is unmounted', async () => (await client.list('pods')).length === 0)
+    })
+  }
