@@ -5,7 +5,8 @@
 
 import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
-import type { EffectReport, PodEffect } from '../base/pod-effects.js'
+import type { EarlyEnd, EffectReport, PodEffect } from '../base/pod-effects.js'
+import type { Random } from '../base/random.js'
 import { type Client, createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
@@ -56,6 +57,22 @@ export interface PodAccess {
   exec(pod: Pod, container: string, command: readonly string[], options: ProgramOptions): Promise<number>
   /** Resolves with the HTTP status, or with 0 if the request has no path. */
   request(request: ServiceRequest, signal: AbortSignal): Promise<number>
+}
+
+export interface InjectOptions {
+  readonly id: string
+  readonly random: Random
+  /** Ends a restart storm early. */
+  readonly signal?: AbortSignal
+  readonly onHit?: (count: number) => void
+}
+
+/** The fault ended on one target before it was healed, as when its pod was deleted. */
+export interface Lapse extends EarlyEnd {
+  /** One of the injection's `actors`. */
+  readonly target: string
+  /** When it stopped being in force, by the cluster's monotonic clock. */
+  readonly atMs: number
 }
 
 /** A fault in one pod. Each method resolves with false if the runtime server has ended, and the fault with it. */

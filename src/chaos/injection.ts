@@ -1,19 +1,9 @@
 /** Injects one fault, counts how often it takes effect, and heals it. */
 
-import type { EarlyEnd } from '../base/pod-effects.js'
-import type { Random } from '../base/random.js'
 import { chooseActors, commandsOf, type Fault } from './catalog.js'
-import type { FaultTarget } from './fault-target.js'
+import type { FaultTarget, InjectOptions, Lapse } from './fault-target.js'
 import { injectIntoNodes } from './nodes/inject.js'
 import { injectIntoPods } from './pods/inject.js'
-
-/** The fault ended on one target before it was healed, as when its pod was deleted. */
-export interface Lapse extends EarlyEnd {
-  /** One of the injection's `actors`. */
-  readonly target: string
-  /** When it stopped being in force, by the cluster's monotonic clock. */
-  readonly atMs: number
-}
 
 export interface Injection {
   readonly id: string
@@ -28,14 +18,6 @@ export interface Injection {
   lapses(): readonly Lapse[]
   /** Ends the fault and resolves with its hit count. A one-shot fault has nothing to undo. Idempotent. */
   heal(): Promise<number>
-}
-
-export interface InjectOptions {
-  readonly id: string
-  readonly random: Random
-  /** Ends a restart storm early. */
-  readonly signal?: AbortSignal
-  readonly onHit?: (count: number) => void
 }
 
 /** Resolves when the fault is active. The caller must have validated it. */

@@ -6,9 +6,8 @@ import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import { type AppliedEffect, clientOf, type FaultTarget, type NodeControl } from '../fault-target.js'
+import { type AppliedEffect, clientOf, type FaultTarget, type InjectOptions, type NodeControl } from '../fault-target.js'
 import type { Peers, PodFault } from '../faults/pods.js'
-import type { Injection, InjectOptions } from '../injection.js'
 import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import type { TargetActor } from '../vocabulary.js'
 import { failPod } from './failure.js'
@@ -26,7 +25,7 @@ export const nodeNames = (actors: readonly TargetActor[]): string[] =>
   actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
 
 /** If one pod fails, the others are healed and it rejects with code 'InjectionFailed'. */
-export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, options: InjectOptions): Promise<Injection> {
+export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, options: InjectOptions): Promise<PodInjection> {
   const failures: string[] = []
   const applying = (await podActions(cluster, fault, options.id, options.random)).map(async ({ apply, ...part }) => {
     try {

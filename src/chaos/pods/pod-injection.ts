@@ -1,12 +1,11 @@
-/** A fault that has been applied to its pods: its hits, where it ended early, and its healing. */
+/** The Injection of a pod fault: its hits, where it ended early, and its healing. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { EarlyEnd, EffectReport } from '../../base/pod-effects.js'
 import { keyOf } from '../../client/resources.js'
-import type { AppliedEffect, FaultTarget } from '../fault-target.js'
+import type { AppliedEffect, FaultTarget, InjectOptions, Lapse } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
-import type { Injection, InjectOptions, Lapse } from '../injection.js'
 import { type Departure, watchDepartures } from './departures.js'
 
 export interface AffectedPod {
@@ -26,7 +25,7 @@ interface Part extends AffectedPod {
 
 const pollMsMin = 200
 
-export class PodInjection implements Injection {
+export class PodInjection {
   readonly id: string
   readonly fault: PodFault
   readonly actors: readonly string[]
