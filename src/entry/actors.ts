@@ -9,10 +9,11 @@ import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
+import type { Assessment } from '../base/obligations.js'
 import { anything, boolean, callback, custom, string } from '../base/schema.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import type { Crash } from '../sim/crash-watch.js'
-import { groupRuns, isNotable } from '../sim/tally.js'
+import { groupRuns, isNotable, Tally } from '../sim/tally.js'
 import type { TraceHeader, TraceRecord } from '../trace/event.js'
 import { createTraceRecorder } from '../trace/recorder.js'
 import { checkOptions, checkSignal, check as checkValue, isSystem, positiveInteger, presentationOf } from '../user-actors/definition.js'
@@ -78,7 +79,7 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
   readonly trace?: string
 }
 
-export interface Outcome {
+export interface Outcome extends Assessment {
   readonly seed: string
   readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
@@ -98,7 +99,7 @@ export interface SimulatedOutcome extends Outcome {
   readonly hash: string
 }
 
-export interface SweepOutcome {
+export interface SweepOutcome extends Assessment {
   readonly runs: number
   readonly failed: readonly SimulatedOutcome[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -161,6 +162,10 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
 /** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `ok: false`. */
 export async function simulate(system: SystemDefinition | string | URL, options: SimulateOptions = {}): Promise<SimulatedOutcome> {
   checkOptions('simulate()', options, { ...runSchemas, strategy: string, schedule: string })
+  return simulateOnce(system, options)
+}
+
+async function simulateOnce(system: SystemDefinition | string | URL, options: SimulateOptions, tally?: Tally): Promise<SimulatedOutcome> {
   const { strategy, schedule, signal, onLog = () => {} } = options
   const seed = String(options.seed ?? 1)
   const definition = isSystem(system) ? system : await loadSystem(pathOf(system))
@@ -171,20 +176,15 @@ export async function simulate(system: SystemDefinition | string | URL, options:
   const manyListeners = (target: AbortSignal): void => setMaxListeners(0, target)
   let value: unknown
   const scenario = systemScenario(definition, rejectionScope, (returned) => void (value = returned))
-  const {
-    ok,
-    message,
-    hash,
-    crashes = [],
-    warnings = [],
-    unchecked = [],
-  } = await executeRun(
+  const result = await executeRun(
     { seed, strategy, schedule },
     { turn: nextTurn, scenario, onLog, signal, manyListeners, ...(trace ? { trace: trace.recorder } : {}) },
   )
   checkSignal(signal)
   await trace?.save(simulationHeader(seed, scenario.presentation))
-  return { seed, ok, message, value, hash, crashes, warnings, unchecked }
+  tally?.add('seeds', result)
+  const { ok, outcome, checked, notChecked, message, hash, crashes = [], warnings = [], unchecked = [] } = result
+  return { seed, ok, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked }
 }
 
 /** Model-checks a system within its `faults`, and shrinks the first failing run. A failure resolves with `outcome: 'failed'`. */
@@ -210,10 +210,11 @@ export async function sweep(system: SystemDefinition | string | URL, options: Sw
   checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
   const { seeds, ...common } = options
   checkValue('sweep(): seeds', seeds, positiveInteger)
+  const tally = new Tally()
   const notable: SimulatedOutcome[] = []
   for (let seed = 1; seed <= seeds; seed++) {
-    const outcome = await simulate(system, { ...common, seed })
+    const outcome = await simulateOnce(system, { ...common, seed }, tally)
     if (isNotable(outcome)) notable.push(outcome)
   }
-  return { runs: seeds, ...groupRuns(notable) }
+  return { ...tally.assess(), runs: seeds, ...groupRuns(notable) }
 }

@@ -60,6 +60,8 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   let refused: CodedError | undefined
   const obligations: Obligation[] = []
   const onMeasured = (obligation: Obligation): void => void obligations.push(obligation)
+  const goals: Obligation[] = []
+  const onGoal = (goal: Obligation): void => void goals.push(goal)
   const onUnchecked = (reason: string): void => onMeasured(unmeasured(reason))
   const { nodes, replicas } = scenario
   const cluster = {
@@ -89,14 +91,17 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     options?.onChecked?.(operations)
   }
   const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, (sim) =>
-    scenario.run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured }).catch((error: unknown) => {
-      if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
-      throw error
-    }),
+    scenario
+      .run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured, onGoal })
+      .catch((error: unknown) => {
+        if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
+        throw error
+      }),
   )
   const met = `the assertions of the scenario and its actors, over ${result.events} events`
   onMeasured({ measured: result.events, met, unmet: 'The run had no events' })
-  return { result, plan, chaos, judged, assessment: assessRun(result, obligations), refused }
+  const assessment = { ...assessRun(result, [...obligations, ...goals]), ...(goals.length > 0 && { goals }) }
+  return { result, plan, chaos, judged, assessment, refused }
 }
 
 /** Lists what the plan's steps did. The chaos runner has decided which of them had to act. */

@@ -83,8 +83,7 @@ interface Bounds {
   readonly states?: number | undefined
 }
 
-interface Searched extends Partial<Assessment> {
-  readonly outcome: Assessment['outcome']
+interface Searched extends Assessment {
   readonly summary: string
   readonly covered: { readonly runs: number; readonly limit?: string }
   readonly counterexample?: { readonly schedule: string }

@@ -14,6 +14,8 @@ export interface RunAssessment extends Assessment {
   readonly inconclusive?: boolean
   /** The part of `notChecked` that prevents a pass. */
   readonly unchecked?: readonly string[]
+  /** Obligations that any run of a search can meet. Tally adds up those with the same `unmet`. */
+  readonly goals?: readonly Obligation[]
 }
 
 export function assessRun({ ok, message }: Run, obligations: readonly Obligation[]): RunAssessment {
@@ -38,22 +40,28 @@ export function groupRuns<T extends Run>(runs: readonly T[]): { failed: T[]; cra
 const reasonsMax = 10
 
 /** Code outside the simulator's control was not tested, and no other run makes up for that. */
-const escapedSimulation = (reason: string): boolean => reason.includes(' started a real timer')
+const escapedSimulation = (reason: string): boolean => / started a real timer|a seed cannot replay/.test(reason)
 
 /** Counts the runs of a search. Runs are samples, and a fault need not act in each, so a group needs only one conclusive run. */
 export class Tally {
   readonly groups = new Map<string, Record<Assessment['outcome'] | 'runs', number>>()
   readonly #failures: string[] = []
   readonly #reasons = new Set<string>()
+  readonly #goals = new Map<string, Obligation>()
   #neverChecked: readonly string[] | undefined
 
   /** `group` is a plural noun, such as 'seeds'. */
-  add(group: string, { outcome, message, notChecked, unchecked = [] }: Run & Assessment): void {
+  add(group: string, run: Run & RunAssessment): void {
+    for (const goal of run.goals ?? [])
+      this.#goals.set(goal.unmet, { ...goal, measured: goal.measured + (this.#goals.get(goal.unmet)?.measured ?? 0) })
+    const isOwn = (line: string): boolean => !this.#goals.has(line)
+    const [notChecked, unchecked] = [run.notChecked.filter(isOwn), run.unchecked?.filter(isOwn) ?? []]
+    const outcome = run.goals && run.ok && unchecked.length === 0 ? 'passed' : run.outcome
     const counts = this.groups.get(group) ?? { runs: 0, passed: 0, failed: 0, inconclusive: 0 }
     this.groups.set(group, counts)
     counts.runs++
     counts[outcome]++
-    if (outcome === 'failed') return void this.#failures.push(message)
+    if (outcome === 'failed') return void this.#failures.push(run.message)
     for (const reason of unchecked) if (this.#reasons.size < reasonsMax || escapedSimulation(reason)) this.#reasons.add(reason)
     this.#neverChecked = this.#neverChecked?.filter((line) => notChecked.includes(line)) ?? notChecked
   }
@@ -68,6 +76,7 @@ export class Tally {
         return [{ measured: passed + failed, met, unmet }, ...(inconclusive > 0 ? [outOfScope(unmet)] : [])]
       }),
       ...bounds,
+      ...this.#goals.values(),
       ...[...this.#reasons].map((reason) => ({
         measured: 0,
         unmet: always.includes(reason) ? reason : `in some runs: ${reason}`,

@@ -1,4 +1,4 @@
-/** The faults that a scenario can inject, and a record of which of them acted. */
+/** The faults that a scenario can inject, and a count of their effects. */
 import type { Obligation } from '../base/obligations.js'
 import { custom } from '../base/schema.js'
 import type { ActorFault, MessageFault } from '../kernel/faults.js'
@@ -8,10 +8,8 @@ import { atLeast, check } from './definition.js'
 import type { Heal, Names, System } from './types.js'
 
 export interface FaultLog {
-  /** The number of faults that acted. */
-  acted: number
-  /** Descriptions of those that have not, by number. */
-  readonly idle: Map<number, string>
+  /** The faults by number, from 1. */
+  readonly injected: Map<number, { readonly description: string; hits: number }>
   readonly heals: Heal[]
 }
 
@@ -28,9 +26,9 @@ export const faultObligation = (description: string, hits: number): Obligation =
 export const faultNumberOf = (id: string): number => Number.parseInt(id.slice(1), 10)
 
 export function createFaults(names: readonly string[], faults: FaultHost, log: FaultLog): Faults {
-  let injected = 0
   faults.onFaultHit(({ id }) => {
-    if (log.idle.delete(faultNumberOf(id))) log.acted++
+    const fault = log.injected.get(faultNumberOf(id))
+    if (fault) fault.hits++
   })
   const list = (given: Names): readonly string[] => {
     const all = [given].flat()
@@ -38,8 +36,8 @@ export function createFaults(names: readonly string[], faults: FaultHost, log: F
     return all
   }
   const inject = async (description: string, ...parts: readonly Part[]): Promise<Heal> => {
-    const number = ++injected
-    log.idle.set(number, description)
+    const number = log.injected.size + 1
+    log.injected.set(number, { description, hits: 0 })
     const specs = parts.flatMap(([actors, fault]) =>
       actors.map((name) => ({ name, spec: { ...fault, id: `#${number}${'peers' in fault ? ` to ${fault.peers.join(', ')}` : ''}` } })),
     )

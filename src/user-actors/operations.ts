@@ -1,4 +1,5 @@
 /** Records the operations of `system.record()`, and checks them for linearizability against the user's specification. */
+
 import { CodedError } from '../base/errors.js'
 import { callback } from '../base/schema.js'
 import type { Operation } from '../chaos/history.js'
@@ -6,6 +7,7 @@ import { type Counterexample, checkLinearizable } from '../chaos/invariants/line
 import type { Model } from '../chaos/invariants/model.js'
 import { check } from './definition.js'
 import type { OperationView } from './model/protocol.js'
+import { cloneData } from './packing.js'
 import type { SequentialSpec, System } from './types.js'
 import { canonical } from './values.js'
 
@@ -32,10 +34,10 @@ export function createOperationLog(spec: SequentialSpec | undefined): OperationL
     async record(input, run) {
       if (!spec) throw new TypeError('record() needs the `linearizable` option of defineSystem()')
       check('record(): the second argument', run, callback)
-      const started: Operation = { client: '', input: structuredClone(input), outcome: 'unknown', call: ++instant }
+      const started: Operation = { client: '', input: cloneData(input), outcome: 'unknown', call: ++instant }
       const index = operations.push(started) - 1
       const output = await run()
-      operations[index] = { ...started, outcome: 'ok', return: ++instant, output: structuredClone(output) }
+      operations[index] = { ...started, outcome: 'ok', return: ++instant, output: cloneData(output) }
       return output
     },
     check(onUnchecked) {
@@ -53,12 +55,12 @@ function modelOf(spec: SequentialSpec): Model<unknown, unknown, unknown> {
     name: 'specification',
     initial: spec.initial,
     apply(before, input) {
-      const step = spec.apply(structuredClone(before), input)
+      const step = spec.apply(cloneData(before), input)
       if (typeof step !== 'object' || step === null || !('state' in step))
         throw new TypeError('linearizable.apply() must return { state, output }')
       return { state: canonical(step.state) === canonical(before) ? before : step.state, output: step.output }
     },
-    accepts: (expected, seen) => canonical(expected) === canonical(seen),
+    accepts: (expected, seen) => canonical(expected, true) === canonical(seen, true),
     changesNothing: () => false,
     key: (state) => canonical(state),
     describeState: (state) => canonical(state),

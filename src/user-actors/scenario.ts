@@ -2,6 +2,7 @@
 
 import { type Clock, sleep, type Timer } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
+import type { Obligation } from '../base/obligations.js'
 import { createRandom } from '../base/random.js'
 import { callback } from '../base/schema.js'
 import type { Behaviour } from '../kernel/behaviour.js'
@@ -13,7 +14,7 @@ import type { RejectionScope } from '../sim/own-actor.js'
 import { checkName, createEnvironment, type WorkerContext } from './behaviour.js'
 import { atLeast, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
 import { awaitCrashReports, drain } from './drain.js'
-import { createFaults, type FaultLog } from './faults.js'
+import { createFaults, type FaultLog, faultObligation } from './faults.js'
 import { createOperationLog } from './operations.js'
 import { skipping } from './skip.js'
 import type { Environment, System, SystemDefinition } from './types.js'
@@ -40,6 +41,8 @@ export interface ScenarioHost extends SystemHost {
   readonly rejectionScope: RejectionScope
   /** Describes an `eventually` property that does not hold now. Absent where the actors' state cannot be read. */
   readonly unmet?: () => string | undefined
+  /** Called with the effect of each of the scenario's faults. */
+  onMeasured(obligation: Obligation): void
   join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
 }
 
@@ -89,7 +92,7 @@ interface Progress {
   readonly waits: Set<{ readonly what: string }>
 }
 
-export const createProgress = (): Progress => ({ faults: { acted: 0, idle: new Map(), heals: [] }, waits: new Set() })
+export const createProgress = (): Progress => ({ faults: { injected: new Map(), heals: [] }, waits: new Set() })
 
 /** Runs the user's scenario, and checks the operations that it recorded. */
 export async function playScenario(
@@ -116,7 +119,9 @@ async function settle(clock: Clock, { heals }: FaultLog, unmet: () => string | u
 
 function reportUnfinished({ faults, waits }: Progress, host: ScenarioHost): void {
   for (const { what } of waits) host.warn(`The scenario returned while it was waiting until ${what}. Is an await missing?`)
-  for (const fault of faults.idle.values()) host[faults.acted > 0 ? 'warn' : 'onUnchecked'](`${fault} never affected a message`)
+  const hitsOf = new Map<string, number>()
+  for (const { description, hits } of faults.injected.values()) hitsOf.set(description, (hitsOf.get(description) ?? 0) + hits)
+  for (const [description, hits] of hitsOf) host.onMeasured(faultObligation(description, hits))
 }
 
 function checkRoot(supervisor: Supervisor): void {
@@ -149,13 +154,11 @@ function createSystem(
     },
     async kill(name) {
       checkName(name, names)
-      faults.acted++
       host.recordFault(name, 'killed by the scenario')
       await host.supervisor.kill(name, 'killed by the scenario')
     },
     async restart(name) {
       checkName(name, names)
-      faults.acted++
       await host.supervisor.restart(name)
       await sleep(context.clock, announceMs)
     },

@@ -1,9 +1,10 @@
 /** A user's system as a scenario of the simulator, with no cluster in it. */
+import { outOfScope } from '../base/obligations.js'
 import type { Context } from '../kernel/context.js'
 import { type Enter, type OwnActor, ownActorEntry, type RejectionScope, reportingTimers } from '../sim/own-actor.js'
 import type { CheckedScenario } from '../sim/run.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { startWorker } from './behaviour.js'
+import { ambientUse, startWorker } from './behaviour.js'
 import { presentationOf, role, workersOf } from './definition.js'
 import { checkerOf } from './model/checker.js'
 import { runScenario } from './scenario.js'
@@ -19,6 +20,14 @@ export function systemScenario(
   const fresh = (): Scenario => scenarioOfOneRun(definition, rejectionScope, onValue)
   const scenario = { ...fresh(), fresh }
   return definition.faults ? { ...scenario, checker: checkerOf(definition, { name: scenario.name, rejectionScope, onValue }) } : scenario
+}
+
+const needsModel = outOfScope('Timers that are due after the run, and variables that actors share. Set `faults` to check them')
+
+/** Makes the run inconclusive if the code uses a real timer, the real clock or real randomness. */
+function reportingEscapes(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {
+  const onAmbient = (call: string): void => onUnchecked?.(`${owner} ${ambientUse(call)}`)
+  return reportingTimers((signal, handle, onTimer) => scope(signal, handle, onTimer, onAmbient), owner, onUnchecked)
 }
 
 function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
@@ -46,22 +55,26 @@ function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: Rejectio
     exhaustible: true,
     skippable: true,
     own: (onUnchecked) =>
-      [...workers.keys()].map((name) => ownActor(name, reportingTimers(rejectionScope, `Actor "${name}"`, onUnchecked))),
+      [...workers.keys()].map((name) => ownActor(name, reportingEscapes(rejectionScope, `Actor "${name}"`, onUnchecked))),
     monitor: (run) => states.attach(run),
     expectedCrashes: definition.expectedCrashes,
-    async run({ supervisor, faultTarget, join, recordFault, warn }, { seed, explore, skip, onFault, onUnchecked = () => {} }) {
+    async run(
+      { supervisor, faultTarget, join, recordFault, warn },
+      { seed, explore, skip, onFault, onUnchecked = () => {}, onGoal = () => {} },
+    ) {
       const scenario: SystemDefinition['scenario'] = (system) => {
         states.begin()
         explore?.()
         return definition.scenario(system)
       }
       const launch = { entry: ownActorEntry, config: undefined }
-      const scope = reportingTimers(rejectionScope, 'The scenario', onUnchecked)
-      const reports = { recordFault, warn, onUnchecked, onFault, unmet: () => states.unmet() }
+      const scope = reportingEscapes(rejectionScope, 'The scenario', onUnchecked)
+      const reports = { recordFault, warn, onUnchecked, onMeasured: onGoal, onFault, unmet: () => states.unmet() }
       const value = await runScenario(
         { ...definition, scenario },
         { seed, skip, launch, supervisor, faults: faultTarget.faults, join, rejectionScope: scope, ...reports },
       )
+      for (const goal of [...states.properties.obligations(), needsModel]) onGoal(goal)
       onValue?.(value)
     },
   }

@@ -40,7 +40,8 @@ t.test('a seed decides the run', { timeout }, async (t) => {
   const hash = async (seed) => (await simulate(tour, { seed })).hash
   t.equal(await hash(1), await hash('1'))
   t.not(await hash(1), await hash(2))
-  t.same(await sweep(tour, { seeds: 20, strategy: 'portfolio' }), { runs: 20, failed: [] })
+  const { checked: _, notChecked: __, ...swept } = await sweep(tour, { seeds: 20, strategy: 'portfolio' })
+  t.same(swept, { outcome: 'passed', runs: 20, failed: [] })
 })
 
 t.test('a failed run names its cause', async (t) => {

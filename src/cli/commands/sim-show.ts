@@ -13,7 +13,7 @@ export interface CompletedRun {
 }
 
 export function show({ spec, result }: CompletedRun, json: boolean): void {
-  const { coverage: _, ...shown } = result
+  const { coverage: _, goals: __, ...shown } = result
   print(shown, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
     [
       `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${

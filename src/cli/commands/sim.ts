@@ -237,14 +237,11 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
   const { json = false, depth, states } = options
   if (options.orders !== undefined) refuse('orders', 'the model checker counts states; use --states')
   if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
-  const {
-    outcome,
-    checked = [],
-    notChecked = [],
-    summary,
-    covered,
-    counterexample,
-  } = await checker.exhaust(spec, { depth, states }, { turn: nextTurn })
+  const { outcome, checked, notChecked, summary, covered, counterexample } = await checker.exhaust(
+    spec,
+    { depth, states },
+    { turn: nextTurn },
+  )
   process.stderr.write(`${summary}\n`)
   if (counterexample) {
     show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)

@@ -33,6 +33,8 @@ export interface ScenarioOptions {
   readonly onUnchecked?: (reason: string) => void
   /** Called with what the scenario had to measure, and how much it did. */
   readonly onMeasured?: (obligation: Obligation) => void
+  /** The same, for what one run of a search can meet for all. */
+  readonly onGoal?: (obligation: Obligation) => void
   /** Called with the final objects, once the cluster is idle. */
   readonly onEnd?: (objects: readonly KubeObject[]) => void
   /** The numbers of the scenario's own faults to leave out, from 1. */

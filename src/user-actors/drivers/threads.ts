@@ -1,14 +1,17 @@
 /** Runs a system with one worker thread per actor. The scenario and the supervisors run on the calling thread. */
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
+import { type Assessment, unmeasured } from '../../base/obligations.js'
 import { createRandom } from '../../base/random.js'
 import { createSupervisor, type SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { createThreadHost } from '../../kernel/thread/host.js'
 import { createSystemClock, rejectionScope } from '../../kernel/thread/platform.js'
 import { type Crash, createCrashWatch, givingUpOf } from '../../sim/crash-watch.js'
+import { assessRun } from '../../sim/tally.js'
 import type { TraceRecorder } from '../../trace/recorder.js'
 import { scenarioName, supervisor as supervisorOf, supervisorSpec } from '../definition.js'
 import { runScenario } from '../scenario.js'
@@ -27,7 +30,7 @@ export interface ThreadRun {
   readonly onLog: (record: LogRecord) => void
 }
 
-export interface ThreadOutcome {
+export interface ThreadOutcome extends Assessment {
   /** Why the run failed. Undefined if it passed. */
   readonly failure: string | undefined
   readonly value: unknown
@@ -47,9 +50,9 @@ export async function runThreads(
   const host = createThreadHost({ entryOf: () => threadEntry, seed, watchdog: {}, heapMiBDefault: 512, onLog })
   const watch = createCrashWatch(definition.expectedCrashes)
   const warnings = new Set<string>()
-  const unchecked = (['invariants', 'eventually', 'sometimes', 'faults'] as const)
+  const obligations = (['invariants', 'eventually', 'sometimes', 'faults'] as const)
     .filter((option) => Object.keys(definition[option] ?? {}).length > 0)
-    .map((option) => `\`${option}\` applies only to a simulation, which can stop every actor between two events`)
+    .map((option) => unmeasured(`\`${option}\` applies only to a simulation, which can stop every actor between two events`))
   let failure: string | undefined
   let isOver = false
   let end = (): void => {}
@@ -86,7 +89,8 @@ export async function runThreads(
         join: async (name, behaviour) => void (guest = await host.join(name, behaviour)),
         recordFault: (actor, detail) => mark('fault', actor, detail),
         warn: (text) => void warnings.add(text),
-        onUnchecked: (reason) => void unchecked.push(reason),
+        onUnchecked: (reason) => void obligations.push(unmeasured(reason)),
+        onMeasured: (obligation) => void obligations.push(obligation),
       }).then(resolve, reject)
     })
   } catch (error) {
@@ -103,5 +107,21 @@ export async function runThreads(
     keepAlive.cancel()
     await rm(config.storageDirectory, { recursive: true, force: true })
   }
-  return { failure, value: failure === undefined ? value : undefined, crashes: watch.crashes(), warnings: [...warnings], unchecked }
+  const ran = { measured: 1, met: 'the assertions of the scenario and its actors', unmet: 'The scenario did not run' }
+  const {
+    outcome,
+    checked,
+    notChecked,
+    unchecked = [],
+  } = assessRun({ ok: failure === undefined, message: failure ?? '' }, [ran, ...obligations])
+  return {
+    outcome,
+    checked,
+    notChecked,
+    failure,
+    value: failure === undefined ? value : undefined,
+    crashes: watch.crashes(),
+    warnings: [...warnings],
+    unchecked,
+  }
 }

@@ -29,7 +29,10 @@ export async function paceOf({ definition, options: { turn, signal, rejectionSco
     const path = pathTo(await complete(model, await model.start()))
     return { steps: path.length, changes: path.filter(isChange).length, origins: path.filter(isOrigin).length }
   }
-  const pace = known.get(definition) ?? (await withModel(definition, { seed: '1', turn, signal, rejectionScope }, measure))
+  // An invariant may keep a history, which must not include this run.
+  const pace =
+    known.get(definition) ??
+    (await withModel({ ...definition, invariants: {}, sometimes: {} }, { seed: '1', turn, signal, rejectionScope }, measure))
   known.set(definition, pace)
   return pace
 }

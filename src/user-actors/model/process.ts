@@ -182,7 +182,12 @@ export class Process {
       },
       faults: {
         fault: async (name: string, spec: FaultSpec) =>
-          this.emit({ type: 'fault', name, spec, description: progress.faults.idle.get(faultNumberOf(spec.id)) ?? spec.type }),
+          this.emit({
+            type: 'fault',
+            name,
+            spec,
+            description: progress.faults.injected.get(faultNumberOf(spec.id))?.description ?? spec.type,
+          }),
         heal: async (name: string, id: string) => {
           this.emit({ type: 'heal', name, id })
           return 0

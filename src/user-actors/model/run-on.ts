@@ -19,13 +19,19 @@ export class RunOn {
   /** Whether some run still had a timer when it was stopped. */
   leftTimers = false
   #spent = 0
+  readonly #allowance: number
   /** Set once a timer was too far away for the limit of steps. */
   #hasGivenUp = false
+
+  /** Without an allowance, it only waits for the timers that have never fired. */
+  constructor(firstSteps = allowance.first) {
+    this.#allowance = firstSteps
+  }
 
   /** Returns a later position that does not pass, or else `end`. `searched` is the number of steps of the search so far. */
   async from(model: Model, end: Position, searched: number): Promise<Position> {
     if (!end.beyond) return end
-    const isAffordable = this.#spent < allowance.first + searched * allowance.share
+    const isAffordable = this.#spent < this.#allowance + searched * allowance.share
     const until = Math.max(end.world.now + settleMs, ...end.world.slots.flatMap(({ timers }) => timers.map(({ due }) => due)))
     const isEnough = ({ steps, world }: Position): boolean =>
       (!isAffordable || (world.now > until && steps >= end.steps + stepsMin)) &&

@@ -26,7 +26,7 @@ export function steppableModel(definition: SystemDefinition, options: ModelOptio
         const script: Deviation[] = []
         for (const [step, { previous, choice }] of path.entries()) {
           const index = (await offersOf(model, previous as Position)).findIndex((offer) => offer.choice.id === choice?.id)
-          if (index > 0) script.push([step, index])
+          if (index !== 0) script.push([step, Math.max(0, index)])
         }
         return script
       }),
@@ -87,9 +87,11 @@ class ModelSession implements Session {
   }
 
   async moveTo(position: Position): Promise<void> {
-    this.#position = position
+    // A schedule can go on after the run has passed. Its script then has an entry for that step.
+    const beyond = this.#script.has(position.steps) && position.beyond
+    this.#position = beyond ? { ...position, verdict: undefined, choices: [beyond] } : position
     this.#record(position)
-    this.#offers = await offersOf(this.#model, position)
+    this.#offers = await offersOf(this.#model, this.#position)
   }
 
   list(): EventSummary[] {
