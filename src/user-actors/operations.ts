@@ -17,6 +17,8 @@ export interface OperationLog {
   check(onUnchecked: (reason: string) => void): void
 }
 
+export const noHistory = 'Linearizability: no recorded operation returned'
+
 export class NotLinearizable extends CodedError {
   readonly operations: readonly OperationView[]
 
@@ -42,7 +44,7 @@ export function createOperationLog(spec: SequentialSpec | undefined): OperationL
     },
     check(onUnchecked) {
       if (!spec) return
-      if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked('Linearizability: no recorded operation returned')
+      if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked(noHistory)
       const result = checkLinearizable(modelOf(spec), operations)
       if (result.verdict === 'unknown') onUnchecked(`Linearizability: the search gave up after ${result.steps} steps`)
       if (result.verdict === 'illegal') throw new NotLinearizable(operations, result.counterexample)

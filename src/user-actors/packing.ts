@@ -70,7 +70,8 @@ export function unpack(value: unknown): unknown {
 }
 
 /** Decodes an actor's storage. Without a `"$`, the text has no packed value. */
-export const parseStored = (json = '{}'): Record<string, unknown> => (json.includes('"$') ? unpack(JSON.parse(json)) : JSON.parse(json))
+export const parseStored = (json = '{}'): Record<string, unknown> =>
+  json.includes('"$') ? (unpack(JSON.parse(json)) as Record<string, unknown>) : JSON.parse(json)
 
 /** structuredClone(), but it throws a TypeError for an instance that would lose its behaviour. */
 export function cloneData<T>(root: T): T {

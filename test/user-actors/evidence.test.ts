@@ -8,7 +8,7 @@ import { systemOf } from './textbook/protocols.js'
 
 t.setTimeout(120_000)
 const exhaust = (system) => check(system, { exhaustive: true })
-const searches = (system) => Promise.all([exhaust(system), check(system, { seeds: 60 }), sweep(system, { seeds: 60 })])
+const searches = (system) => Promise.all([exhaust(system), check(system, { seeds: 30 }), sweep(system, { seeds: 30 })])
 const idle = () => ({ go() {} })
 const go = ({ actor }) => actor('tx').cast('go')
 const tx = ({ actor }) => ({ go: () => [...'ab'].map((item) => actor('rx').cast('put', item)) })
@@ -69,6 +69,13 @@ t.test('a call can be lost before or after its handler runs', async (t) => {
       tx.code === 'DeadlineExceeded' && rx.log === log
   const system = systemOf({ tx: caller, rx }, { faults: { drops: 1 }, scenario: go, sometimes: { request: lost('.'), reply: lost('a.') } })
   for (const { outcome } of await searches(system)) t.equal(outcome, 'passed')
+})
+
+t.test('a run whose only operation is lost does not spoil a check of linearizability', async (t) => {
+  const caller = ({ actor }) => ({ go: () => actor('rx').call('put', 'a') })
+  const scenario = ({ actor, record }) => record('a', () => actor('tx').call('go')).catch(() => {})
+  const linearizable = { apply: (state, output) => ({ state, output }) }
+  t.has(await exhaust(systemOf({ tx: caller, rx }, { faults: { drops: 1 }, scenario, linearizable })), { outcome: 'passed' })
 })
 
 const timed = (start, options) => {

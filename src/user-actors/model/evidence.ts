@@ -1,7 +1,9 @@
 /** Measures what a search or a single run exercised, as obligations: each declared fault, timer and property. */
+
 import { type Obligation, outOfScope } from '../../base/obligations.js'
 import { shorten } from '../../trace/value.js'
 import { faultObligation } from '../faults.js'
+import { noHistory } from '../operations.js'
 import { PropertyWatch } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
 import { type FaultKind, faultKinds } from './protocol.js'
@@ -28,8 +30,8 @@ export class Evidence {
   readonly possible = new Set<FaultKind>()
   /** The undeclared crashes that do not fail a run. */
   readonly crashes = new Set<string>()
-  /** The runs whose scenario returned, and whose history was therefore checked. */
-  returned = 0
+  /** The runs whose recorded operations were checked. */
+  histories = 0
   readonly #definition: SystemDefinition
   readonly #injected = new Map<string, number>()
   readonly #timers = new Map<string, Record<'set' | 'fired' | 'cancelled', number>>()
@@ -64,7 +66,7 @@ export class Evidence {
     const longestMs = faults.longestMs ?? longestMsDefault
     return [
       ...this.properties.obligations(),
-      ...(linearizable ? [{ measured: this.returned, met: 'Linearizability', unmet: 'Linearizability: no history was checked' }] : []),
+      ...(linearizable ? [{ measured: this.histories, met: 'Linearizability', unmet: noHistory }] : []),
       ...declared.map((kind) => ({
         measured: Number(this.acted.has(kind)),
         met: `faults.${kind}: ${effects[kind].met}`,

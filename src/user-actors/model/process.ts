@@ -19,7 +19,7 @@ import { epochMs } from '../../sim/timeline.js'
 import { startWorker, type WorkerContext } from '../behaviour.js'
 import { role, scenarioName } from '../definition.js'
 import { faultNumberOf } from '../faults.js'
-import { NotLinearizable } from '../operations.js'
+import { NotLinearizable, noHistory } from '../operations.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
@@ -48,7 +48,7 @@ export type ScenarioEffect =
   | { readonly type: 'kill' | 'restart'; readonly name: string }
   | { readonly type: 'fault'; readonly name: string; readonly spec: FaultSpec; readonly description: string }
   | { readonly type: 'heal'; readonly name: string; readonly id: string }
-  | { readonly type: 'returned'; readonly value: unknown }
+  | { readonly type: 'returned'; readonly value: unknown; readonly hasHistory: boolean }
   | { readonly type: 'failed'; readonly verdict: Verdict }
 
 export interface ProcessHost {
@@ -173,6 +173,7 @@ export class Process {
   #startScenario(): void {
     const { definition, seed, skip, enter } = this.#host
     const progress = createProgress()
+    let hasHistory = true
     const host = {
       seed,
       skip,
@@ -197,10 +198,11 @@ export class Process {
       recordFault() {},
       onFault: (text: string) => this.emit({ type: 'asked', text }),
       warn: (text: string) => this.emit({ type: 'warning', text }),
-      onUnchecked: (text: string) => this.emit({ type: 'unchecked', text }),
+      // Faults can fail every operation of one run, so only the whole search needs a history.
+      onUnchecked: (text: string) => (text === noHistory ? void (hasHistory = false) : this.emit({ type: 'unchecked', text })),
     }
     enter(() => playScenario(definition, this.#context(), host, progress)).then(
-      (value) => this.emit({ type: 'returned', value }),
+      (value) => this.emit({ type: 'returned', value, hasHistory }),
       (error) => this.crash(error),
     )
   }

@@ -15,6 +15,8 @@ const fairness = 0.02
 
 /** The rates of faults suit a run of this many steps. In a longer one they would spend the budget at its start. */
 const stepsTypical = 40
+/** At those rates, most runs that are shorter than this would have no fault. */
+const stepsFew = 8
 /** The number of recent messages that show which actor is the busiest. */
 const recentMessages = 12
 
@@ -77,7 +79,7 @@ class FaultPicker {
     this.#rates = ratesOf(budget, random)
     this.#weightOf = isLong
       ? random.pick([() => 1, evenly, () => evenly() / 3, changes > 3 ? atChanges : evenly, origins > 0 ? atOrigins : evenly])
-      : () => 1
+      : () => (steps < stepsFew ? 3 : 1)
     this.#followUp = random.pick(isLong ? [0, 0.5, 1] : [0, 0, 0, 0.5])
     this.#aim = random.pick(isLong ? [0, 0.5, 0.9] : [0])
   }

@@ -13,7 +13,7 @@ const trialsMax = 2_000
 const retriesMax = 300
 
 /** Shrinking a long run stops after this many steps in all. */
-const workMax = 600_000
+const workMax = 250_000
 
 export const faultCount = (position: Position): number => choicesTo(position).reduce((sum, choice) => sum + faultsIn(choice), 0)
 

@@ -257,7 +257,7 @@ export class Transition {
       case 'heal':
         return void (world.rules = world.rules.filter((rule) => rule.name !== effect.name || rule.spec.id !== effect.id))
       case 'returned':
-        if (world.unchecked.length === 0) evidence.returned++
+        if (effect.hasHistory && world.unchecked.length === 0) evidence.histories++
         return void (world.returned = { faultsEndAt: world.now + longestMs, value: effect.value })
       case 'failed':
         return void (world.failure ??= effect.verdict)
