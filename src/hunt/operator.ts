@@ -124,12 +124,14 @@ export class Operator {
     await this.#host.untilStopped?.()
   }
 
-  /** Sends SIGKILL to the replica that sent `request`, or else to the leader, before it returns. The replica is restarted. */
-  async crash(reason: string, request?: ClientRequest): Promise<void> {
+  /** Sends SIGKILL to the replica that sent `request`, or else to the leader, before it returns. It is restarted. Returns the processes killed. */
+  async crash(reason: string, request?: ClientRequest): Promise<number> {
     const sender = request && this.replicas.find(({ process }) => process && process === this.senderOf(request))
     const replica = sender ?? this.leader() ?? this.#lastWriter ?? this.replicas[0]
+    const killed = replica?.process ? 1 : 0
     if (replica) this.kill(replica)
     if (this.replicas.length === 1) await this.#system.supervisor.kill(operatorName, reason)
+    return killed
   }
 
   kill(replica: Replica): void {

@@ -33,6 +33,9 @@ const defaults = {
 }
 export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
 
+/** The faults that the user asked for by name. */
+export const namedFaults = ({ faults }: Settings): Settings['faults'] => (faults === defaults.faults ? [] : faults)
+
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 const isText = (value: unknown): value is string => typeof value === 'string' && !value.includes('\0')

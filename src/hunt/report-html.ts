@@ -4,7 +4,7 @@ import { toYaml } from '../api/codec/yaml-text.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
-import { diffLines, headline, summary } from './report-text.js'
+import { diffLines, headline, scopeLines, summary } from './report-text.js'
 import type { Difference, Finding, PointResult, ReportedResult } from './types.js'
 
 const ownStyle = `
@@ -53,13 +53,15 @@ function coverage(points: readonly PointResult[]): string {
 }
 
 export function htmlReport(result: ReportedResult): string {
-  const { verdict, command, checked = [], notes, points, findings, varying } = result
+  const { verdict, command, points, findings, varying } = result
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
 <h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code></p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
-${[...checked, ...notes].map((note) => `<p>${text(note)}</p>`).join('')}${coverage(points)}
+${scopeLines(result)
+  .map((note) => `<p>${text(note)}</p>`)
+  .join('')}${coverage(points)}
 ${findings.map(findingHtml).join('\n')}
 <h2>All points</h2>${rowsTable(['Result', 'Point'], points.map(pointRow))}
 ${folded('Values that vary without faults and were not compared', varying)}

@@ -1,6 +1,6 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
 import { escapeXml } from '../chaos/report/junit.js'
-import { findingLines, summary } from './report-text.js'
+import { findingLines, scopeLines, summary } from './report-text.js'
 import type { PointResult, ReportedResult } from './types.js'
 
 interface TestCase {
@@ -27,7 +27,7 @@ function caseOf({ findings }: ReportedResult, { fault, description, outcome, fin
 }
 
 export function junitReport(result: ReportedResult): string {
-  const { verdict, points, checked = [], notes, durationMs } = result
+  const { verdict, points, notes, durationMs } = result
   const cases: TestCase[] = [
     { group: 'hunt', name: 'verdict', tag: tags[verdict], message: summary(result), lines: notes },
     ...points.map((point) => caseOf(result, point)),
@@ -42,7 +42,7 @@ export function junitReport(result: ReportedResult): string {
 <testsuites ${totals}>
   <testsuite name="troupe hunt" ${totals} skipped="${count('skipped')}">
 ${elements.join('\n')}
-    <system-out>${escapeXml([...checked, ...notes].join('\n'))}</system-out>
+    <system-out>${escapeXml(scopeLines(result).join('\n'))}</system-out>
   </testsuite>
 </testsuites>
 `

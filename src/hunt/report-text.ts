@@ -57,6 +57,15 @@ export function findingLines({ fault, description, differences, failures, causes
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
 }
 
+/** What was checked and what was not, and the notes. */
+export function scopeLines({ checked = [], notChecked, notes }: ReportedResult): string[] {
+  // An earlier release kept both in `checked`, with their labels.
+  if (!notChecked) return [...checked, ...notes]
+  const labelled = (label: string, lines: readonly string[]): string[] => (lines.length > 0 ? [`${label}: ${lines.join('; ')}.`] : [])
+  const limits = notChecked.filter((line) => !notes.includes(line))
+  return [...labelled('Checked', checked), ...labelled('Not checked', limits), ...notes]
+}
+
 export function textReport(result: ReportedResult): string {
   const doubtful = result.points.filter(({ outcome }) => outcome === 'unconfirmed' || outcome === 'not-reached')
   return [
@@ -66,8 +75,7 @@ export function textReport(result: ReportedResult): string {
         ({ outcome, description, symptoms }) => `${outcome}: ${description}${symptoms ? `: ${shortened(symptoms.join('; '))}` : ''}`,
       ),
     ),
-    ...(result.checked ?? []),
-    ...result.notes,
+    ...scopeLines(result),
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')
 }

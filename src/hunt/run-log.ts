@@ -1,7 +1,7 @@
 /** Records one run: the operator's requests, the workload's changes and the timeline. It derives the states to compare from them. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
-import type { Injector } from './faults/fault.js'
+import type { Hooks } from './faults/fault.js'
 import type { StoredEvent } from './observer.js'
 import type { State } from './oracle.js'
 import { type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
@@ -54,7 +54,7 @@ export class RunLog implements Recording {
   }
 
   /** Passes a request through the injector's hooks. */
-  protected async *relay(injector: Injector, request: ClientRequest, raw: ApiRequest, send: Send): AsyncGenerator<ApiFrame> {
+  protected async *relay(injector: Hooks, request: ClientRequest, raw: ApiRequest, send: Send): AsyncGenerator<ApiFrame> {
     if (request.isIncidental) return yield* send(raw)
     const exchange: Exchange = { change: this.changes.length, request }
     if (this.requests.length < requestsMax) this.requests.push(exchange)
@@ -68,7 +68,7 @@ export class RunLog implements Recording {
     }
   }
 
-  async #write(injector: Injector, { change, request }: Exchange, send: () => AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
+  async #write(injector: Hooks, { change, request }: Exchange, send: () => AsyncIterable<ApiFrame>): Promise<ApiFrame[]> {
     const { observer, read } = this.#testbed
     await injector.beforeWrite?.(request)
     const offset = this.events.length
@@ -80,7 +80,7 @@ export class RunLog implements Recording {
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, status, object: stableId(event.object), event })
     if ((event && read(event.object)) || status >= 300) this.record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
-    await injector.afterWrite?.(request)
+    await injector.afterWrite?.(request, status)
     return frames
   }
 

@@ -11,8 +11,8 @@ import { createMonitor } from '../chaos/invariants/monitor.js'
 import type { Violation } from '../chaos/invariants/violation.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { explainRun } from './causes.js'
-import { createInjector, pointsOf } from './faults/catalog.js'
-import type { Injector, RunControl } from './faults/fault.js'
+import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
+import type { RunControl } from './faults/fault.js'
 import { Hurry } from './hurry.js'
 import type { StoredEvent } from './observer.js'
 import { type OperatorListener, operatorName } from './operator.js'
@@ -24,7 +24,7 @@ import type { ClientRequest } from './requests.js'
 import { referenceRunError, symptomCodes } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
 import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
-import type { Difference, Failure, HuntPlan, Point } from './types.js'
+import type { Difference, Effect, Failure, HuntPlan, Point } from './types.js'
 import type { Step } from './workload.js'
 import { runWorkloadCommand } from './workload-command.js'
 
@@ -83,7 +83,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   exits = 0
   readonly #options: RunOptions
   readonly #points: readonly Point[]
-  readonly #injector: Injector
+  readonly #injector: PlanInjector
   readonly #ended: AbortController
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
@@ -113,7 +113,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.#options = options
     this.#points = test && 'point' in test.plan ? pointsOf(test.plan) : []
     this.hasSeveralFaults = this.#points.length > 1
-    this.#injector = test ? createInjector(test.plan, this) : {}
+    this.#injector = test ? createInjector(test.plan, this) : { effects: () => [] }
   }
 
   /** Throws 'ResetFailed' if the run could not begin. */
@@ -142,6 +142,10 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const differences = (this.#isWrong && compared && this.#options.test?.oracle.compare(compared.stage, compared.state)) || []
     if (this.#options.test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })
     return this
+  }
+
+  get effects(): Effect[] {
+    return this.#injector.effects()
   }
 
   async #reset(): Promise<void> {
@@ -395,13 +399,11 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.failures.push({ check, message })
   }
 
-  async inject(fault: object, requests: RequestSelector): Promise<() => Promise<void>> {
+  async inject(fault: object, requests: RequestSelector): Promise<() => Promise<number>> {
     const { chaos } = this.testbed.cluster
     const { id } = await chaos.inject({ ...fault, requests: { actor: [operatorName], ...requests } })
     this.#faults.add(id)
-    return async () => {
-      if (this.#faults.delete(id)) await chaos.heal(id)
-    }
+    return async () => (this.#faults.delete(id) ? chaos.heal(id) : 0)
   }
 
   track(work: Promise<unknown>): void {

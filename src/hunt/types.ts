@@ -1,5 +1,6 @@
 /** The public types of troupe/hunt; see docs/guides/hunt.md. */
 import type { Explanation } from '../api/causes/explanation.js'
+import type { Assessment } from '../base/obligations.js'
 import type { ClusterOptions } from '../cluster/config/options.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
@@ -66,7 +67,7 @@ export interface HuntOptions {
   readonly fields?: readonly string[]
   /** NAME or NAMESPACE/NAME. Default: the operator has all permissions. */
   readonly serviceAccount?: string
-  /** Default: all. */
+  /** Each must have a point, or the hunt is inconclusive. Default: all that apply. */
   readonly faults?: readonly HuntFault[]
   /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. An invariant's name turns its check off. */
   readonly ignore?: readonly string[]
@@ -87,7 +88,7 @@ export interface HuntOptions {
   /** 'I/N': tests only the Ith of N parts of the points. */
   readonly shard?: string
   /** The result of an earlier hunt with the same options, or the path of its JSON. Points that passed or failed are not tested again. */
-  readonly resume?: string | HuntResult
+  readonly resume?: string | ReportedResult
   /** Runs only this: a finding's plan or a chaos plan, or the path of either. */
   readonly plan?: string | object
   /** No new point starts after this time. Default: no limit. */
@@ -232,6 +233,12 @@ export interface Finding extends Evidence {
   readonly plan: object
 }
 
+/** What a fault really did, in the unit that docs/guides/hunt-faults.md gives for it. */
+export interface Effect {
+  readonly fault: HuntFault | 'plan'
+  readonly measured: number
+}
+
 export interface PointResult {
   /** The same point has the same id in every hunt. */
   readonly id?: string
@@ -241,12 +248,14 @@ export interface PointResult {
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
   /** The finding's number, from 1. Points with the same symptoms share one. */
   readonly finding?: number
+  /** In a point that passed, one for each of its faults. */
+  readonly effects?: readonly Effect[]
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]
 }
 
-export interface HuntResult {
-  /** 'passed' means that every point passed. */
+export interface HuntResult extends Assessment {
+  /** The same as `outcome`. 'passed' means that every point passed. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
   /** Empty for an operator in pods. */
   readonly command: readonly string[]
@@ -256,8 +265,6 @@ export interface HuntResult {
   readonly points: readonly PointResult[]
   /** Fields and objects that differed between fault-free runs. */
   readonly varying: readonly string[]
-  /** What the runs checked, in words. */
-  readonly checked: readonly string[]
   /** Limits of this result. */
   readonly notes: readonly string[]
   /** Identifies the options that must be the same to resume this hunt. */
@@ -266,5 +273,5 @@ export interface HuntResult {
   readonly pointsPerMinute: number
 }
 
-/** What the reports accept. The result of an earlier release has no `checked`. */
-export type ReportedResult = Omit<HuntResult, 'checked'> & Partial<Pick<HuntResult, 'checked'>>
+/** What the reports and `resume` accept. The result of an earlier release lacks some fields. */
+export type ReportedResult = Omit<HuntResult, keyof Assessment> & Partial<Assessment>

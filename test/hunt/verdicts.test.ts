@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
-import { decide } from '../../src/hunt/search/verdict.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
 t.setTimeout(1_200_000)
@@ -18,16 +17,6 @@ function test(title, behaviour, check, options = {}, needs = {}) {
     check(t, textReport(result), result)
   })
 }
-
-t.test('a hunt passes only if every point did', async (t) => {
-  const passed = Array.from({ length: 9 }, () => ({ outcome: 'passed' }))
-  t.equal(decide(passed, []).verdict, 'passed')
-  for (const outcome of ['unconfirmed', 'not-reached', 'skipped'])
-    t.match(decide([...passed, { outcome }], []), { verdict: 'inconclusive', reasons: [/1 of 10 points/] }, outcome)
-  t.equal(decide([], []).verdict, 'inconclusive', 'no points')
-  t.equal(decide(passed, ['NoHotLoop is violated even without faults']).verdict, 'inconclusive')
-  t.equal(decide([{ outcome: 'failed' }, { outcome: 'skipped' }], []).verdict, 'failed')
-})
 
 test('a failure that does not repeat is inconclusive', 'fails-once', (t, report) =>
   t.match(report, /^unconfirmed: .*ConfigMap default\/mirror: missing.*\ninconclusive/s),

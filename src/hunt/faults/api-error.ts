@@ -12,6 +12,7 @@ const errorsMax = 8
 
 export const apiError: Fault<ErrorPoint> = {
   fields: { ...placeFields, code: (value) => errorCodes.some((code) => code === value) },
+  effect: 'requests refused',
   points,
   inject,
 }
@@ -50,6 +51,7 @@ function inject(point: ErrorPoint, run: RunControl): Injector {
     run.acted(`"${point.request}" works again`)
   }
   return {
+    measure: () => Math.max(0, errors()),
     respond(request) {
       if (isOver || errors() >= errorsMax || !selects(point, { change: run.changes.length, request })) return undefined
       if (++matches < point.occurrence) return undefined

@@ -1,11 +1,11 @@
 /** The kinds of fault, the order in which their points are tested, and the injector of a plan. */
 import type { Plan } from '../../chaos/plan/plan.js'
 import { byVariety } from '../../sim/directed/variety.js'
-import type { HuntFault, HuntPlan, Point } from '../types.js'
+import type { Effect, HuntFault, HuntPlan, Point } from '../types.js'
 import { apiError } from './api-error.js'
 import { chaosPlan } from './chaos-plan.js'
 import { drift } from './drift.js'
-import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
+import type { Candidate, Fault, Hooks, Learned, RunControl } from './fault.js'
 import { laggingCache } from './lagging-cache.js'
 import { deposedLeader, handOver } from './leader.js'
 import { missedEvent } from './missed-event.js'
@@ -51,21 +51,35 @@ export function candidatesOf(names: readonly HuntFault[], learned: Learned): Can
   return [all.filter(({ point }) => point.change > 0), all.filter(({ point }) => point.change === 0)].flatMap(ordered)
 }
 
-export function createInjector(plan: HuntPlan | Plan, run: RunControl): Injector {
-  return 'point' in plan ? combine(pointsOf(plan).map((point) => faults[point.fault].inject(point, run))) : chaosPlan(plan, run)
+export const effectName = (fault: Effect['fault']): string => (fault === 'plan' ? 'hits' : faults[fault].effect)
+
+export interface PlanInjector extends Hooks {
+  /** One for each point of the plan. */
+  effects(): Effect[]
 }
 
-function combine(injectors: readonly Injector[]): Required<Injector> {
-  const first = <T>(call: (injector: Injector) => T | undefined): T | undefined =>
+export function createInjector(plan: HuntPlan | Plan, run: RunControl): PlanInjector {
+  const all =
+    'point' in plan
+      ? pointsOf(plan).map((point) => ({ fault: point.fault, injector: faults[point.fault].inject(point, run) }))
+      : [{ fault: 'plan' as const, injector: chaosPlan(plan, run) }]
+  return {
+    ...combine(all.map(({ injector }) => injector)),
+    effects: () => all.map(({ fault, injector }) => ({ fault, measured: injector.measure() })),
+  }
+}
+
+function combine(injectors: readonly Hooks[]): Required<Hooks> {
+  const first = <T>(call: (injector: Hooks) => T | undefined): T | undefined =>
     injectors.reduce<T | undefined>((found, injector) => found ?? call(injector), undefined)
-  async function inTurn<T>(call: (injector: Injector) => Promise<T> | T): Promise<void> {
+  async function inTurn<T>(call: (injector: Hooks) => Promise<T> | T): Promise<void> {
     for (const injector of injectors) await call(injector)
   }
   return {
     respond: (request) => first((one) => one.respond?.(request)),
     rewrite: (request, raw) => first((one) => one.rewrite?.(request, raw)),
     beforeWrite: (request) => inTurn((one) => one.beforeWrite?.(request)),
-    afterWrite: (request) => inTurn((one) => one.afterWrite?.(request)),
+    afterWrite: (request, status) => inTurn((one) => one.afterWrite?.(request, status)),
     afterStart: () => void injectors.map((one) => one.afterStart?.()),
     beforeChange: () => inTurn((one) => one.beforeChange?.()),
     afterStep: () => void injectors.map((one) => one.afterStep?.()),

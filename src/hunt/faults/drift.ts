@@ -11,6 +11,7 @@ import { type Candidate, type Fault, type Injector, isAtLeast, isText, type Lear
 
 export const drift: Fault<DriftPoint> = {
   fields: { change: isAtLeast(1), object: isText, field: (value = '') => isText(value) },
+  effect: 'objects edited or deleted',
   points,
   inject,
 }
@@ -75,7 +76,9 @@ function points({ runs, testbed: { settings, read }, varying, note }: Learned): 
 function inject({ change, object: id, field }: DriftPoint, run: RunControl): Injector {
   const { client } = run.testbed.cluster
   let isDone = false
+  let changed = 0
   return {
+    measure: () => changed,
     async atRest() {
       const object = isDone || run.changes.length !== change ? undefined : ownedAfter(run, change, run.references).get(id)
       const patch = object && field ? editPatch(object, field) : undefined
@@ -84,6 +87,7 @@ function inject({ change, object: id, field }: DriftPoint, run: RunControl): Inj
       run.excuse(object)
       run.acted(`Another client ${field ? `changed ${field} of` : 'deleted'} ${describeObject(object)}`)
       const options = { signal: run.signal, timeoutMs: run.testbed.settings.timeoutMs }
+      const offset = run.events.length
       try {
         await (patch ? client.patch(object, patch, options) : client.delete(object, { ...options, propagationPolicy: 'Background' }))
       } catch (error) {
@@ -91,6 +95,9 @@ function inject({ change, object: id, field }: DriftPoint, run: RunControl): Inj
           throw new CodedError('InjectionFailed', `Cannot change ${describeObject(object)}: ${messageOf(error)}`)
         run.acted(`The API server prevents this drift: ${messageOf(error)}`)
       }
+      // Admission can undo an edit, and then nothing is stored.
+      await run.testbed.observer.catchUp()
+      changed = Number(run.events.slice(offset).some((event) => event.object.metadata.uid === object.metadata.uid))
       return true
     },
   }

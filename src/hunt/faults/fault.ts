@@ -10,6 +10,9 @@ import type { Point } from '../types.js'
 export interface Fault<P extends Point> {
   /** Validates each field of a point in a plan file, other than `fault`. */
   readonly fields: Readonly<Record<string, (value: unknown, point: Readonly<Record<string, unknown>>) => boolean>>
+  /** What its injector's measure() counts, such as 'processes killed'. */
+  readonly effect: string
+  /** Leaves out the points at which the fault-free runs show nothing to act on. */
   points(learned: Learned): Candidate<P>[]
   inject(point: P, run: RunControl): Injector
 }
@@ -29,8 +32,13 @@ export interface Candidate<P extends Point = Point> {
   readonly point: P
 }
 
+export interface Injector extends Hooks {
+  /** The fault's real effect, read at the end of the run. Its point passes only if this is positive. */
+  measure(): number
+}
+
 /** A run calls these hooks and waits for them, so a fault lands at an exact place without timing. */
-export interface Injector {
+export interface Hooks {
   /** Returns a response to send instead of the API server's. */
   respond?(request: ClientRequest): readonly ApiFrame[] | undefined
   /** Returns a request to send instead of this read. */
@@ -38,7 +46,7 @@ export interface Injector {
   /** Rejecting drops the request. */
   beforeWrite?(request: ClientRequest): Promise<void>
   /** Rejecting drops the response. */
-  afterWrite?(request: ClientRequest): Promise<void>
+  afterWrite?(request: ClientRequest, status: number): Promise<void>
   afterStart?(): void
   /** `run.changes` does not include the coming change yet. */
   beforeChange?(): Promise<void>
@@ -63,12 +71,12 @@ export interface RunControl extends Recording {
   readonly references: readonly Recording[]
   /** Whether the run has other faults too. */
   readonly hasSeveralFaults: boolean
-  /** Records that the fault has acted. */
+  /** Records a step of the fault in the timeline. From the first one on, a symptom counts as caused by the fault. */
   acted(message: string): void
   /** Records a symptom that comparing states cannot show. */
   fail(check: string, message: string): void
-  /** Injects an API fault, by default for the operator's requests. Returns a function that heals it; the end of the run also does. */
-  inject(fault: object, requests: RequestSelector): Promise<() => Promise<void>>
+  /** Injects an API fault, by default for the operator's requests. The returned function heals it and gives its hits. The run's end heals it too. */
+  inject(fault: object, requests: RequestSelector): Promise<() => Promise<number>>
   /** The run waits for this before the next one starts. */
   track(work: Promise<unknown>): void
   /** The run checks no state until this is done, and meanwhile the operator may exit. A rejection ends the run. */

@@ -5,13 +5,13 @@ import type { ClientRequest } from '../requests.js'
 import type { LagPoint } from '../types.js'
 import { type Candidate, type Fault, type Injector, isText, type Learned, type RunControl, untilStaleWorkIsDone } from './fault.js'
 import { beforeWriteAt, commonWrites, type Placed, placeFields } from './places.js'
+import { allWatches, countVisible, freezeWatches } from './withheld.js'
 
-export const laggingCache: Fault<LagPoint> = { fields: { ...placeFields, resource: isText }, points, inject }
+export const laggingCache: Fault<LagPoint> = { fields: { ...placeFields, resource: isText }, effect: 'events delayed', points, inject }
 
 /** One watch for each watched resource. */
-function watchesOf({ requests }: Recording): ClientRequest[] {
-  const watches = requests.map(({ request }) => request).filter(({ verb }) => verb === 'watch')
-  return [...new Map(watches.map((request) => [request.qualified, request])).values()]
+function watchesOf(run: Recording): ClientRequest[] {
+  return [...new Map(allWatches(run).map((request) => [request.qualified, request])).values()]
 }
 
 /** A cache stalls at the first write of each kind to its own resource, or else at the first write of a change that affects it. */
@@ -25,7 +25,10 @@ function points({ runs, note }: Learned): Candidate<LagPoint>[] {
     const events = eventsOf(runs[0], i + 1)
     const placesFor = (watch: ClientRequest): Placed<Write>[] => {
       const own = firsts.filter(({ exchange }) => exchange.request.qualified === watch.qualified)
-      return own.length > 0 || !events.some((event) => isOfResource(watch, event)) ? own : firsts.slice(0, 1)
+      const alike = allWatches(runs[0]).filter(({ qualified }) => qualified === watch.qualified)
+      const delaysEvents = ({ exchange }: Placed<Write>): boolean =>
+        countVisible(events.slice(Math.max(0, events.indexOf(exchange.event))), alike) > 0
+      return (own.length > 0 ? own : firsts.slice(0, 1)).filter(delaysEvents)
     }
     return watches.flatMap((watch) =>
       placesFor(watch).map(
@@ -39,20 +42,22 @@ function points({ runs, note }: Learned): Candidate<LagPoint>[] {
 }
 
 function inject(point: LagPoint, run: RunControl): Injector {
-  async function lag(heal: () => Promise<void>): Promise<void> {
+  let delayed = 0
+  async function lag(heal: () => Promise<number>): Promise<void> {
     await untilStaleWorkIsDone(run, run.settleMs / 2)
     await triggerOtherWatches(point, run)
     await untilStaleWorkIsDone(run, run.settleMs)
     // After a crash or a lost response, an operator cannot know what it created. It may then remove a duplicate later.
     if (!run.hasSeveralFaults) checkDuplicates(point.change, run)
-    await heal()
+    delayed = await heal()
     run.acted(`The cache of ${point.resource} caught up`)
   }
-  return beforeWriteAt(point, run, async () => {
-    const heal = await run.inject({ type: 'view-frozen' }, { verb: ['read'], resource: [point.resource] })
+  const hooks = beforeWriteAt(point, run, async () => {
+    const heal = await freezeWatches(run, { verb: ['read'], resource: [point.resource] })
     run.acted(`The watch of ${point.resource} stopped delivering events`)
     run.hold(lag(heal))
   })
+  return { ...hooks, measure: () => delayed }
 }
 
 /** A lagging cache does harm only if the operator reconciles again, which in a real cluster any event or resync causes. */

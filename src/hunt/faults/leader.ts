@@ -17,6 +17,7 @@ function leaderFault(
 ): Fault<ChangePoint> {
   return {
     fields: { change: isAtLeast(1) },
+    effect: 'leaders replaced',
     points({ runs: [run], testbed: { operator }, note }) {
       if (operator.locks.hasHadLeader)
         return run.changes.map((_, i) => ({
@@ -61,7 +62,9 @@ async function untilTakenOver(run: RunControl, old: RunningProcess, watches: rea
 
 function injectHandOver(change: number, run: RunControl): Injector {
   const { operator } = run.testbed
+  let isReplaced = false
   return {
+    measure: () => Number(isReplaced),
     async beforeChange() {
       const old = operator.leader()
       if (run.changes.length + 1 !== change || !old?.process) return
@@ -71,7 +74,7 @@ function injectHandOver(change: number, run: RunControl): Injector {
       const takenOver = untilTakenOver(run, process, watches)
       old.downUntil = takenOver.catch(() => {})
       // The change follows at once, so it normally comes while no replica leads.
-      run.hold(takenOver)
+      run.hold(takenOver.then((isTaken) => (isReplaced = isTaken)))
     },
   }
 }
@@ -79,6 +82,7 @@ function injectHandOver(change: number, run: RunControl): Injector {
 function injectDeposition(change: number, run: RunControl): Injector {
   const { operator, settings } = run.testbed
   let isDeposing = false
+  let isReplaced = false
   /** The old leader, if it has outlived the time in which it may still act. */
   let survivor: RunningProcess | undefined
   let hasWritten = false
@@ -93,7 +97,8 @@ function injectDeposition(change: number, run: RunControl): Injector {
       // A renewal may still be on its way.
       await until(run, pollMs * 5, () => false)
       await operator.locks.release(old.index)
-      if (!(await untilTakenOver(run, process, watches))) return
+      isReplaced = await untilTakenOver(run, process, watches)
+      if (!isReplaced) return
     } finally {
       process.setSuspended(false)
     }
@@ -103,6 +108,7 @@ function injectDeposition(change: number, run: RunControl): Injector {
     await untilIdle(run.testbed, () => settings.settleMs, run.signal)
   }
   return {
+    measure: () => Number(isReplaced),
     isActive: () => isDeposing,
     async beforeChange() {
       const old = operator.leader()

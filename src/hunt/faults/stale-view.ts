@@ -15,9 +15,11 @@ import {
   type RunControl,
   untilStaleWorkIsDone,
 } from './fault.js'
+import { countVisible } from './withheld.js'
 
 export const staleView: Fault<StalePoint> = {
   fields: { change: isAtLeast(1), resources: (value) => value === 'all' || value === 'changed' },
+  effect: 'events hidden by stale reads',
   points,
   inject,
 }
@@ -41,34 +43,38 @@ function points({ runs: [run], testbed, note }: Learned): Candidate<StalePoint>[
   const kinds = (['all', 'changed'] as const).slice(0, caches)
   return run.changes
     .flatMap((_, i) => kinds.map((resources): StalePoint => ({ fault: 'stale-view', change: i + 1, resources })))
-    .filter((point) => viewOf(point, run, testbed))
+    .filter((point) => viewOf(point, run, testbed)?.hidden)
     .map((point) => ({
       description: `Restart with ${point.resources === 'all' ? 'a stale view' : 'one stale cache'} from ${describeChange(run, point.change)}`,
       point,
     }))
 }
 
-/** Undefined if the point's change wrote nothing, or nothing that the operator reads from a cache. */
+/** Undefined if the point's change wrote nothing, or nothing that the operator reads from a cache. `hidden` counts later events. */
 function viewOf(
   point: StalePoint,
   run: Recording,
   { read }: Testbed,
-): { readonly revision: number; readonly resource: readonly string[] } | undefined {
+): { readonly revision: number; readonly resource: readonly string[]; readonly hidden: number } | undefined {
   const events = eventsOf(run, point.change).filter(({ object }) => read(object))
   const names = run.changes[point.change - 1]?.names ?? []
   const firsts = names.flatMap((name) => events.find(({ object }) => !name || object.metadata.name === name) ?? [])
   const changed = cacheReads(run).reads.filter((request) => firsts.some((event) => isOfResource(request, event)))
   const resource = point.resources === 'all' ? ['*'] : [...new Set(changed.map((request) => request.resource))]
   if (firsts.length === 0 || resource.length === 0) return undefined
-  return { revision: Math.max(...firsts.map(({ object }) => Number(object.metadata.resourceVersion))), resource }
+  const revision = Math.max(...firsts.map(({ object }) => Number(object.metadata.resourceVersion)))
+  const later = run.events.slice(1 + run.events.findLastIndex((event) => firsts.includes(event)))
+  return { revision, resource, hidden: countVisible(later, point.resources === 'all' ? cacheReads(run).reads : changed) }
 }
 
 function inject(point: StalePoint, run: RunControl): Injector {
   const { operator, settings } = run.testbed
   let isStale = false
+  let hidden = 0
   /** The watches that the restarted operator has yet to open. The reads before them fill its caches. */
   let unfilled = new Set<string>()
   return {
+    measure: () => hidden,
     isActive: () => isStale,
     rewrite(request, raw) {
       if (!isStale || !unfilled.has(request.collection) || request.verb === 'get') return undefined
@@ -87,7 +93,7 @@ function inject(point: StalePoint, run: RunControl): Injector {
       isStale = true
       await operator.crash('killed to restart with a stale view')
       await untilStaleWorkIsDone(run, settings.settleMs)
-      await heal()
+      if ((await heal()) > 0) hidden = view.hidden
       isStale = false
       run.acted('The view caught up')
     },

@@ -5,37 +5,57 @@ import type { WritePoint } from '../types.js'
 import type { Fault, Injector, RunControl } from './fault.js'
 import { beforeWriteAt, commonWrites, placeFields, selects } from './places.js'
 
-const openings: Readonly<Record<WritePoint['fault'], string>> = {
-  'crash-after': 'Crash after',
-  'crash-before': 'Crash before',
-  'lost-response': 'Lost response to',
-  conflict: 'Conflict on',
+const kinds: Readonly<Record<WritePoint['fault'], { readonly opening: string; readonly effect: string }>> = {
+  'crash-after': { opening: 'Crash after', effect: 'processes killed' },
+  'crash-before': { opening: 'Crash before', effect: 'processes killed' },
+  'lost-response': { opening: 'Lost response to', effect: 'responses dropped' },
+  conflict: { opening: 'Conflict on', effect: 'writes refused with 409' },
 }
 
 export const writeFault = (fault: WritePoint['fault']): Fault<WritePoint> => ({
   fields: placeFields,
+  effect: kinds[fault].effect,
   points: ({ runs }) =>
     commonWrites(runs)
       .filter(({ exchange }) => fault !== 'conflict' || exchange.request.isConditional)
-      .map(({ place, text }) => ({ description: `${openings[fault]} ${text}`, point: { fault, ...place } })),
-  inject,
+      .map(({ place, text }) => ({ description: `${kinds[fault].opening} ${text}`, point: { fault, ...place } })),
+  inject: fault === 'conflict' ? injectConflict : injectDrop,
 })
 
-function inject(point: WritePoint, run: RunControl): Injector {
-  const { operator, observer } = run.testbed
+/** A 409 without a real write would be unfair: an operator may rely on the watch event that follows a conflict. */
+function injectConflict(point: WritePoint, run: RunControl): Injector {
+  let overtaken: ClientRequest | undefined
+  let refused = 0
+  const hooks = beforeWriteAt(point, run, async (request) => {
+    if (!(await run.testbed.observer.touch(request))) return
+    overtaken = request
+    run.acted('Another client wrote the object first')
+  })
+  return {
+    ...hooks,
+    measure: () => refused,
+    afterWrite(request, status) {
+      if (request === overtaken && status === 409) refused++
+      return hooks.afterWrite(request)
+    },
+  }
+}
+
+function injectDrop(point: WritePoint, run: RunControl): Injector {
+  let effects = 0
+  const measure = (): number => effects
   async function drop(message: string, request: ClientRequest): Promise<never> {
     run.acted(message)
-    if (point.fault !== 'lost-response') await operator.crash(message, request)
+    effects = point.fault === 'lost-response' ? 1 : await run.testbed.operator.crash(message, request)
     throw new CodedError('Aborted', message)
   }
   if (point.fault === 'crash-before')
-    return beforeWriteAt(point, run, (request) => drop(`Killed the operator before "${request.label}" reached the API server`, request))
-  // A 409 without a real write would be unfair: an operator may rely on the watch event that follows a conflict.
-  if (point.fault === 'conflict')
-    return beforeWriteAt(point, run, async (request) => {
-      if (await observer.touch(request)) run.acted('Another client wrote the object first')
-    })
+    return {
+      measure,
+      ...beforeWriteAt(point, run, (request) => drop(`Killed the operator before "${request.label}" reached the API server`, request)),
+    }
   return {
+    measure,
     async afterWrite(request) {
       if (run.writes.filter((write) => selects(point, write))[point.occurrence - 1]?.request !== request) return
       if (point.fault === 'crash-after') await drop('Killed the operator before it received the response', request)

@@ -4,6 +4,7 @@ import { Explorer } from '../explore/explorer.js'
 import type { Sample } from '../explore/sample.js'
 import { candidatesOf } from '../faults/catalog.js'
 import type { Testbed } from '../testbed.js'
+import type { PointKind } from '../types.js'
 import { Baseline } from './baseline.js'
 import { type AnyPlan, isExplorePlan } from './plans.js'
 import { planOfAll, randomPlans } from './random.js'
@@ -15,6 +16,8 @@ const obstacles = ['ResetFailed', 'CheckFailed', 'InjectionFailed', 'DeadlineExc
 
 export class Job {
   readonly baseline: Baseline
+  /** The kind of each point that plans() derived, before any were combined or sharded. */
+  derived: readonly PointKind[] = []
   readonly #sample: Sample | undefined
   #explorer: Explorer | undefined
 
@@ -39,6 +42,7 @@ export class Job {
     if (random) note(`${withFaults.length} random runs from ${candidates.length} points, with seed ${seed}.`)
     const { plans = [], notes = [] } = explore ? await this.#explore.plans() : {}
     for (const text of notes) note(text)
+    this.derived = [...candidates, ...plans].map(({ point }) => point.fault)
     const explored = plans.map((plan): AnyPlan => ({ kind: 'HuntPlan', ...plan }))
     return Array.from({ length: Math.max(explored.length, withFaults.length) }, (_, i) => [explored[i] ?? [], withFaults[i] ?? []]).flat(2)
   }

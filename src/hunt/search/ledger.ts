@@ -3,11 +3,13 @@ import type { Finding, HuntResult, PointResult } from '../types.js'
 import { type AnyPlan, titleOf } from './plans.js'
 import type { Tested } from './tester.js'
 
-const isSettled = ({ outcome }: PointResult): boolean => outcome === 'passed' || outcome === 'failed'
+export const isSettled = ({ outcome }: PointResult): boolean => outcome === 'passed' || outcome === 'failed'
 
 export class Ledger {
   readonly findings: Finding[]
   readonly notes = new Set<string>()
+  /** The candidates that turned out to be no points. */
+  readonly idle: PointResult[] = []
   readonly #points = new Map<string | undefined, PointResult>()
 
   constructor(earlier: HuntResult | undefined) {
@@ -33,10 +35,18 @@ export class Ledger {
     return 1 + this.findings.findIndex((finding) => JSON.stringify(finding.symptoms) === JSON.stringify(symptoms))
   }
 
-  add(plan: AnyPlan, { outcome, symptoms, evidence, notes = [] }: Tested): void {
+  /** Removes a derived point that has nothing to act on, which fault-free runs cannot always show. */
+  drop(plan: AnyPlan, { outcome, symptoms = [] }: Tested): void {
+    const title = titleOf(plan)
+    this.#points.delete(title.id)
+    this.idle.push({ ...title, outcome, symptoms })
+  }
+
+  add(plan: AnyPlan, { outcome, symptoms, effects, evidence, notes = [] }: Tested): void {
     const { id, ...title } = titleOf(plan)
     for (const note of notes) this.notes.add(note)
-    if (outcome !== 'failed') return void this.#points.set(id, { id, ...title, outcome, ...(symptoms && { symptoms }) })
+    if (outcome !== 'failed')
+      return void this.#points.set(id, { id, ...title, outcome, ...(symptoms && { symptoms }), ...(effects && { effects }) })
     if (evidence && !this.findingOf(symptoms ?? [])) this.findings.push({ ...title, ...evidence, symptoms: symptoms ?? [], plan })
     this.#points.set(id, { id, ...title, outcome, finding: this.findingOf(symptoms ?? []) })
   }

@@ -1,7 +1,7 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
 import { CodedError } from '../../base/errors.js'
 import { isRecord, type Settings } from '../options.js'
-import type { HuntResult } from '../types.js'
+import type { HuntResult, ReportedResult } from '../types.js'
 import { digestOf } from './plans.js'
 
 /** The options that change only how long a hunt takes, or how it reports. */
@@ -18,7 +18,7 @@ export function fingerprintOf(settings: Settings, inputs: unknown): string {
 }
 
 export async function readEarlier(
-  given: string | HuntResult,
+  given: string | ReportedResult,
   fingerprint: string,
   readJson: (path: string) => Promise<unknown>,
 ): Promise<HuntResult> {

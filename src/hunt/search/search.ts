@@ -6,7 +6,7 @@ import { isObstacle, type Job, referenceRuns } from './job.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
-import { decide, describeChecks, timerAdvice } from './verdict.js'
+import { assessHunt, timerAdvice } from './verdict.js'
 
 export interface SearchOptions {
   readonly settings: Settings
@@ -26,7 +26,7 @@ export class Search {
   #queue: AnyPlan[] = []
   #total = 0
   #tested = 0
-  #isShardEmpty = false
+  #inOtherShards = 0
   #testingBegan: number | undefined
   #testingEnded: number | undefined
   #saved: Promise<unknown> = Promise.resolve()
@@ -44,7 +44,7 @@ export class Search {
     const all = only ? [only] : await this.#jobs[0].plans((text) => this.#ledger.notes.add(text))
     const plans = all.filter((plan) => !settings.shard || isInShard(plan, settings.shard))
     if (settings.shard) this.#ledger.notes.add(`Shard ${settings.shard} has ${plans.length} of ${all.length} points.`)
-    this.#isShardEmpty = plans.length === 0 && all.length > 0
+    this.#inOtherShards = all.length - plans.length
     this.#queue = this.#ledger.open(plans)
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
@@ -63,7 +63,7 @@ export class Search {
 
   result(): HuntResult {
     const { settings, clock, began, fingerprint } = this.#options
-    const { points, findings, notes } = this.#ledger
+    const { points, findings, notes, idle } = this.#ledger
     const baselines = this.#jobs.map(({ baseline }) => baseline)
     const { testbed, oracle } = this.#jobs[0].baseline
     const crashes = baselines.flatMap(({ testbed }) => testbed.cluster.crashes())
@@ -71,17 +71,26 @@ export class Search {
     const broken = new Map(
       baselines.flatMap(({ broken, testbed }) => [...broken].map(([check, text]) => [check, testbed.observer.secrets.mask(text)])),
     )
-    const { verdict, reasons } = decide(points, [...broken.values()], { isShardEmpty: this.#isShardEmpty, isOutOfTime: this.#isOver() })
+    const { reasons, ...assessment } = assessHunt(testbed, {
+      points,
+      idle,
+      derived: this.#jobs[0].derived,
+      inOtherShards: this.#inOtherShards,
+      isOutOfTime: this.#isOver(),
+      broken: [...broken.values()],
+      kinds: oracle.kinds(),
+      varying: varying.length,
+    })
     const deployed = settings.chart ?? settings.deployment
     const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? began)
     return {
-      verdict,
+      verdict: assessment.outcome,
+      ...assessment,
       command: settings.command,
       ...(deployed && { deployed }),
       findings: [...findings],
       points,
       varying,
-      checked: describeChecks(testbed, oracle.kinds(), varying.length),
       notes: [
         ...testbed.operator.notes,
         ...notes,
@@ -119,7 +128,8 @@ export class Search {
       })
       // Stopping the cluster can look like any outcome.
       job.baseline.testbed.system.signal.throwIfAborted()
-      this.#ledger.add(plan, tested)
+      if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
+      else this.#ledger.add(plan, tested)
       this.#tested++
       await this.#save()
     }

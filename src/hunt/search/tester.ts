@@ -1,7 +1,10 @@
 /** Tests one plan against a baseline, and confirms what fails. */
+
+import { decide } from '../../base/obligations.js'
+import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import { Run } from '../run.js'
-import type { Evidence, PointKind, PointResult } from '../types.js'
+import type { Effect, Evidence, PointKind, PointResult } from '../types.js'
 import type { Baseline } from './baseline.js'
 import { type FaultPlan, titleOf } from './plans.js'
 
@@ -16,6 +19,9 @@ export interface Tested {
   readonly symptoms?: readonly string[]
   /** Absent in a failure whose symptoms are those of a known finding. */
   readonly evidence?: Evidence
+  readonly effects?: readonly Effect[]
+  /** In a point that is not reached: each attempt injected the fault at its place, and it had nothing to act on. */
+  readonly isIdle?: boolean
   readonly notes?: readonly string[]
 }
 
@@ -34,6 +40,14 @@ export function attempt(baseline: Baseline, plan: FaultPlan, { factor = 1, watch
   const dueMs = settleMs + (isPatient ? recoveryMs : 0)
   const test = { plan, oracle, references, recoveryMs: factor * recoveryMs, stepMs, watchMs, dueMs }
   return new Run(testbed, { settleMs, test }).execute()
+}
+
+/** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
+export function outcomeByEffects({ effects, testbed }: Run): Tested {
+  const optional = testbed.settings.random !== undefined
+  const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
+  const { outcome, reasons } = decide([], obligations)
+  return outcome === 'passed' ? { outcome, effects } : { outcome: 'not-reached', symptoms: reasons }
 }
 
 export class Tester {
@@ -55,6 +69,7 @@ export class Tester {
   /** Tries again if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
   async test(): Promise<Tested> {
     let tested: Tested = { outcome: 'not-reached' }
+    let idleRuns = 0
     for (let round = 0; round < attemptsMax; round++) {
       const first = await this.#attempt(1, round > 0)
       const symptoms = this.#baseline.symptoms(first)
@@ -63,11 +78,11 @@ export class Tester {
         if (symptoms.length > 0) await this.#baseline.learnAgain(first.compared)
         continue
       }
-      if (symptoms.length === 0) return { outcome: 'passed' }
-      if (this.#context.isKnown(symptoms) && !first.doubt) return { outcome: 'failed', symptoms }
-      const confirmed = await this.#confirm(first)
-      if (confirmed) return confirmed
-      tested = { outcome: 'unconfirmed', symptoms }
+      if (symptoms.length > 0 && this.#context.isKnown(symptoms) && !first.doubt) return { outcome: 'failed', symptoms }
+      const result = symptoms.length === 0 ? outcomeByEffects(first) : await this.#confirm(first)
+      if (!result) tested = { outcome: 'unconfirmed', symptoms }
+      else if (result.outcome !== 'not-reached') return result
+      else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
     }
     return tested
   }
@@ -81,7 +96,7 @@ export class Tester {
     const hasControl = await baseline.control(second.compared ?? first.compared)
     if (hasControl) await this.#learnRandomValues(first, second)
     const [symptoms, repeated] = [baseline.symptoms(first), baseline.symptoms(second)]
-    if (symptoms.length === 0) return first.isComplete && repeated.length === 0 ? { outcome: 'passed' } : undefined
+    if (symptoms.length === 0) return first.isComplete && repeated.length === 0 ? outcomeByEffects(first) : undefined
     const doubt = first.doubt ?? second.doubt
     if (doubt || !hasControl || !this.#hasActed(second) || !repeated.some((symptom) => symptoms.includes(symptom)))
       return { outcome: 'unconfirmed', symptoms, notes: doubt ? [doubt] : [] }

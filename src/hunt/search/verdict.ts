@@ -1,32 +1,118 @@
-/** Decides a hunt's verdict, and says what it rests on. */
+/** The obligations of a hunt, from which its verdict follows. */
+
+import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatDuration } from '../../chaos/plan/duration.js'
-import type { Settings } from '../options.js'
+import { effectName } from '../faults/catalog.js'
+import { namedFaults, type Settings } from '../options.js'
 import { invariantsOf } from '../run.js'
 import type { Testbed } from '../testbed.js'
-import type { Finding, HuntResult, PointResult } from '../types.js'
+import type { Finding, PointKind, PointResult } from '../types.js'
+import { isSettled } from './ledger.js'
 
-/** A hunt passes only if every point did. `unchecked` describes what fails even without faults. */
-export function decide(
-  points: readonly PointResult[],
-  unchecked: readonly string[],
-  { isShardEmpty = false, isOutOfTime = true } = {},
-): { readonly verdict: HuntResult['verdict']; readonly reasons: readonly string[] } {
-  const some = (outcome: PointResult['outcome'], describe: (share: string) => string): string[] => {
+export interface HuntFacts {
+  readonly points: readonly PointResult[]
+  /** See Ledger.idle. */
+  readonly idle: readonly PointResult[]
+  /** See Job.derived. */
+  readonly derived: readonly PointKind[]
+  readonly inOtherShards: number
+  readonly isOutOfTime: boolean
+  /** What fails even without faults. */
+  readonly broken: readonly string[]
+  /** The kinds of the objects that the workload changed. */
+  readonly kinds: readonly string[]
+  /** The number of values that vary without faults. */
+  readonly varying: number
+}
+
+/** `reasons` are the required obligations that are unmet, also in a hunt that failed. */
+export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
+  const failures = facts.points.filter(({ outcome }) => outcome === 'failed').map(({ description }) => description)
+  const obligations = [
+    ...ofPoints(facts),
+    ...facts.broken.map(unmeasured),
+    ...ofChecks(testbed, facts),
+    ...ofChosenKinds(testbed.settings, facts),
+    ...ofEffects(testbed.settings, facts),
+    ...limitsOf(testbed, facts).map(outOfScope),
+  ]
+  return { ...decide(failures, obligations), reasons: decide([], obligations).reasons }
+}
+
+/** There must be a point, if only in another shard, and each must be tested. */
+function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts): Obligation[] {
+  const none = (outcome: PointResult['outcome'], describe: (share: string) => string): Obligation[] => {
     const count = points.filter((point) => point.outcome === outcome).length
-    return count > 0 ? [describe(`${count} of ${points.length} points`)] : []
+    return count > 0 ? [unmeasured(describe(`${count} of ${points.length} points`))] : []
   }
-  const reasons = [
-    ...(points.length === 0 && !isShardEmpty ? ['None of the chosen faults applies to this operator.'] : []),
-    ...some(
+  return [
+    { measured: points.length + inOtherShards, unmet: 'None of the chosen faults applies to this operator.' },
+    ...none(
       'skipped',
       (share) => `${isOutOfTime ? 'The time budget ran out' : 'The hunt stopped'} with ${share} untested. Continue with --resume.`,
     ),
-    ...some('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
-    ...some('unconfirmed', (share) => `A failure was not confirmed at ${share}. If the operator only recovers slowly, raise --recovery.`),
-    ...unchecked,
+    ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
+    ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. If the operator only recovers slowly, raise --recovery.`),
   ]
-  if (points.some(({ outcome }) => outcome === 'failed')) return { verdict: 'failed', reasons }
-  return { verdict: reasons.length > 0 ? 'inconclusive' : 'passed', reasons }
+}
+
+function ofChecks({ settings, workload }: Testbed, { points, kinds }: HuntFacts): Obligation[] {
+  const when = 'steps' in workload ? 'before each change and at the end' : 'before and after the workload command'
+  const changed = kinds.length > 0 ? ` (the workload changed ${kinds.join(', ')})` : ''
+  const tested = points.filter(isSettled)
+  const explored = tested.filter(({ fault }) => fault === 'explore').length
+  const underFaults = {
+    ...outOfScope('the operator under any fault'),
+    measured: tested.length - explored,
+    met: `API objects${settings.check ? ' and the check command' : ''} against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops`,
+  }
+  const underChanges = {
+    ...outOfScope('generated changes to the sample'),
+    measured: explored,
+    met: `explore, in API objects only: the change has an effect, can be undone and causes no crash (points: ${explored})`,
+  }
+  return settings.explore || explored > 0 ? [underFaults, underChanges] : [underFaults]
+}
+
+/** What the user asked for by name must have a point. */
+function ofChosenKinds(settings: Settings, { derived, idle }: HuntFacts): Obligation[] {
+  if (settings.plan !== undefined) return []
+  const count = (kind: PointKind): number =>
+    derived.filter((one) => one === kind).length - idle.filter(({ fault }) => fault === kind).length
+  const named = namedFaults(settings)
+  const unused = settings.faults.filter((fault) => !named.includes(fault) && count(fault) <= 0)
+  return [
+    ...named.map((fault) => ({
+      measured: count(fault),
+      unmet: `The fault ${fault} has nothing to act on. Change the workload, or leave it out of --faults.`,
+    })),
+    ...(settings.explore ? [{ measured: count('explore'), unmet: '--explore found no field to change.' }] : []),
+    ...(unused.length > 0 ? [outOfScope(`faults with nothing to act on: ${unused.join(', ')}`)] : []),
+  ]
+}
+
+/** The totals of what Tester measured at each point. */
+function ofEffects(settings: Settings, { points, derived }: HuntFacts): Obligation[] {
+  const effects = points.flatMap((point) => point.effects ?? [])
+  const drawable = settings.random ? settings.faults.filter((fault) => derived.includes(fault)) : []
+  return [...new Set([...effects.map(({ fault }) => fault), ...drawable])].map((fault) => {
+    const measured = effects.reduce((sum, one) => sum + (one.fault === fault ? one.measured : 0), 0)
+    return { ...outOfScope(`${fault}, which acted in no run that passed`), measured, met: `${fault} (${effectName(fault)}: ${measured})` }
+  })
+}
+
+function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying }: HuntFacts): string[] {
+  const inherited = points.filter(({ outcome, fault, effects }) => outcome === 'passed' && fault !== 'explore' && !effects).length
+  return [
+    ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
+    ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
+    ...(inOtherShards > 0 ? [`the points of other shards (${inOtherShards})`] : []),
+    settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
+    ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
+    ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
+    ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
+    ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
+  ]
 }
 
 /** A state that is only late looks like a bug. */
@@ -35,24 +121,4 @@ export function timerAdvice(findings: readonly Finding[], { recoveryMs }: Settin
   return mayHeal
     ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(recoveryMs)}, raise --recovery above it.`]
     : []
-}
-
-/** `kinds` are those of the objects that the workload changed. */
-export function describeChecks({ settings, workload, cluster }: Testbed, kinds: readonly string[], varying: number): string[] {
-  const when = 'steps' in workload ? 'before each change and at the end' : 'before and after the workload command'
-  const changed = kinds.length > 0 ? ` (the workload changed ${kinds.join(', ')})` : ''
-  const omitted = [
-    settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
-    ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
-    ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
-    ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
-    ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
-  ]
-  return [
-    `Checked: API objects${settings.check ? ' and the check command' : ''} against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops.`,
-    ...(settings.explore
-      ? ['Checked at explore points, in API objects only: the change has an effect, can be undone and causes no crash.']
-      : []),
-    `Not checked: ${omitted.join('; ')}.`,
-  ]
 }

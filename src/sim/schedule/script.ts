@@ -1,4 +1,4 @@
-/** Predetermined schedules: a script of recorded deviations, for replay and shrinking, and the depth-first enumeration of all schedules. */
+/** Predetermined schedules: a script of recorded deviations, for replay and shrinking, and the enumeration of all schedules. */
 import { CodedError } from '../../base/errors.js'
 import type { Candidate, Deviation, Schedule, Strategy } from './strategy.js'
 
