@@ -21,8 +21,11 @@ export interface Description {
 
 /** The call or stream that a response, item, cancel, credit, end or close belongs to. */
 export interface RecordedRequest extends Description {
-  /** `NAME:COUNT`: the requester and its own clock entry at the time. Unique within a run. For an outside client, the receiver's. */
-  readonly request: string
+  /**
+   * `NAME:COUNT`: the requester and its own clock entry at the time. Unique within a run. For an outside client, the receiver's. Absent for
+   * a stream that is older than the recording.
+   */
+  readonly request?: string
   readonly method: string
   readonly params: unknown
 }
@@ -66,6 +69,7 @@ export function createRecording({ name: self, role }: Address, describe: Describ
     if (!requests) sessions.set(session, (requests = new Map()))
     const key = keyOf(event.direction, envelope)
     let origin = key === undefined ? undefined : requests.get(key)
+    if ('side' in envelope) origin ??= session.streamRequest?.(envelope.id, isOwnRequest(event.direction === 'sent', envelope))
     const description = describe(envelope, origin, role)
     if (key !== undefined && (envelope.type === 'call' || envelope.type === 'open')) {
       const request = event.direction === 'sent' || event.isOutside ? `${self}:${event.count}` : `${event.peer}:${sent ?? 0}`
@@ -77,7 +81,7 @@ export function createRecording({ name: self, role }: Address, describe: Describ
       ...(origin && event.method === undefined ? { method: origin.method } : {}),
       ...(origin?.objects ? { objects: origin.objects } : {}),
       ...description,
-      ...(origin ? { request: origin.request } : {}),
+      ...(origin?.request ? { request: origin.request } : {}),
       ...(sent === undefined ? {} : { sent }),
       ...(envelope.trace.span ? { span: envelope.trace.span } : {}),
       clock: clock.slice(),

@@ -5,6 +5,7 @@
  * A session exists before its link does, because connecting is asynchronous. Messages sent in the meantime are queued in order. If
  * connecting fails, they fail with 'ActorNotRunning', which guarantees that the peer never saw them.
  */
+
 import { defined } from '../base/assert.js'
 import type { Timer } from '../base/clock.js'
 import { CodedError, fromWire, type WireError } from '../base/errors.js'
@@ -16,7 +17,7 @@ import type { Envelope, Side } from './envelope.js'
 import type { Link } from './link.js'
 import type { Stream } from './stream.js'
 import { createStreamEnd, type StreamHandle } from './stream-end.js'
-import type { Tracer } from './tracer.js'
+import type { StreamRequest, Tracer } from './tracer.js'
 import type { ReportedWait } from './wait-graph.js'
 
 export interface SessionHost {
@@ -61,6 +62,7 @@ export class Session {
   readonly #calls = new Map<number, PendingCall>()
   /** Streams by id: `#opened` by this side, `#accepted` from the peer. */
   readonly #opened = new Map<number, StreamHandle>()
+  readonly #streamRequests = new WeakMap<StreamHandle, StreamRequest>()
   readonly #accepted = new Map<number, StreamHandle>()
   /** Abort callbacks of the incoming calls that are being handled. */
   readonly #aborts = new Map<number, (reason: CodedError) => void>()
@@ -210,6 +212,7 @@ export class Session {
       return stream
     }
     this.#opened.set(id, stream)
+    this.#streamRequests.set(stream, { method, params })
     const abort = () => stream.close(new CodedError('Cancelled', `${method} was cancelled`))
     signal?.addEventListener('abort', abort, { once: true })
     void stream.closed.then(() => {
@@ -218,6 +221,12 @@ export class Session {
     })
     this.#post({ type: 'open', id, method, params, credit, trace: this.#host.tracer.send() })
     return stream
+  }
+
+  /** For a recording that started after the stream was opened. */
+  streamRequest(id: number, isOwn: boolean): StreamRequest | undefined {
+    const stream = (isOwn ? this.#opened : this.#accepted).get(id)
+    return stream && this.#streamRequests.get(stream)
   }
 
   /** Responds to an incoming call. */
@@ -285,6 +294,7 @@ export class Session {
   #accept(envelope: Envelope & { type: 'open' }): void {
     const stream = this.#streamEnd(envelope.id, 'acceptor', { credit: envelope.credit, window: limits.streamCreditItemsDefault })
     this.#accepted.set(envelope.id, stream)
+    this.#streamRequests.set(stream, { method: envelope.method, params: envelope.params })
     void stream.closed.then(() => this.#accepted.delete(envelope.id))
     this.#host.open(this, envelope, stream)
   }

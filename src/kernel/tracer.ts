@@ -27,8 +27,19 @@ export interface OutsideTracer {
   record(direction: TraceEvent['direction'], peer: string, message: OutsideMessage, exchange: object): void
 }
 
+export interface StreamRequest {
+  readonly method: string
+  readonly params: unknown
+}
+
+/** A link, or an exchange with an outside peer. */
+type TracedSession = object & {
+  /** The request of an open stream, which may be older than the recording. `isOwn` says whether this actor opened it. */
+  streamRequest?(id: number, isOwn: boolean): StreamRequest | undefined
+}
+
 /** Called for each event. `clock` is live, so copy it to keep it. `session` identifies the link. */
-export type TraceObserver = (event: TraceEvent, envelope: Envelope, clock: readonly number[], session: object) => void
+export type TraceObserver = (event: TraceEvent, envelope: Envelope, clock: readonly number[], session: TracedSession) => void
 
 export interface Tracer {
   /** Counts a send event and returns the envelope's Trace. Its clock is live, so encode it immediately. */

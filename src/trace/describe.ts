@@ -7,7 +7,7 @@ import { isRecord } from '../base/records.js'
 import type { Envelope } from '../kernel/envelope.js'
 import type { Description, RecordedRequest } from '../kernel/recording.js'
 import { detailCharsMax, userRole } from './event.js'
-import { objectOfKey, objectOfPath, resourceOfPath } from './object-key.js'
+import { isHealthPath, objectOfKey, objectOfPath, resourceOfPath } from './object-key.js'
 import { encodeValue, formatValue, parseValue, shorten } from './value.js'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -105,6 +105,8 @@ function response(result: Fields, origin: RecordedRequest | undefined): Descript
   const { status, body, headers, name } = result
   if (typeof status === 'number' && headers !== undefined) {
     const path = pathOf(origin)
+    // The path lets a viewer fold the response with its request.
+    if (path !== undefined && isHealthPath(path)) return { detail: `${status} ${redactQuery(path)}` }
     const named = origin?.objects || path === undefined || resourceOfPath(path) === undefined ? [] : objectsInBody(body, path, name)
     return { ...(named.length > 0 ? { objects: named } : {}), detail: String(status) }
   }

@@ -1,5 +1,7 @@
 /** Chooses what a reader sees first: the first violation or fault, and the actors involved in it. */
+
 import { isMessage, isOutside, type TraceFile, type TraceRecord, userRole } from './event.js'
+import { isHealthPath } from './object-key.js'
 import { raftMessages } from './raft-roles.js'
 import { topicOf } from './topic.js'
 
@@ -27,11 +29,20 @@ export function isUserSystem(records: readonly TraceRecord[]): boolean {
   return records.some(isOfUserActor)
 }
 
-/** Raft heartbeats, messages named `heartbeat`, and Lease traffic other than the writes that may change a lock's holder. */
+/** The cluster's polls of store replicas and idle controllers, watch bookmarks, and /healthz, /livez and /readyz unless they fail. */
+function isHealthCheck({ actor, peer = '', type, method, detail = '', value }: TraceRecord): boolean {
+  if (value !== undefined) return false
+  if (method === 'status') return /^(apiserver\S*|cluster) store-\d+$/.test([actor, peer].sort().join(' '))
+  if (method === 'idle') return actor === 'activator' || peer === 'activator'
+  if (type === 'item') return detail === 'BOOKMARK'
+  return method === 'request' && isHealthPath(detail.replace(/^(GET|HEAD|200) /, ''))
+}
+
+/** Raft heartbeats, messages named `heartbeat`, health checks, and Lease traffic other than the writes that may change a lock's holder. */
 export function isHeartbeat(record: TraceRecord): boolean {
   const { method, type, objects = [], detail = '' } = record
   if (type === 'failure') return false
-  if (method === 'heartbeat') return true
+  if (method === 'heartbeat' || isHealthCheck(record)) return true
   const batch = raftMessages(record)
   if (batch.length > 0) return batch.every((message) => /^(heartbeat|quiesce|wake)/.test(message.type))
   const prefix = /^(POST|PUT|PATCH|DELETE) /.test(detail) ? 'leases/kube-node-lease/' : 'leases/'

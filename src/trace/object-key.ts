@@ -50,3 +50,5 @@ export function objectOfKey(key: string): string | undefined {
   if (parts[0]?.includes('.') && parts.length > 2) parts.shift()
   return parts.length === 2 || parts.length === 3 ? parts.join('/') : undefined
 }
+
+export const isHealthPath = (path: string): boolean => /^\/(healthz|livez|readyz)($|[/?])/.test(path)

@@ -1,4 +1,5 @@
 /** Traces of a running cluster: outside clients, the names of created objects, secrets, and recording from the dashboard. */
+
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
 import t from 'tap'
@@ -6,6 +7,7 @@ import { envelopeOf, fieldOf } from '../../src/api/codec/protobuf-frames.js'
 import { startDashboard } from '../../src/entry/dashboard.js'
 import { nameCreatedObjects } from '../../src/trace/created.js'
 import { formatTrace, parseTrace } from '../../src/trace/file.js'
+import { isHeartbeat } from '../../src/trace/focus.js'
 import { happenedBefore, readRun } from '../../src/trace/run.js'
 import { formatShiviz } from '../../src/trace/shiviz.js'
 import { spansOf } from '../../src/trace/spans.js'
@@ -62,11 +64,17 @@ t.test('an outside client is recorded', { timeout }, async (t) => {
       { ca: api.tls.ca },
     )
   await api.request('POST', '/api/v1/namespaces/missing/configmaps', { metadata: { name: 'x' } }, kubectl)
+  await api.request('GET', '/readyz', undefined, kubectl)
   const controller = { metadata: { name: 'web' }, spec: { replicas: 1, template } }
   await api.request('POST', `${core}/replicationcontrollers`, controller, kubectl)
   const isCreation = ({ actor, detail }) => actor.endsWith('-controller') && detail === `POST ${core}/pods`
   const isEvent = ({ actor, detail }) => actor.startsWith('operator') && detail?.includes('MODIFIED pods/default/web-')
   await until('the pod is bound', () => [isCreation, isBinding, isEvent].every((is) => recorded.some(is)))
+  const isWatched = ({ actor, type, detail }) => actor === 'scheduler' && type === 'item' && detail?.startsWith('ADDED pods/default/web-')
+  await until(
+    "the scheduler's older watch names the pod, and a replica is polled",
+    () => recorded.some(isWatched) && recorded.some(({ method }) => method === 'status'),
+  )
   watch.destroy()
   stop()
 
@@ -82,6 +90,12 @@ t.test('an outside client is recorded', { timeout }, async (t) => {
     ['sent call', 'received call', 'sent result', 'received result'],
   )
   t.equal(exchange[3].detail, '201')
+  const probe = records.filter(({ detail }) => detail?.endsWith(' /readyz'))
+  t.ok(
+    probe.length >= 4 && [...probe, ...records.filter(({ method, type }) => method === 'status' && type !== 'failure')].every(isHeartbeat),
+    'health checks fold',
+  )
+  t.notOk([...exchange, records.find(isWatched), { ...probe.at(-1), detail: '500 /readyz' }].some(isHeartbeat), 'work and failures do not')
   t.ok(happenedBefore(run, create, records.findIndex(isBinding)), 'the request precedes the binding')
   t.ok(happenedBefore(run, create, records.findIndex(isEvent)), "and the event of another client's older watch")
   t.notOk(happenedBefore(run, create, callOf(`${core}/secrets`)))
