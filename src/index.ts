@@ -42,7 +42,7 @@ export type { TraceOptions, TraceRecording } from './cluster/handle/trace-feed.j
 export type { Checkpoint, ClusterClock, ClusterCloud, ClusterNodes, NodeOptions } from './cluster/handle/types.js'
 export type { WaitCondition } from './cluster/handle/wait.js'
 export type { ClusterWebhooks, WebhookServing } from './cluster/handle/webhooks.js'
-export { type CauseStep, type ChainCut, type Explanation, formatExplanation, type WhyOptions } from './cluster/handle/why.js'
+export { type Blocker, type CauseStep, type ChainCut, type Explanation, formatExplanation, type WhyOptions } from './cluster/handle/why.js'
 export { openImageStore } from './cluster/images.js'
 export type { Problem, Status } from './cluster/status/types.js'
 export { createStore, type Store, type StoreOptions } from './cluster/store/store-alone.js'

@@ -3,6 +3,7 @@
  * reads are picked up during synchronous calls, in which nothing else can run. From there on the cause travels in the reconcile's own client.
  */
 import type { Cause, ObjectVersion, Trigger, TriggerSource } from '../api/causes/explanation.js'
+import { semanticallyEqual } from '../api/meta/equality.js'
 import { type Client, causeOption } from './client.js'
 import { type ApiObject, keyOf, type ResourceType } from './resources.js'
 
@@ -24,6 +25,23 @@ export interface RankedTrigger {
   readonly trigger: Trigger
   readonly rank: number
 }
+
+/** How well each kind of trigger explains a reconcile's writes. `own` refers to an object with the reconciled key. */
+export const ranks = {
+  poll: 0,
+  /** See InformerOptions.isOutput. */
+  output: 1,
+  ownLabels: 2,
+  echo: 3,
+  otherLabels: 4,
+  ownStatus: 5,
+  otherStatus: 6,
+  deadline: 7,
+  otherSpec: 8,
+  otherDeletion: 9,
+  /** The reconciled object's creation, deletion or change of spec. */
+  request: 10,
+} as const
 
 let delivery: Delivery | undefined
 let reading: { read?: ObjectVersion } | undefined
@@ -47,18 +65,26 @@ export function currentTrigger(key: string): RankedTrigger | undefined {
   return { trigger: { type: list ? 'list' : 'event', source }, rank: rankOf(delivery, keyOf(object) === key) }
 }
 
-/** A new request to the reconciled object explains its writes best, and an echo of the controller's own write worst. */
-function rankOf({ change, object: { metadata }, old, isOutput }: Delivery, isOwn: boolean): number {
+function rankOf({ change, object, old, isOutput }: Delivery, isOwn: boolean): number {
+  const { metadata } = object
   const isDeletion = change === 'deleted' || (old && metadata.deletionTimestamp !== old.metadata.deletionTimestamp)
-  if (isDeletion) return isOwn ? 5 : 4
-  if (isOutput) return 1
-  if (!old || metadata.generation !== old.metadata.generation) return isOwn ? 5 : 3
-  return isOwn ? 1 : 2
+  if (isDeletion) return isOwn ? ranks.request : ranks.otherDeletion
+  if (isOutput) return ranks.output
+  if (old && isRelabelled(old, object)) return isOwn ? ranks.ownLabels : ranks.otherLabels
+  if (!old || metadata.generation !== old.metadata.generation) return isOwn ? ranks.request : ranks.otherSpec
+  return isOwn ? ranks.ownStatus : ranks.otherStatus
+}
+
+/** Whether only labels or annotations changed. The generation does not show this, because a Deployment's annotations raise it. */
+function isRelabelled(old: ApiObject, object: ApiObject): boolean {
+  const [a, b] = [old.metadata, object.metadata]
+  if (semanticallyEqual(a.labels, b.labels) && semanticallyEqual(a.annotations, b.annotations)) return false
+  return semanticallyEqual({ ...old, metadata: b }, object)
 }
 
 /** Of two triggers of equal rank, the first is kept, unless the second is a newer change to the same object. */
-export function stronger(first: RankedTrigger | undefined, second: RankedTrigger | undefined): RankedTrigger | undefined {
-  if (!first || !second) return first ?? second
+export function stronger(first: RankedTrigger | undefined, second: RankedTrigger): RankedTrigger {
+  if (!first) return second
   if (first.rank !== second.rank) return first.rank > second.rank ? first : second
   const [a, b] = [first.trigger.source, second.trigger.source]
   const isSame = a && b && a.kind === b.kind && a.namespace === b.namespace && a.name === b.name
@@ -74,30 +100,47 @@ export function noteRead(resource: ResourceType, object: ApiObject): void {
   if (reading) reading.read ??= versionOf(resource, object)
 }
 
-/** Starts a reconcile with a client whose writes name `trigger`, and the first cached object that it gets before it first waits. */
-export function startReconcile<T>(client: Client, trigger: Trigger | undefined, reconcile: (client: Client) => T): T {
-  const cause: Cause & { read?: ObjectVersion } = { trigger: trigger ?? { type: 'internal' } }
+/** What a reconcile needs of its work queue. */
+export interface TriggerQueue {
+  /** What queued a key that is with a worker. */
+  triggerOf(key: string): RankedTrigger | undefined
+  /** Reports a write that was made for the key, so that its event is recognized as an echo. */
+  wrote(key: string, resourceVersion: string): void
+}
+
+/** Starts a reconcile with a client whose writes name the key's trigger, and the first cached object that it gets before it first waits. */
+export function startReconcile<T>(client: Client, queue: TriggerQueue, key: string, reconcile: (client: Client) => T): T {
+  const cause: Cause & { read?: ObjectVersion } = { trigger: queue.triggerOf(key)?.trigger ?? { type: 'internal' } }
+  const onWrite = (result: unknown): void => {
+    const version = (result as Partial<ApiObject> | undefined)?.metadata?.resourceVersion
+    if (version) queue.wrote(key, version)
+  }
   const outer = reading
   reading = cause
   try {
-    return reconcile(withCause(client, cause))
+    return reconcile(withCause(client, cause, onWrite))
   } finally {
     reading = outer
   }
 }
 
 /** Returns a client whose writes carry `cause`, in addition to the fields that `client` adds. */
-export function withCause(client: Client, cause: Cause): Client {
+export function withCause(client: Client, cause: Cause, onWrite?: (result: unknown) => void): Client {
+  const noted = <T>(write: Promise<T>): Promise<T> => {
+    // The caller handles a rejection.
+    if (onWrite) write.then(onWrite, () => {})
+    return write
+  }
   const add = <O extends object>(options: O | undefined): O =>
     ({ ...options, [causeOption]: { ...cause, ...(options as { [causeOption]?: Cause } | undefined)?.[causeOption] } }) as O
   return {
     ...client,
-    create: (resource, object, options) => client.create(resource, object, add(options)),
-    update: (resource, object, options) => client.update(resource, object, add(options)),
-    updateStatus: (resource, object, options) => client.updateStatus(resource, object, add(options)),
-    patch: (resource, name, type, patch, options) => client.patch(resource, name, type, patch, add(options)),
-    apply: (resource, object, options) => client.apply(resource, object, add(options)),
-    delete: (resource, name, options) => client.delete(resource, name, add(options)),
+    create: (resource, object, options) => noted(client.create(resource, object, add(options))),
+    update: (resource, object, options) => noted(client.update(resource, object, add(options))),
+    updateStatus: (resource, object, options) => noted(client.updateStatus(resource, object, add(options))),
+    patch: (resource, name, type, patch, options) => noted(client.patch(resource, name, type, patch, add(options))),
+    apply: (resource, object, options) => noted(client.apply(resource, object, add(options))),
+    delete: (resource, name, options) => noted(client.delete(resource, name, add(options))),
     deleteCollection: (resource, options) => client.deleteCollection(resource, add(options)),
     raw: (request, options) => client.raw(request, add(options)),
   }
@@ -106,4 +149,12 @@ export function withCause(client: Client, cause: Cause): Client {
 /** Returns `parts` with a client whose writes give `reason`, which must not quote the contents of objects. */
 export function because<T extends { readonly client: Client }>(parts: T, reason: string): T {
   return { ...parts, client: withCause(parts.client, { reason }) }
+}
+
+/**
+ * Returns `parts` with a client whose writes follow from the last change to one of `fields` in `basis`, whatever queued the work. Use it
+ * when a deadline that those fields define has passed: unlike the queue's record of a timer, it survives the controller's restart.
+ */
+export function dueTo<T extends { readonly client: Client }>(parts: T, basis: ObjectVersion, fields: readonly string[], reason: string): T {
+  return { ...parts, client: withCause(parts.client, { basis, fields, reason }) }
 }

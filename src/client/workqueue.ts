@@ -1,11 +1,12 @@
 /**
  * A queue of keys for level-triggered controllers, like client-go's util/workqueue. A key is queued at most once, and is processed by at
  * most one worker at a time. A key that is added during processing is queued again when its worker is done. With one entry per key, the
- * number of objects bounds the queue. Each key keeps the trigger that queued it, for `troupe why` (causes.ts).
+ * number of objects bounds the queue. Each key keeps the trigger that queued it, for `troupe why` (queue-causes.ts).
  */
 import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
-import { currentTrigger, type RankedTrigger, stronger } from './causes.js'
+import { currentTrigger, type RankedTrigger, type TriggerQueue } from './causes.js'
+import { QueueCauses } from './queue-causes.js'
 
 export interface WorkQueueOptions {
   /** A key's first retry delay, which doubles with each failure. Default: 5 ms, as upstream. */
@@ -17,14 +18,12 @@ export interface WorkQueueOptions {
   readonly overallBurst?: number
 }
 
-export interface WorkQueue {
+export interface WorkQueue extends TriggerQueue {
   /** The default trigger is the informer event that is being handled. */
   add(key: string, trigger?: RankedTrigger): void
   addAfter(key: string, delayMs: number): void
   /** Requeues a key that its worker could not process yet, with the same trigger. */
   postpone(key: string, delayMs: number): void
-  /** What queued a key that is with a worker. */
-  triggerOf(key: string): RankedTrigger | undefined
   /** Requeues a failed key after its own backoff or the token bucket's delay, whichever is longer. */
   addRateLimited(key: string): void
   /** Resets the key's backoff. */
@@ -45,29 +44,24 @@ const wallCheckMs = 30_000
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const { itemDelayMsMin = 5, itemDelayMsMax = 1_000_000, overallPerSecond = 10, overallBurst = 100 } = options
   const waiting = new Set<string>()
-  const processing = new Map<string, RankedTrigger | undefined>()
-  /** The triggers of each key's next reconcile. */
-  const triggers = new Map<string, RankedTrigger>()
+  const processing = new Set<string>()
+  const causes = new QueueCauses(clock)
   const dirty = new Set<string>()
   const failures = new Map<string, number>()
-  const delayed = new Map<string, { at: number; timer: Timer; origin: RankedTrigger | undefined }>()
+  const delayed = new Map<string, { at: number; timer: Timer }>()
   const takers: ((key: string | undefined) => void)[] = []
   let isShutDown = false
   let tokens = overallBurst
   let refilledAt = clock.monotonic()
 
-  function remember(key: string, trigger: RankedTrigger | undefined): void {
-    const kept = stronger(triggers.get(key), trigger)
-    if (kept) triggers.set(key, kept)
-  }
   function take(key: string): string {
-    processing.set(key, triggers.get(key))
-    triggers.delete(key)
+    processing.add(key)
+    causes.begin(key)
     return key
   }
   function add(key: string, trigger = currentTrigger(key)): void {
     if (isShutDown) return
-    remember(key, trigger)
+    causes.offer(key, trigger)
     if (waiting.has(key)) return
     if (processing.has(key)) {
       dirty.add(key)
@@ -80,13 +74,11 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     }
     taker(take(key))
   }
-  function addAfter(key: string, delayMs: number, cause = currentTrigger(key) ?? processing.get(key)): void {
+  function schedule(key: string, delayMs: number, cause = causes.current(key)): void {
     if (isShutDown) return
     if (delayMs <= 0) return add(key, cause)
     const at = clock.monotonic() + delayMs
     const known = delayed.get(key)
-    const origin = stronger(known?.origin, cause)
-    if (known) known.origin = origin
     if (known && known.at <= at) return
     known?.timer.cancel()
     const wallAt = clock.now() + delayMs
@@ -94,11 +86,10 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       const timer = clock.after(Math.min(ms, wallCheckMs), () => {
         const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
         if (left > 0) return wait(left)
-        const source = delayed.get(key)?.origin?.trigger.source
         delayed.delete(key)
-        add(key, { trigger: { type: 'timer', ...(source && { source }) }, rank: 0 })
+        add(key, causes.fired(key, cause))
       })
-      delayed.set(key, { at, timer, origin: delayed.get(key)?.origin ?? origin })
+      delayed.set(key, { at, timer })
     }
     wait(delayMs)
   }
@@ -112,18 +103,22 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   }
   return {
     add,
-    addAfter: (key, delayMs) => addAfter(key, delayMs),
-    postpone(key, delayMs) {
-      remember(key, processing.get(key))
-      addAfter(key, delayMs)
+    addAfter(key, delayMs) {
+      const cause = currentTrigger(key) ?? causes.current(key)
+      if (delayMs > 0) causes.setDeadline(key, delayMs, cause)
+      schedule(key, delayMs, cause)
     },
-    triggerOf: (key) => processing.get(key),
+    postpone(key, delayMs) {
+      causes.repeat(key)
+      schedule(key, delayMs)
+    },
+    triggerOf: (key) => causes.current(key),
+    wrote: (key, resourceVersion) => causes.wrote(key, resourceVersion),
     addRateLimited(key) {
       const before = failures.get(key) ?? 0
       failures.set(key, before + 1)
-      const failed = processing.get(key)
-      if (failed) remember(key, { ...failed, trigger: { ...failed.trigger, type: 'retry' } })
-      addAfter(key, Math.max(Math.min(itemDelayMsMax, itemDelayMsMin * 2 ** before), takeToken()))
+      causes.repeat(key, 'retry')
+      schedule(key, Math.max(Math.min(itemDelayMsMax, itemDelayMsMin * 2 ** before), takeToken()))
     },
     forget: (key) => void failures.delete(key),
     failures: (key) => failures.get(key) ?? 0,
@@ -137,6 +132,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     },
     done(key) {
       assert(processing.delete(key), `the key "${key}" was with a worker`)
+      causes.end(key)
       if (dirty.delete(key)) add(key)
     },
     get size() {
@@ -146,7 +142,6 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       isShutDown = true
       waiting.clear()
       dirty.clear()
-      triggers.clear()
       for (const { timer } of delayed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)

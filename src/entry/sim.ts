@@ -27,7 +27,7 @@ import type { Scenario } from '../sim/scenarios/scenario.js'
 import { groupRuns, isNotable, pointsLeft, Tally } from '../sim/tally.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
-export type { CauseStep, Explanation } from '../api/causes/explanation.js'
+export type { Blocker, CauseStep, Explanation } from '../api/causes/explanation.js'
 export { formatExplanation } from '../api/causes/format.js'
 export type { KubeObject } from '../api/meta/object.js'
 export { sleep } from '../base/clock.js'

@@ -115,7 +115,10 @@ class PriorityQueue implements SchedulingQueue {
   readonly #backoff = new Heap<HeapItem>((a, b) => a.until < b.until || (a.until === b.until && a.ordinal < b.ordinal))
   readonly #unschedulable = new Set<QueuedPod>()
   /** The events since each in-flight pod was popped. */
-  readonly #inFlight = new Map<QueuedPod, { readonly event: ClusterEvent; readonly except: string | undefined }[]>()
+  readonly #inFlight = new Map<
+    QueuedPod,
+    { readonly event: ClusterEvent; readonly except: string | undefined; readonly trigger?: Trigger | undefined }[]
+  >()
   readonly #counts = { active: 0, backoff: 0 }
   readonly #flush: Timer
   #wake: Timer | undefined
@@ -160,7 +163,7 @@ class PriorityQueue implements SchedulingQueue {
     const changes = podChanges(old, pod.pod)
     for (const action of changes) {
       const event: ClusterEvent = { type: 'UnscheduledPod', action, old, pod: pod.pod }
-      this.#inFlight.get(entry)?.push({ event, except: undefined })
+      this.#inFlight.get(entry)?.push({ event, except: undefined, trigger: currentTrigger(pod.key)?.trigger })
       this.#requeueIfHinted(entry, event)
     }
   }
@@ -222,7 +225,12 @@ class PriorityQueue implements SchedulingQueue {
     entry.unschedulableSince = now
     if (rejectors.size === 0) return this.#enter(entry, 'backoff')
     this.#put(entry, 'unschedulable')
-    for (const { event, except } of events) if (except !== entry.pod.uid) this.#requeueIfHinted(entry, event)
+    for (const { event, except, trigger } of events) {
+      if (except !== entry.pod.uid) this.#requeueIfHinted(entry, event)
+      if (this.#unschedulable.has(entry)) continue
+      entry.trigger = trigger
+      break
+    }
   }
 
   done(entry: QueuedPod): void {
@@ -232,7 +240,8 @@ class PriorityQueue implements SchedulingQueue {
   }
 
   move(event: ClusterEvent, except?: string): void {
-    for (const events of this.#inFlight.values()) events.push({ event, except })
+    const trigger = this.#inFlight.size > 0 ? currentTrigger('')?.trigger : undefined
+    for (const events of this.#inFlight.values()) events.push({ event, except, trigger })
     for (const entry of [...this.#unschedulable]) if (entry.pod.uid !== except) this.#requeueIfHinted(entry, event)
   }
 
@@ -288,7 +297,8 @@ class PriorityQueue implements SchedulingQueue {
   #enter(entry: QueuedPod, state: 'active' | 'backoff'): void {
     const status = this.#options.framework(entry.pod).preEnqueue(entry.pod)
     if (status.code === 'Success') {
-      entry.trigger = currentTrigger(entry.pod.key)?.trigger
+      // The end of a backoff, and a retry after an error, keep the event that led to them.
+      entry.trigger = currentTrigger(entry.pod.key)?.trigger ?? (entry.state === 'unschedulable' ? undefined : entry.trigger)
       entry.gate = undefined
       entry.gateMessage = undefined
       return this.#put(entry, state)

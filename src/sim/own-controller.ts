@@ -121,7 +121,7 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
       progress.current = key
       progress.unfinished[key] ??= 'has not returned'
       try {
-        const result = await enter(() => startReconcile(client, queue.triggerOf(key)?.trigger, (own) => reconcile(own, request, cache)))
+        const result = await enter(() => startReconcile(client, queue, key, (own) => reconcile(own, request, cache)))
         progress.succeeded++
         delete progress.unfinished[key]
         queue.forget(key)

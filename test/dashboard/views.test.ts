@@ -61,6 +61,9 @@ test('Resources explains a placed and a pending pod by plugin', async (t) => {
   await screenshot('pending')
   await tab('Events')
   await see('FailedScheduling')
+  await tab('Why')
+  await see(/Pod too-big is Pending.*Insufficient cpu/, region('Blockers'))
+  await screenshot('stuck')
 })
 
 test('Resources scales, edits with a diff, rolls back and shows owners', async (t) => {

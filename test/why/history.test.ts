@@ -122,6 +122,34 @@ t.test('a long chain is folded, and text from clients cannot fake a line', async
   t.equal(formatExplanation(explanation, { all: true }).split('\n').length, 30)
 })
 
+t.test('an echo yields to another writer, and a poll keeps its origin', async (t) => {
+  const timers = []
+  let now = 0
+  const queue = createWorkQueue({ monotonic: () => now, now: () => now, after: (_ms, run) => timers.push(run) && { cancel() {} } })
+  const event = (name, resourceVersion, old?) =>
+    deliver({ resource: pods, change: old ? 'modified' : 'added', old, object: { metadata: { name, resourceVersion } } }, () =>
+      queue.add('web'),
+    )
+  const reconcile = async (work = () => queue.addAfter('web', 1000)) => {
+    const version = queue.triggerOf(await queue.next())?.trigger.source?.resourceVersion
+    work()
+    queue.done('web')
+    now += 500
+    return version
+  }
+  event('web', '1')
+  await reconcile(() => {
+    event('created', '2')
+    event('other', '3', { metadata: {} })
+    queue.wrote('web', '2')
+  })
+  t.equal(await reconcile(), '3', 'although the echo came before the response')
+  event('other', '4', { metadata: {} })
+  t.equal(await reconcile(), '4')
+  timers.shift()()
+  t.equal(await reconcile(), '3')
+})
+
 t.test('a work queue keeps the trigger that explains a key best, across retries and timers', async (t) => {
   const timers = []
   const queue = createWorkQueue({ monotonic: () => 0, now: () => 0, after: (_ms, run) => timers.push(run) && { cancel() {} } })

@@ -1,4 +1,5 @@
 /** Lists the fields that a write changed. It keeps paths, and values only for an allowlist, so that no secret enters the history. */
+import { canonicalJson } from '../meta/equality.js'
 import type { FieldChange } from './explanation.js'
 
 const changesMax = 48
@@ -18,11 +19,13 @@ export type Segment = string | { readonly element: string }
 
 export interface Changes {
   readonly changes: FieldChange[]
+  /** A 16-bit hash of each change's new value: enough to notice that a value comes back, and too short to recover a secret from. */
+  readonly digests?: number[]
   moreChanges?: true
 }
 
-export function changedFields(old: unknown, object: unknown): Changes {
-  const found: Changes = { changes: [] }
+export function changedFields(old: unknown, object: unknown, withDigests = false): Changes {
+  const found: Changes = withDigests ? { changes: [], digests: [] } : { changes: [] }
   compare(old, object, [], found)
   return found
 }
@@ -74,10 +77,19 @@ function report(value: unknown, segments: readonly Segment[], found: Changes, is
     found.moreChanges = true
     return
   }
+  found.digests?.push(digestOf(value))
   if (value === undefined || value === null) found.changes.push({ path, removed: true })
   else if (!isCondition && !withValue.test(path)) found.changes.push({ path })
   else if (typeof value === 'number' || typeof value === 'boolean') found.changes.push({ path, value })
   else found.changes.push(typeof value === 'string' ? { path, value: value.slice(0, valueLengthMax) } : { path })
+}
+
+/** FNV-1a, folded. */
+function digestOf(value: unknown): number {
+  const text = typeof value === 'object' ? canonicalJson(value) : String(value)
+  let hash = 0x811c9dc5
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
+  return (hash ^ (hash >>> 16)) & 0xffff
 }
 
 function isEqual(a: unknown, b: unknown): boolean {

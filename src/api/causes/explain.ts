@@ -2,12 +2,14 @@
  * Follows recorded causes back from one write. The walk is a generator that yields each object whose history it needs, so that an API
  * server can ask its peers and the simulator can answer at once.
  */
+
 import { ApiError, badRequest } from '../meta/status.js'
 import { formatPath } from './changes.js'
+import { withoutEchoes } from './echoes.js'
 import type { CauseStep, ChainCut, Explanation, ObjectName, ObjectVersion } from './explanation.js'
 import { isWithin, parseField, resolveField } from './field.js'
 import { type CauseHistory, historyKey, type ObjectHistory, stepOf, type WriteRecord } from './history.js'
-import { beginsDeletion, changesIntent, isCut, isSameWriter, ObjectWrites } from './writes.js'
+import { beginsDeletion, changesIntent, isCut, isSameWriter, nameOf, ObjectWrites } from './writes.js'
 
 const stepsMax = 2000
 
@@ -43,7 +45,7 @@ export function* explain(question: Question): Walk<Explanation> {
   const { found, later = [], ...asked } = findWrite(of, question)
   const after = later.map((record) => stepOf(of.object, record, 'later'))
   const { steps, cut } = isCut(found) ? { steps: [], cut: found } : yield* chainTo({ of, record: found })
-  return { object: of.object, ...asked, steps: [...steps, ...after], ...(cut && { cut }) }
+  return { object: of.object, ...asked, steps: [...withoutEchoes(steps), ...after], ...(cut && { cut }) }
 }
 
 /** The write that answers a question, and the later writes that are shown with it. */
@@ -104,8 +106,7 @@ function lastChange(of: ObjectWrites, revision: number, path: string, exists: bo
   const found = of.search(revision, (record) => touches(record) || record.moreChanges === true)
   const name = nameOf(of.object)
   if (!isCut(found) && touches(found)) return found
-  if (!isCut(found) && found.moreChanges)
-    return { reason: 'too-long', message: `the write to ${name} at resourceVersion ${found.revision} changed too many fields to record` }
+  if (!isCut(found) && found.moreChanges) return of.tooManyChanges(found)
   if (exists === false) throw notFound(`${name} has no field ${path}, and no recorded write removed it`)
   if (exists || isCut(found)) return found
   return { reason: 'unrecorded', message: `no write changed ${path} after ${name} was created, and its first fields are not recorded` }
@@ -141,16 +142,17 @@ function* load(object: ObjectName, known: Known): Walk<ObjectWrites | ChainCut> 
 function* causeOf(write: Write, known: Known): Walk<Write | ChainCut | undefined> {
   const { record } = write
   if (record.outside) return yield* inferCause(write, known)
-  const { trigger, read, basis, reason } = record
-  const source = basis ? undefined : trigger?.source
-  const version: ObjectVersion | undefined = basis ?? source ?? (trigger ? undefined : read)
+  const { trigger, read, basis, fields, reason } = record
+  const source = basis || fields ? undefined : trigger?.source
+  const version: ObjectVersion | undefined = basis ?? source ?? (trigger && !fields ? undefined : read)
   if (!version) return trigger || reason ? undefined : { reason: 'unrecorded', message: `${record.actor} recorded no cause for its write` }
   const of = yield* load(version, known)
   if (isCut(of)) return of
   const revision = Number(version.resourceVersion)
   // An event names its write. A list or a read shows only a state, so its cause is the write that asked for that state.
-  const found =
-    source?.list && source.change === 'deleted'
+  const found = fields
+    ? of.lastChange(revision, fields)
+    : source?.list && source.change === 'deleted'
       ? (of.records.findLast((one) => one.gone && one.revision <= revision) ?? of.missing(revision))
       : of.search(revision, source && !source.list ? undefined : changesIntent)
   if (isCut(found)) return found
@@ -196,4 +198,3 @@ function* inferCause({ of, record }: Write, known: Known): Walk<Write | ChainCut
 }
 
 const notFound = (message: string): ApiError => new ApiError(404, 'NotFound', message)
-const nameOf = ({ kind, namespace, name }: ObjectName): string => `${kind} ${namespace && `${namespace}/`}${name}`

@@ -23,7 +23,7 @@ export interface Trigger {
    * `internal`: the actor queued the work without an event, as for a sweep at its start.
    */
   readonly type: 'event' | 'list' | 'timer' | 'retry' | 'internal'
-  /** The watched change. For a timer or a retry, it is the change that led to the timer or to the first attempt. */
+  /** The watched change. For a timer or a retry, it is the change that set the deadline or led to the first attempt. */
   readonly source?: TriggerSource
 }
 
@@ -38,8 +38,10 @@ export interface Cause {
   readonly trigger?: Trigger | undefined
   /** The version of the reconciled object that the actor read. */
   readonly read?: ObjectVersion | undefined
-  /** Another object's version on which the decision rested. The chain follows it instead of the trigger. */
+  /** The version on which the decision rested. The chain follows it instead of the trigger. */
   readonly basis?: ObjectVersion | undefined
+  /** The fields of `basis`, or else of `read`, that decided. The chain follows the last write to one of them. */
+  readonly fields?: readonly string[] | undefined
   /** The decision in a few words, such as '0 of 1 replicas existed'. It must not quote the contents of objects. */
   readonly reason?: string | undefined
 }
@@ -89,6 +91,23 @@ export interface ChainCut {
   readonly message: string
 }
 
+/** Something that an object waits for now. */
+export interface Blocker {
+  readonly object: ObjectName
+  /** One word, such as 'Unschedulable', 'Finalizer' or 'NotFound'. docs/guides/why.md lists them. */
+  readonly reason: string
+  /** Continues a sentence that begins with the object's name, as in 'is cordoned'. */
+  readonly message: string
+  /** Whether this wait, or one of its blockers, shows an error or is overdue. Otherwise it may end by itself, or is intended. */
+  readonly stuck: boolean
+  /** The write that set the field in question, or that deleted a missing object. Absent if it is unknown. */
+  readonly by?: Pick<CauseStep, 'actor' | 'user' | 'outside' | 'time'> & { readonly resourceVersion: string }
+  /** What this one waits for in turn. Empty for a root cause. */
+  readonly blockers: readonly Blocker[]
+  /** The number of further blockers that are not listed. */
+  readonly more?: number
+}
+
 export interface Explanation {
   readonly object: ObjectName
   /** `deletion` if the object is gone or terminating and nothing else was asked. `write` if a resourceVersion was. */
@@ -98,6 +117,12 @@ export interface Explanation {
   readonly steps: readonly CauseStep[]
   /** Absent if the first step is the first cause. */
   readonly cut?: ChainCut
+  /** What the object waits for now. Absent if nothing was found, and for the question `write`. */
+  readonly blockers?: readonly Blocker[]
+  /** Set if one of `blockers` is stuck. */
+  readonly stuck?: true
+  /** Why the search for blockers is incomplete, such as 'you may not list pods'. */
+  readonly notChecked?: readonly string[]
 }
 
 export interface WhyOptions {

@@ -1,5 +1,5 @@
 /** Formats an Explanation as text. */
-import type { CauseStep, Explanation, FieldChange, ObjectName } from './explanation.js'
+import type { Blocker, CauseStep, Explanation, FieldChange, ObjectName } from './explanation.js'
 
 /** One line of an explanation. A line without `who` is a remark, such as where the chain is cut. */
 export interface ExplanationLine {
@@ -11,14 +11,37 @@ export interface ExplanationLine {
 /** A longer chain is shown as its first and last steps. */
 const shown = { first: 4, last: 12 }
 const changesShown = 3
+const skippedShown = 3
 /** These change with nearly every write, so they are listed only if nothing else changed. */
 const routine = /(Time|Times|[gG]eneration|\.message|\.reason)$|^metadata\.annotations/
 
-/** Two aligned columns: who wrote, and what and why. `all` shows every step of a long chain. */
+/** Two aligned columns: who wrote, and what and why. What the object waits for follows. `all` shows every step of a long chain. */
 export function formatExplanation(explanation: Explanation, options: { readonly all?: boolean } = {}): string {
   const lines = explanationLines(explanation, options)
   const width = Math.max(0, ...lines.map(({ who }) => who.length))
-  return lines.map(({ who, what }) => (who ? `${who.padEnd(width)}  ${what}` : `(${what})`)).join('\n')
+  const chain = lines.map(({ who, what }) => (who ? `${who.padEnd(width)}  ${what}` : `(${what})`))
+  const waits = blockerLines(explanation).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
+  return [...chain, ...(waits.length > 0 ? ['', ...waits] : [])].join('\n')
+}
+
+interface BlockerLine {
+  readonly depth: number
+  readonly text: string
+}
+
+/** A heading, and below each blocker what it waits for. Empty if the object waits for nothing. */
+export function blockerLines({ object: asked, blockers = [], stuck, notChecked = [] }: Explanation): BlockerLine[] {
+  const lines: BlockerLine[] = blockers.length > 0 ? [{ depth: 0, text: stuck ? 'Stuck:' : 'Waiting:' }] : []
+  const add = ({ object, reason, message, by, blockers: next, more }: Blocker, depth: number): void => {
+    const namespace = object.namespace && object.namespace !== asked.namespace ? `${object.namespace}/` : ''
+    const writer = by ? ` [${reason === 'NotFound' ? 'deleted' : 'set'} by ${writerOf(by)}]` : ''
+    lines.push({ depth, text: printable(`${object.kind} ${namespace}${object.name} ${message.trim().replace(/\s+/g, ' ')}${writer}`) })
+    for (const one of next) add(one, depth + 1)
+    if (more) lines.push({ depth: depth + 1, text: `(${more} more)` })
+  }
+  for (const one of blockers) add(one, 1)
+  const skipped = `${notChecked.slice(0, skippedShown).join('; ')}${notChecked.length > skippedShown ? '; and more' : ''}`
+  return skipped ? [...lines, { depth: 0, text: `(not everything was checked: ${skipped})` }] : lines
 }
 
 export function explanationLines({ steps, cut, field }: Explanation, { all = false }: { readonly all?: boolean } = {}): ExplanationLine[] {
@@ -35,7 +58,7 @@ export function explanationLines({ steps, cut, field }: Explanation, { all = fal
       })
     const previous = lines.at(-1)?.step
     const what = describe(step, previous && isSame(previous.object, step.object), i === steps.length - 1 ? field : undefined)
-    lines.push({ who: step.outside ? `${step.actor} (${step.user})` : step.actor, what, step })
+    lines.push({ who: writerOf(step), what, step })
   }
   return lines.map((line) => ({ ...line, who: printable(line.who), what: printable(line.what) }))
 }
@@ -66,6 +89,8 @@ function listChanges({ changes, moreChanges }: CauseStep, field: string | undefi
   return `${text.join(', ')}${moreChanges || notable.length > changesShown ? ' and more' : ''}`
 }
 
+const writerOf = ({ actor, user, outside }: Pick<CauseStep, 'actor' | 'user' | 'outside'>): string =>
+  outside ? `${actor} (${user})` : actor
 const isSame = (a: ObjectName, b: ObjectName): boolean => a.kind === b.kind && a.namespace === b.namespace && a.name === b.name
 
 /** Names, keys and user agents come from clients, and must not control the terminal or fake a line. */

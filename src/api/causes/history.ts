@@ -13,6 +13,12 @@ export interface WriteRecord extends Omit<CauseStep, 'object' | 'time' | 'link'>
   /** Of a creation by an outside client: the controlling owner, or else the first. */
   readonly owner?: Pick<ObjectName, 'group' | 'kind' | 'name'> & { readonly uid: string }
   readonly uid: string
+  /** The taints and finalizers that the write added, as members.ts names them. */
+  readonly added?: readonly string[] | undefined
+  /** An outside client's field manager, if it named one. */
+  readonly manager?: string | undefined
+  /** See Changes. They are never part of an answer. */
+  readonly digests?: readonly number[]
   /** Whether the object is gone after the write. */
   readonly gone?: true
 }
@@ -122,7 +128,18 @@ export class CauseHistory {
 export const historyKey = ({ group, kind, namespace, name }: ObjectName): string => `${group}/${kind}/${namespace}/${name}`
 
 export function stepOf({ group, kind, namespace, name }: ObjectName, record: WriteRecord, link?: CauseStep['link']): CauseStep {
-  const { revision, previous: _previous, timeMs, owner: _owner, uid: _uid, gone: _gone, ...step } = record
+  const {
+    revision,
+    previous: _previous,
+    timeMs,
+    owner: _owner,
+    uid: _uid,
+    gone: _gone,
+    added: _added,
+    manager: _manager,
+    digests: _digests,
+    ...step
+  } = record
   const object = { group, kind, namespace, name, resourceVersion: String(revision) }
   return { ...step, object, time: new Date(timeMs).toISOString(), ...(link && { link }) }
 }

@@ -1,5 +1,6 @@
 /** One object's recorded writes, merged from every history, and the searches that an explanation needs. */
 import type { ChainCut, ObjectName } from './explanation.js'
+import { isWithin } from './field.js'
 import type { ObjectHistory, WriteRecord } from './history.js'
 
 export class ObjectWrites {
@@ -28,6 +29,21 @@ export class ObjectWrites {
     }
   }
 
+  /** The latest write up to `revision` that changed one of `fields`, or the creation. */
+  lastChange(revision: number, fields: readonly string[]): WriteRecord | ChainCut {
+    const touches = ({ changes, added }: WriteRecord): boolean =>
+      fields.some((field) => added?.includes(field) || changes.some(({ path }) => isWithin(path, field) || isWithin(field, path)))
+    const found = this.search(revision, (record) => touches(record) || record.moreChanges === true)
+    return isCut(found) || !found.moreChanges || touches(found) ? found : this.tooManyChanges(found)
+  }
+
+  tooManyChanges({ revision }: WriteRecord): ChainCut {
+    return {
+      reason: 'too-long',
+      message: `the write to ${nameOf(this.object)} at resourceVersion ${revision} changed too many fields to record`,
+    }
+  }
+
   /** Says why the write at `revision` is not recorded. */
   missing(revision: number): ChainCut {
     const write = `the write to ${this.object.kind} ${this.object.name} at resourceVersion ${revision}`
@@ -53,3 +69,5 @@ export const changesIntent = (record: WriteRecord): boolean =>
   record.previous === 0 || beginsDeletion(record) || record.changes.some(({ path }) => !/^(status|metadata)\b/.test(path))
 
 export const isSameWriter = (a: WriteRecord, b: WriteRecord): boolean => a.actor === b.actor && a.user === b.user
+
+export const nameOf = ({ kind, namespace, name }: ObjectName): string => `${kind} ${namespace && `${namespace}/`}${name}`

@@ -1,7 +1,9 @@
 /** Adds every committed write to the history of causes. */
+
 import { changedFields } from '../../api/causes/changes.js'
 import type { CauseStep } from '../../api/causes/explanation.js'
 import type { CauseHistory, WriteRecord } from '../../api/causes/history.js'
+import { addedMembers } from '../../api/causes/members.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import type { Context } from '../../kernel/context.js'
 import type { ApiCall } from '../pipeline/request.js'
@@ -42,9 +44,10 @@ function recordOf(write: Write, change: Change, revision: number, nowMs: number)
     actor: '',
     user: call.user.name.slice(0, nameLengthMax),
     outside: false,
-    ...(old && object ? changedFields(old, object) : noChanges),
+    ...(old && object ? changedFields(old, object, !isOwnStatusWrite(call)) : noChanges),
   }
   if (!write.value) record.gone = true
+  if (old && object) record.added = addedMembers(old, object, change.kind.group === '' && change.kind.kind === 'Node')
   addWriter(record, change)
   return record
 }
@@ -67,16 +70,18 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
     record.actor = 'apiserver'
     record.reason = 'maintained by the API server'
   } else if (sender && !actsForUser(sender)) {
-    const { trigger, read, basis, reason } = sender.cause ?? {}
+    const { trigger, read, basis, fields, reason } = sender.cause ?? {}
     record.actor = sender.name
     record.trigger = trigger
     record.read = read
     record.basis = basis
+    record.fields = fields
     record.reason = reason?.slice(0, reasonLengthMax)
     if (!basis && trigger?.source?.list === 'start' && sender.incarnation > 1) record.afterRestart = true
   } else {
     record.actor = sender?.role === 'external' ? sender.name : (/^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client')
     record.outside = true
+    record.manager = call.query.get('fieldManager')?.slice(0, nameLengthMax) || undefined
     const owners = old ? undefined : object?.metadata.ownerReferences
     const owner = owners?.find(({ controller }) => controller) ?? owners?.[0]
     if (!owner) return
@@ -86,6 +91,10 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
     record.owner = { group, kind, name, uid }
   }
 }
+
+/** Such writes are the most frequent, and never count as a fight over a field. */
+const isOwnStatusWrite = ({ sender, target }: ApiCall): boolean =>
+  sender !== undefined && !actsForUser(sender) && target.type === 'resource' && target.subresource?.name === 'status'
 
 /** See resource/internal-call.ts. */
 const isInternal = ({ method }: ApiCall): boolean => method === ''

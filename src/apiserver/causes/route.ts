@@ -2,6 +2,7 @@
  * Serves `troupe why`. The pipeline has authorized the path. The user must also be allowed to get each object in the chain. Each API
  * server records only its own writes, so the others on this host are asked too.
  */
+import { findBlockers } from '../../api/causes/blockers/find.js'
 import { explain } from '../../api/causes/explain.js'
 import type { CauseStep, Explanation, ObjectName } from '../../api/causes/explanation.js'
 import type { CauseHistory, ObjectHistory } from '../../api/causes/history.js'
@@ -9,7 +10,6 @@ import type { Kind } from '../../api/kind.js'
 import { ApiError, badRequest, forbidden } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { CodedError } from '../../base/errors.js'
-import { retryWhenResolved } from '../authz/pending-decision.js'
 import type { ApiCall, Handler } from '../pipeline/request.js'
 import { noSuchMethod } from '../pipeline/router.js'
 import type { ApiServerProtocol } from '../protocol.js'
@@ -17,6 +17,7 @@ import { keyOf } from '../resource/keys.js'
 import { present } from '../resource/present.js'
 import { resourceOf } from '../resource/read.js'
 import type { RequestScope } from '../resource/request-scope.js'
+import { createClusterView, may } from './view.js'
 
 const peerTimeoutMs = 5000
 
@@ -37,20 +38,40 @@ async function answer(scope: RequestScope, history: CauseHistory, call: ApiCall)
   const kind = kindNamed(scope.registry, type)
   const namespace = kind.namespaced ? query.get('namespace') || 'default' : ''
   const object: ObjectName = { group: kind.storedAs.group, kind: kind.kind, namespace, name }
-  if (!(await mayGet(scope, call, object)))
+  if (!(await may(scope, call, 'get', object)))
     throw forbidden(resourceOf(kind), name, `User "${call.user.name}" cannot get it, and so cannot ask for its causes`)
   const item = scope.watchCache.resource(kind).get(keyOf(kind, namespace, name))
   if (item) await scope.converter.prepare(kind, [item])
   const [field, resourceVersion] = ['field', 'resourceVersion'].map((name) => query.get(name) ?? undefined)
-  const walk = explain({ object, field, resourceVersion, stored: item ? present(kind, item).object : 'absent' })
+  const stored = item && present(kind, item).object
+  const historiesOf = historyReader(scope, history, call)
+  const walk = explain({ object, field, resourceVersion, stored: stored ?? 'absent' })
+  let next = walk.next()
+  while (!next.done) next = walk.next(await historiesOf(next.value))
+  const chain = { ...next.value, steps: await redact(scope, call, next.value.steps) }
+  if (!stored || chain.question === 'write') return chain
+  const notChecked = new Set<string>()
+  const skip = (why: string): void => void notChecked.add(why)
+  const blockers = await findBlockers(createClusterView(scope, call, historiesOf, skip), chain, stored, skip)
+  return {
+    ...chain,
+    ...(blockers.length > 0 && { blockers }),
+    ...(blockers.some(({ stuck }) => stuck) && { stuck: true as const }),
+    ...(notChecked.size > 0 && { notChecked: [...notChecked] }),
+  }
+}
+
+/** The reader resolves with undefined if the user may not get the object. */
+function historyReader(
+  scope: RequestScope,
+  history: CauseHistory,
+  call: ApiCall,
+): (object: ObjectName) => Promise<ObjectHistory[] | undefined> {
   const { running, self } = scope.context
   const peers = new Set(running().flatMap(({ role, name }) => (role === 'apiserver' && name !== self.name ? [name] : [])))
-  for (let next = walk.next(); ; ) {
-    if (next.done) return { ...next.value, steps: await redact(scope, call, next.value.steps) }
-    const wanted = next.value
+  return async (object) => {
     call.signal.throwIfAborted()
-    const isAllowed = await mayGet(scope, call, wanted)
-    next = walk.next(isAllowed ? [...(await askPeers(scope, peers, wanted)), await history.settled(wanted)] : undefined)
+    return (await may(scope, call, 'get', object)) ? [...(await askPeers(scope, peers, object)), await history.settled(object)] : undefined
   }
 }
 
@@ -58,8 +79,8 @@ async function answer(scope: RequestScope, history: CauseHistory, call: ApiCall)
 async function redact(scope: RequestScope, call: ApiCall, steps: readonly CauseStep[]): Promise<CauseStep[]> {
   const shown: CauseStep[] = []
   for (const step of steps) {
-    const { trigger, read, basis, reason: _reason, ...bare } = step
-    const allowed = await Promise.all([trigger?.source, read, basis].map((object) => !object || mayGet(scope, call, object)))
+    const { trigger, read, basis, fields: _fields, reason: _reason, ...bare } = step
+    const allowed = await Promise.all([trigger?.source, read, basis].map((object) => !object || may(scope, call, 'get', object)))
     shown.push(allowed.every(Boolean) ? step : bare)
   }
   return shown
@@ -92,11 +113,4 @@ function kindNamed(registry: Registry, text: string): Kind {
   const kind = found.find(({ group }) => group === '') ?? found.find(({ version, storedAs }) => version === storedAs.version) ?? found[0]
   if (!kind) throw new ApiError(404, 'NotFound', `the server stores no resource type ${JSON.stringify(text.slice(0, 100))}`)
   return kind
-}
-
-/** A kind that is no longer served can be read only by a user who may get every resource of its group. */
-async function mayGet({ registry, authorize }: RequestScope, { user }: ApiCall, object: ObjectName): Promise<boolean> {
-  const { group, namespace, name } = object
-  const resource = [...registry.kinds()].find((one) => one.group === group && one.kind === object.kind)?.plural ?? '*'
-  return retryWhenResolved(() => authorize({ user, verb: 'get', group, resource, namespace, name }))
 }

@@ -5,7 +5,7 @@ import { clusterName, type Run } from './arguments.js'
 export function addWhy(program: Command, run: Run): void {
   program
     .command('why')
-    .description('Show the chain of causes behind an object, a deletion or a field')
+    .description('Show what caused an object, a deletion or a field, and why an object is stuck')
     .argument('<object>', 'TYPE/NAME as in kubectl, such as pod/web-abc, or TYPE followed by NAME')
     .argument('[name]', 'Name of the object, after TYPE')
     .addOption(clusterName())

@@ -9,7 +9,7 @@ import type { ObjectRef } from './kinds.js'
 import type { NamespaceOptions } from './options.js'
 import { nameOf } from './resource-mapper.js'
 
-export type { CauseStep, ChainCut, Explanation } from '../../api/causes/explanation.js'
+export type { Blocker, CauseStep, ChainCut, Explanation } from '../../api/causes/explanation.js'
 export { formatExplanation }
 
 export interface WhyOptions extends NamespaceOptions {

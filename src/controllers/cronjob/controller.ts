@@ -10,7 +10,7 @@ import type { ObjectReference } from '../../api/types/core-v1.js'
 import { isTimeZone, scheduleError } from '../../api/validation/batch/cron-schedule.js'
 import { messageOf } from '../../base/errors.js'
 import { cloneJson } from '../../base/records.js'
-import { because } from '../../client/causes.js'
+import { dueTo, versionOf } from '../../client/causes.js'
 import { referenceTo } from '../../client/events.js'
 import type { Informer } from '../../client/informer.js'
 import { cronJobs as cronJobsResource, jobs as jobsResource, keyOf } from '../../client/resources.js'
@@ -24,6 +24,8 @@ import { controllerOf, controllerReference } from '../framework/ownership.js'
 import { cronJobDefinition } from './definition.js'
 import { mostRecentSchedule, nextStartMs } from './schedule.js'
 import { zonedTime } from './zoned-time.js'
+
+const scheduleFields = ['spec.schedule', 'spec.timeZone', 'spec.suspend']
 
 interface Caches {
   readonly cronJobs: Informer<CronJob>
@@ -66,9 +68,10 @@ function scheduleOf({ spec }: CronJob): Schedule | undefined {
   return scheduleError(schedule) === undefined && isTimeZone(timeZone ?? '') ? parseSchedule(schedule, timeZone || 'UTC') : undefined
 }
 
-/** The state of one reconcile. The mutable fields become the CronJob's new status. */
+/** The state of one reconcile. `active` and the times become the CronJob's new status. */
 interface SyncState {
-  readonly kit: ControllerKit
+  /** Replaced when a scheduled time has come, to name that as the cause. */
+  kit: ControllerKit
   readonly caches: Caches
   readonly cronJob: CronJob
   active: ObjectReference[]
@@ -184,16 +187,18 @@ async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | und
 
 /** Creates the Job for a scheduled time, subject to the concurrency policy. */
 async function start(sync: SyncState, at: number): Promise<void> {
-  const { kit, caches, cronJob } = sync
+  const { caches, cronJob } = sync
   const job = jobFor(cronJob, at)
   const { name, namespace = '' } = job.metadata
   if (sync.active.some((one) => one.name === name) || parseTime(sync.lastScheduleTime) === at) return
   const policy = cronJob.spec?.concurrencyPolicy
   if (policy === 'Forbid' && sync.active.length > 0) {
     const why = 'Not starting job because prior execution is running and concurrency policy is Forbid'
-    kit.events.event(cronJob, 'Normal', 'JobAlreadyActive', why)
+    sync.kit.events.event(cronJob, 'Normal', 'JobAlreadyActive', why)
     return
   }
+  const kit = dueTo(sync.kit, versionOf(cronJobsResource, cronJob), scheduleFields, 'its scheduled time had come')
+  sync.kit = kit
   if (policy === 'Replace')
     for (const { name: before = '' } of sync.active) {
       const running = caches.jobs.cache.get(`${namespace}/${before}`)
@@ -201,7 +206,7 @@ async function start(sync: SyncState, at: number): Promise<void> {
     }
   let created: Job
   try {
-    created = await createDependent(because(kit, 'its scheduled time had come'), keyOf(cronJob), caches.jobs, job)
+    created = await createDependent(kit, keyOf(cronJob), caches.jobs, job)
     kit.events.event(cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`)
   } catch (error) {
     if (!isAlreadyExists(error)) {

@@ -15,6 +15,7 @@ import {
   pods as podsResource,
 } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
+import { dueToAvailability } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { claim, controllerOf } from '../framework/ownership.js'
@@ -115,9 +116,13 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   }
   const observed: Observed = { set, pods, nodes: state.nodes.cache.list(), hash: history.hash, now: kit.now(), waitMs }
   const plan = planDaemonSet(observed)
-  const failure = await applyPlan(kit, state, set, plan, history.hash)
+  const status = daemonSetStatus(observed)
+  const counted = set.status?.numberAvailable ?? 0
+  // A node can have two available pods during a surge, and counts once.
+  const caused = (status.numberAvailable ?? 0) > counted ? dueToAvailability(kit, set, pods, counted) : kit
+  const failure = await applyPlan(caused, state, set, plan, history.hash)
   if (failure === undefined) await trimHistory(kit, state, set, history, pods)
-  await updateStatus(kit, state, set, daemonSetStatus(observed))
+  await updateStatus(caused, state, set, status)
   if (failure !== undefined) throw failure
   const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now) || [])
   if (plan.requeueAfterMs !== undefined) waits.push(plan.requeueAfterMs)

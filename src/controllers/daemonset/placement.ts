@@ -2,13 +2,15 @@
  * Decides which nodes run a DaemonSet's pod, and builds the pod for a node (pkg/controller/daemon: NodeShouldRunDaemonPod and
  * util/daemonset_util.go).
  */
+
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
+import { tolerates } from '../../api/meta/tolerations.js'
 import type { DaemonSet } from '../../api/types/apps-v1.js'
 import type { Affinity, Node, Pod, PodSpec, Toleration } from '../../api/types/core-v1.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podFromTemplate } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
-import { taintKeys, tolerates } from '../framework/taints.js'
+import { taintKeys } from '../framework/taints.js'
 
 const generationAnnotation = 'deprecated.daemonset.template.generation'
 const generationLabel = 'pod-template-generation'

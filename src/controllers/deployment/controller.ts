@@ -8,7 +8,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
-import { because } from '../../client/causes.js'
+import { because, dueTo, versionOf } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import {
   deployments as deploymentsResource,
@@ -98,8 +98,16 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   const hasRunningPods = (uid: string) => caches.pods.cache.byIndex('claim', uid).some((pod) => !isPodTerminal(pod))
   const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
   for (const action of plan.actions) await applyAction(kit, caches, deployment, action, plan.status)
-  await updateStatus(kit, caches, deployment, plan)
+  await updateStatus(dueToDeadline(kit, deployment, plan.status), caches, deployment, plan)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
+}
+
+/** The progress deadline counts from the last progress. */
+function dueToDeadline(kit: ControllerKit, deployment: Deployment, status: Deployment['status']): ControllerKit {
+  const [was, is] = [deployment.status, status].map((one) => one?.conditions?.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
+  if (was || !is) return kit
+  const fields = ['spec.progressDeadlineSeconds', 'status.conditions[Progressing]']
+  return dueTo(kit, versionOf(deploymentsResource, deployment), fields, 'progressDeadlineSeconds had passed')
 }
 
 async function rejectEmptySelector(kit: ControllerKit, caches: Caches, deployment: Deployment): Promise<undefined> {

@@ -2,9 +2,10 @@
  * A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint, pkg/api/v1/endpoints RepackSubsets).
  * Addresses with the same ports share a subset. Everything is sorted so that results can be compared.
  */
+import { targetPortOf } from '../../api/meta/service-ports.js'
 import type { EndpointAddress, EndpointPort, EndpointSubset, Pod, Service } from '../../api/types/core-v1.js'
 import { isPodReady } from '../framework/pods.js'
-import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps, targetPortOf } from '../framework/service-endpoints.js'
+import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
 
 /** The most addresses in one Endpoints object. Beyond that it is truncated and annotated as over capacity. */
 const addressesMax = 1000

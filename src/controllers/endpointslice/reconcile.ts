@@ -5,12 +5,14 @@
  * Endpoints are grouped by address type and ports, because a named target port can differ between pods. An existing endpoint stays in its
  * slice. New endpoints fill existing slices before new slices are created.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { targetPortOf } from '../../api/meta/service-ports.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { controllerReference } from '../framework/ownership.js'
 import { isPodReady } from '../framework/pods.js'
-import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps, targetPortOf } from '../framework/service-endpoints.js'
+import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
 
 export const serviceNameLabel = 'kubernetes.io/service-name'
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'

@@ -1,10 +1,11 @@
 /** Creates the PersistentVolumeClaims of pods' generic ephemeral volumes (pkg/controller/volume/ephemeral). */
 
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
+import { isOwnClaim } from '../../api/volumes/claim-users.js'
 import { messageOf } from '../../base/errors.js'
 import { keyOf, persistentVolumeClaims } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
-import { isOwnClaim, watchClaimUsers } from '../framework/claim-users.js'
+import { watchClaimUsers } from '../framework/claim-users.js'
 import type { Controller } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
 import { controllerReference } from '../framework/ownership.js'

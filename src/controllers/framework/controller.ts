@@ -151,9 +151,7 @@ export function runController(
     try {
       const queued = queue.triggerOf(key)
       const add: WorkQueue['add'] = (other) => queue.add(other, queued)
-      const result = await startReconcile(client, queued?.trigger, (own) =>
-        reconcile(key, { ...kit, client: own, queue: { ...queue, add } }),
-      )
+      const result = await startReconcile(client, queue, key, (own) => reconcile(key, { ...kit, client: own, queue: { ...queue, add } }))
       queue.forget(key)
       if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs))
     } catch (error) {

@@ -2,25 +2,13 @@
  * Helpers that the Endpoints and EndpointSlice controllers share: which pods back a Service, and on which ports
  * (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
  */
-import type { Container, Pod, Service, ServicePort } from '../../api/types/core-v1.js'
+import type { Container, Pod, Service } from '../../api/types/core-v1.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
 import { keyOf } from '../../client/resources.js'
 import { parseTime } from '../../client/time.js'
 import type { WorkQueue } from '../../client/workqueue.js'
 import { isPodReady, podCondition } from './pods.js'
 import { matcherOfPairs } from './selector.js'
-
-/** Resolves a Service port's targetPort on `pod`. Returns undefined if the pod has no port with that name. */
-export function targetPortOf(pod: Pod, { targetPort, port, protocol = 'TCP' }: ServicePort): number | undefined {
-  if (typeof targetPort === 'number') return targetPort
-  if (targetPort === undefined || targetPort === '') return port
-  const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
-  for (const { ports = [] } of [...(pod.spec?.containers ?? []), ...sidecars]) {
-    const found = ports.find((one) => one.name === targetPort && (one.protocol ?? 'TCP') === protocol)
-    if (found) return found.containerPort
-  }
-  return undefined
-}
 
 /** Reports whether the pod has an IP and is not terminal. */
 export function isEndpointPod(pod: Pod, includeTerminating: boolean): boolean {

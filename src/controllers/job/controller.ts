@@ -8,7 +8,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Job, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
-import { because } from '../../client/causes.js'
+import { because, dueTo, versionOf } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/resources.js'
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
@@ -109,12 +109,18 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     finalizer: trackingFinalizer,
   })
   const plan = planJob({ job, pods, record: state.records.get(job.metadata.uid ?? ''), now: kit.now(), gates: kit.settings })
-  const failure = await scale(plan.create.length > 0 ? because(kit, progressOf(job)) : kit, state, job, plan)
-  await updateStatus(kit, state, job, plan)
+  const caused = dueToDeadline(kit, job, plan)
+  const failure = await scale(plan.create.length > 0 ? because(kit, progressOf(job)) : caused, state, job, plan)
+  await updateStatus(caused, state, job, plan)
   await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
   if (failure !== undefined) throw failure
   if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
+}
+
+function dueToDeadline(kit: ControllerKit, job: Job, { status }: JobPlan): ControllerKit {
+  if (!status.conditions?.some(({ reason }) => reason === 'DeadlineExceeded')) return kit
+  return dueTo(kit, versionOf(jobsResource, job), ['spec.activeDeadlineSeconds', 'spec.suspend'], 'activeDeadlineSeconds had passed')
 }
 
 const progressOf = ({ spec, status }: Job): string =>

@@ -8,7 +8,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Namespace } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
-import { because } from '../../client/causes.js'
+import { dueTo, versionOf } from '../../client/causes.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, namespaces as namespacesResource } from '../../client/resources.js'
@@ -39,7 +39,9 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     return undefined
   }
   if (!namespace.metadata.deletionTimestamp || !namespace.spec?.finalizers?.includes(finalizer)) return undefined
-  const result = await deleteContent(because(kit, 'its namespace was being deleted'), key)
+  const deleting = (reason: string): ControllerKit =>
+    dueTo(kit, versionOf(namespacesResource, namespace), ['metadata.deletionTimestamp'], reason)
+  const result = await deleteContent(deleting('its namespace was being deleted'), key)
   const current = namespace.status?.conditions ?? []
   const conditions = deletionConditions(current, result, kit.now())
   let latest = namespace
@@ -51,7 +53,7 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     kit.writes.wrote(key, namespaces, latest)
   }
   if (conditions.some(({ type, status }) => type.startsWith('Namespace') && status === 'True')) return { requeueAfterMs: retryMs }
-  await finalize(kit, namespaces, latest)
+  await finalize(deleting('its content was gone'), namespaces, latest)
   return undefined
 }
 

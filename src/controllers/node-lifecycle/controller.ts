@@ -7,7 +7,7 @@
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
-import { withCause } from '../../client/causes.js'
+import { dueTo, versionOf, withCause } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, leases as leasesResource, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
@@ -125,11 +125,15 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (readyBefore === 'True' && readyNow !== 'True')
     kit.events.event(nodeReference(node), 'Normal', 'NodeNotReady', `Node ${key} status is now: NodeNotReady`)
   // A kubelet that still reports owns the readiness of its pods, even on a NotReady node.
-  if ((unresponsive || isFirstCheck) && readyNow !== undefined && readyNow !== 'True') await markPodsNotReady(kit, state, node)
+  if ((unresponsive || isFirstCheck) && readyNow !== undefined && readyNow !== 'True')
+    await markPodsNotReady(dueToReadiness(kit, node), state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
   if (readyNow === readyBefore) await updateTaints(kit, state, node)
   return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
 }
+
+const dueToReadiness = (kit: ControllerKit, node: Node): ControllerKit =>
+  dueTo(kit, versionOf(nodesResource, node), ['status.conditions[Ready].status'], 'the node was not ready')
 
 function isUnresponsive({ context, settings }: ControllerKit, { heartbeats, leases }: State, node: Node): boolean {
   const ready = nodeCondition(node, 'Ready')
@@ -174,7 +178,9 @@ async function updateTaints(kit: ControllerKit, state: State, node: Node): Promi
   const labels = outdatedLabels(node)
   if (semanticallyEqual(taints, node.spec?.taints) && Object.keys(labels).length === 0) return
   const patch = { metadata: { resourceVersion: node.metadata.resourceVersion, labels }, spec: { taints } }
-  kit.writes.wrote(node.metadata.name, state.nodes, await kit.client.patch(nodesResource, node.metadata.name, 'merge', patch))
+  // The zone's rate limit can delay this taint until any later reconcile.
+  const { client } = mayEvict ? dueToReadiness(kit, node) : kit
+  kit.writes.wrote(node.metadata.name, state.nodes, await client.patch(nodesResource, node.metadata.name, 'merge', patch))
 }
 
 /** Reports whether the zone's rate limit allows a NoExecute taint on this node now, and consumes the allowance if so. */

@@ -1,10 +1,12 @@
 /** The attach-detach controller's caches, viewed by volume. Queue keys are unique volume names. */
+
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import type { CSIDriver, VolumeAttachment } from '../../api/types/storage-v1.js'
 import { attachmentName, type CsiVolumeId, uniqueVolumeName } from '../../api/volumes/attachment.js'
+import { claimNames, isOwnClaim } from '../../api/volumes/claim-users.js'
 import type { Informer } from '../../client/informer.js'
 import * as api from '../../client/resources.js'
-import { claimNames, isOwnClaim, watchClaimUsers } from '../framework/claim-users.js'
+import { watchClaimUsers } from '../framework/claim-users.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { enqueueKeys } from '../framework/enqueue.js'
 

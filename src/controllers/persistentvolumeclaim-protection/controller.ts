@@ -3,9 +3,10 @@
  * (pkg/controller/volume/pvcprotection).
  */
 
-import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import { claimNames, usesClaim } from '../../api/volumes/claim-users.js'
 import { persistentVolumeClaims, pods as podsResource } from '../../client/resources.js'
-import { claimNames, isOwnClaim, watchClaimUsers } from '../framework/claim-users.js'
+import { watchClaimUsers } from '../framework/claim-users.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { recheckMs } from '../framework/uncached.js'
@@ -39,15 +40,4 @@ export const claimProtectionController: Controller = {
       return undefined
     }
   },
-}
-
-/** An unscheduled pod does not count: it has not started, and it cannot start with a terminating claim. */
-function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
-  if (!pod.spec?.nodeName) return false
-  const isShutDown = pod.metadata.deletionTimestamp !== undefined && pod.metadata.deletionGracePeriodSeconds === 0
-  return (pod.spec.volumes ?? []).some(({ name, persistentVolumeClaim, ephemeral }) =>
-    persistentVolumeClaim
-      ? persistentVolumeClaim.claimName === claim.metadata.name
-      : ephemeral !== undefined && !isShutDown && `${pod.metadata.name}-${name}` === claim.metadata.name && isOwnClaim(pod, claim),
-  )
 }

@@ -3,9 +3,10 @@
  * are unscheduled or on an out-of-service node, and the oldest terminated pods beyond a threshold.
  */
 
+import type { TriggerSource } from '../../api/causes/explanation.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
-import { because } from '../../client/causes.js'
+import { because, currentTrigger, withCause } from '../../client/causes.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
@@ -36,22 +37,28 @@ export const podGarbageCollectorController: Controller = {
     const pods = kit.watch(podsResource, { trim: trimPod })
     /** The nodes that pods are bound to but that do not exist, with the monotonic time at which that was first seen. */
     const missing = new Map<string, number>()
+    /** The deletion of each such node, if it was observed. */
+    const deletions = new Map<string, TriggerSource | undefined>()
+    nodes.addHandler({ delete: ({ metadata }) => deletions.set(metadata.name, currentTrigger(sweep)?.trigger.source) })
     kit.queue.add(sweep)
     return async (_key, kit) => {
       const all = pods.cache.list()
       trackMissingNodes(missing, new Set(all.flatMap(({ spec }) => spec?.nodeName ?? [])), nodes.cache.get, kit.context.clock.monotonic())
+      for (const name of deletions.keys()) if (!missing.has(name)) deletions.delete(name)
       const lostNodes = await findLostNodes(kit, missing)
       const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
       for (const { pod, lost } of podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes, endedMax })) {
+        const source = lost ? deletions.get(pod.spec?.nodeName ?? '') : undefined
+        const caused = source ? { ...kit, client: withCause(kit.client, { trigger: { type: 'timer', source } }) } : kit
         try {
           // No kubelet is left to report that the pod stopped.
-          if (!isPodTerminal(pod)) await markDisruptionTarget(kit, pod, lost ? nodeGone : undefined, 'Failed')
+          if (!isPodTerminal(pod)) await markDisruptionTarget(caused, pod, lost ? nodeGone : undefined, 'Failed')
           const reason = lost
             ? 'its node was gone'
             : pod.metadata.deletionTimestamp
               ? 'no kubelet would remove it'
               : 'too many pods had terminated'
-          await deleteDependent(because(kit, reason), sweep, pods, pod, { gracePeriodSeconds: 0 })
+          await deleteDependent(because(caused, reason), sweep, pods, pod, { gracePeriodSeconds: 0 })
         } catch (error) {
           if (!(error instanceof ApiError)) throw error
           // A webhook that protects one pod must not block the collection of the others.

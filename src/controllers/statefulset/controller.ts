@@ -12,6 +12,7 @@ import {
   statefulSets as statefulSetsResource,
 } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
+import { dueToAvailability } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { deleteDependent } from '../framework/dependents.js'
@@ -79,13 +80,14 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   const revisions = await resolveRevisions(kit, caches, set, sortRevisions(history))
   const claimOf = (name: string) => caches.claims.cache.get(`${set.metadata.namespace}/${name}`)
   const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: kit.now() })
+  const caused = dueToAvailability(kit, set, pods, set.status?.availableReplicas)
   let failure: unknown
   for (const stage of plan.stages) {
-    const results = await applyStage(kit, caches, set, stage)
+    const results = await applyStage(caused, caches, set, stage)
     failure = results.error
     if (failure !== undefined) break
   }
-  await updateStatus(kit, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
+  await updateStatus(caused, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
   if (failure !== undefined) throw failure
   const live = new Set([revisions.current.metadata.name, revisions.update.metadata.name, ...pods.map(revisionOf)])
   const past = history.filter(({ metadata }) => !live.has(metadata.name))

@@ -1,9 +1,9 @@
 /** A pure function that decides whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
 
+import { tolerates } from '../../api/meta/tolerations.js'
 import type { Pod, Taint } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
 import { podCondition } from '../framework/pods.js'
-import { tolerates } from '../framework/taints.js'
 
 /**
  * Returns the eviction time in milliseconds since the epoch, which may be in the past, or undefined if the pod can stay. tolerationSeconds
@@ -25,4 +25,10 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], firstSeen: (tai
     ...noExecute.map((taint) => parseTime(taint.timeAdded) ?? firstSeen(taint)),
   )
   return since + Math.max(0, Math.min(...seconds)) * 1000
+}
+
+/** The taint that would evict the pod first if it were the only one. */
+export function evictingTaint(pod: Pod, taints: readonly Taint[], firstSeen: (taint: Taint) => number): Taint | undefined {
+  const times = taints.map((taint) => evictionTime(pod, [taint], firstSeen) ?? Number.POSITIVE_INFINITY)
+  return taints[times.indexOf(Math.min(...times))]
 }

@@ -1,13 +1,15 @@
 /** Deletes a finished Job once spec.ttlSecondsAfterFinished has passed (pkg/controller/ttlafterfinished). */
 
 import type { Job } from '../../api/types/batch-v1.js'
-import { because } from '../../client/causes.js'
+import { dueTo, versionOf } from '../../client/causes.js'
 import { jobs as jobsResource, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { finishedCondition } from '../framework/jobs.js'
 import { ttlAfterFinishedDefinition } from './definition.js'
+
+const deadlineFields = ['spec.ttlSecondsAfterFinished', 'status.conditions[Complete]', 'status.conditions[Failed]']
 
 /** Returns the milliseconds until the Job expires, or undefined if it does not. */
 function leftMs(job: Job, now: number): number | undefined {
@@ -40,11 +42,15 @@ export const ttlAfterFinishedController: Controller = {
         if (still === undefined) return undefined
         if (still > 0) return { requeueAfterMs: still }
         const preconditions = fresh.metadata.uid ? { uid: fresh.metadata.uid } : {}
-        await because(kit, 'ttlSecondsAfterFinished had passed').client.delete(jobsResource, name, {
-          namespace,
-          propagationPolicy: 'Foreground',
-          preconditions,
-        })
+        await dueTo(kit, versionOf(jobsResource, fresh), deadlineFields, 'ttlSecondsAfterFinished had passed').client.delete(
+          jobsResource,
+          name,
+          {
+            namespace,
+            propagationPolicy: 'Foreground',
+            preconditions,
+          },
+        )
       } catch (error) {
         if (!isNotFound(error)) throw error
       }

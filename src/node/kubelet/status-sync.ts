@@ -5,6 +5,7 @@
  */
 
 import { exactJson } from '../../api/codec/exact-json.js'
+import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -67,7 +68,8 @@ export function createStatusSync(
         // Diff against the newer of the last response and the informer's copy.
         const isInformerCurrent = sentVersion === '' || compareResourceVersions(resourceVersion, sentVersion) >= 0
         const before = isInformerCurrent ? { ...sent, ...pod().status } : (sent ?? {})
-        const updated = await withCause(client, { read: versionOf(pods, pod()), reason: statusReason(status) }).patch(
+        const cause = { read: versionOf(pods, pod()), fields: decidingFields(status, before), reason: statusReason(status) }
+        const updated = await withCause(client, cause).patch(
           pods,
           name,
           'strategic',
@@ -117,7 +119,8 @@ export function createStatusSync(
       await running
       const { name, namespace = '', uid } = pod().metadata
       try {
-        await withCause(client, { read: versionOf(pods, pod()), reason: 'its containers had stopped' }).delete(pods, name, {
+        const cause = { read: versionOf(pods, pod()), fields: [deletionField], reason: 'its containers had stopped' }
+        await withCause(client, cause).delete(pods, name, {
           namespace,
           gracePeriodSeconds: 0,
           ...(uid ? { preconditions: { uid } } : {}),
@@ -137,6 +140,16 @@ function statusReason({ reason, initContainerStatuses = [], containerStatuses = 
     if (state?.waiting?.reason && state.waiting.reason !== 'PodInitializing') return `container ${name} was in ${state.waiting.reason}`
   }
   return undefined
+}
+
+const deletionField = 'metadata.deletionTimestamp'
+
+/** The fields of a pod that can explain its new status. A later toleration, for example, does not explain a container's exit. */
+function decidingFields(status: PodStatus, before: PodStatus): string[] {
+  if (status.reason === 'DeadlineExceeded') return ['spec.activeDeadlineSeconds']
+  if (!semanticallyEqual(status.ephemeralContainerStatuses, before.ephemeralContainerStatuses))
+    return ['spec.ephemeralContainers', deletionField]
+  return ['spec.nodeName', 'spec.containers', 'spec.initContainers', 'spec.resources', deletionField]
 }
 
 const optionalFields = ['reason', 'message', 'podIP'] as const

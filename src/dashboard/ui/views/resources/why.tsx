@@ -1,6 +1,7 @@
-/** The chain of causes behind an object or one of its fields. */
+/** What an object waits for, and the chain of causes behind it or one of its fields. */
 import { useState } from 'preact/hooks'
-import { explanationLines } from '../../../../api/causes/format.js'
+import type { Explanation } from '../../../../api/causes/explanation.js'
+import { blockerLines, explanationLines } from '../../../../api/causes/format.js'
 import { Loaded, Notice } from '../../components/basics.js'
 import { age } from '../../lib/format.js'
 import { resourcesApi, type TabProps } from './model.js'
@@ -22,11 +23,22 @@ export function Why({ target }: TabProps) {
   )
 }
 
+function Blockers({ explanation }: { explanation: Explanation }) {
+  const lines = blockerLines(explanation)
+  if (lines.length === 0) return null
+  return (
+    <section class="section" aria-label="Blockers">
+      {lines.map(({ depth, text }) => (depth === 0 ? <strong>{text}</strong> : <p style={{ marginLeft: `${depth - 1}em` }}>{text}</p>))}
+    </section>
+  )
+}
+
 function Chain({ target, field }: Pick<TabProps, 'target'> & { field: string }) {
   return (
     <Loaded remote={resourcesApi.useCall('why', { ...target, field }, { everyMs: 3_000 })}>
       {(explanation) => (
         <>
+          <Blockers explanation={explanation} />
           {explanationLines(explanation, { all: true }).map(({ who, what, step }) =>
             step ? (
               <div class="section">

@@ -1,0 +1,57 @@
+/** Why a Service has no ready endpoints. */
+import { type Labels, labelsQuery, matchesLabels } from '../../meta/labels.js'
+import { targetPortOf } from '../../meta/service-ports.js'
+import type { Deployment } from '../../types/apps-v1.js'
+import type { Pod, Service, ServicePort } from '../../types/core-v1.js'
+import type { EndpointSlice } from '../../types/discovery-v1.js'
+import type { ObjectName } from '../explanation.js'
+import { apps, core, type Finding, followAll, type Inquiry, isOverdue, named, type Rule } from './inquiry.js'
+import { hasEnded, isReady } from './pods.js'
+
+export const serviceRule: Rule<Service> = async (inquiry, service, object) => {
+  const { type, selector = {}, ports = [], publishNotReadyAddresses } = service.spec ?? {}
+  if (type === 'ExternalName') return []
+  if (Object.keys(selector).length === 0) return withoutSelector(inquiry, service, object)
+  const pods = (await inquiry.list<Pod>(core('Pod'), object.namespace))?.filter((pod) => !hasEnded(pod) && !pod.metadata.deletionTimestamp)
+  if (!pods) return []
+  const query = labelsQuery(selector)
+  const selected = pods.filter(({ metadata }) => matchesLabels(query, metadata.labels))
+  if (selected.length === 0) return [await selectsNothing(inquiry, selector, pods, object)]
+  const found = ports.flatMap((port, i) =>
+    selected.some((pod) => targetPortOf(pod, port) !== undefined) ? [] : unknownPort(port, i, selected, object),
+  )
+  if (selected.some((pod) => (publishNotReadyAddresses ? pod.status?.podIP : isReady(pod)))) return found
+  const message = `has no ready endpoints: 0 of ${selected.length} selected pods are ready`
+  return [...found, { object, reason: 'NoReadyPods', message, blockers: await followAll(inquiry, core('Pod'), selected) }]
+}
+
+const withoutSelector: Rule<Service> = async (inquiry, { metadata }, object) => {
+  const slices = await inquiry.list<EndpointSlice>({ group: 'discovery.k8s.io', kind: 'EndpointSlice' }, object.namespace)
+  const own = slices?.filter((slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === object.name)
+  if (!own || own.some(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false))) return []
+  const message = 'has no endpoints: it has no selector, and no EndpointSlice gives it a ready address'
+  return [{ object, reason: 'NoSelector', message, stuck: isOverdue(inquiry, metadata.creationTimestamp) }]
+}
+
+function unknownPort({ port, targetPort, protocol }: ServicePort, index: number, pods: readonly Pod[], object: ObjectName): Finding {
+  const declared = pods.flatMap(({ spec }) => spec?.containers ?? []).flatMap(({ ports = [] }) => ports)
+  const names = [...new Set(declared.flatMap((one) => (one.name ? `${one.name}/${one.protocol}` : [])))].join(', ')
+  const message = `has no endpoints for port ${port}: no selected pod has a port named ${targetPort}/${protocol}. They have ${names || 'no named port'}`
+  return { object, reason: 'UnknownPort', message, stuck: true, setIn: `spec.ports[${index}].targetPort` }
+}
+
+async function selectsNothing(inquiry: Inquiry, selector: Labels, pods: readonly Pod[], object: ObjectName): Promise<Finding> {
+  const keys = Object.keys(selector)
+  const text = (labels: Labels = {}): string => keys.flatMap((key) => (Object.hasOwn(labels, key) ? `${key}=${labels[key]}` : [])).join(',')
+  const finding = { object, reason: 'NoMatchingPods', message: `has no endpoints: its selector ${text(selector)} matches no pod` }
+  const blockers: Finding[] = []
+  for (const type of ['Deployment', 'StatefulSet', 'DaemonSet'].map(apps))
+    for (const one of (await inquiry.list<Deployment>(type, object.namespace)) ?? []) {
+      if (!matchesLabels(labelsQuery(selector), one.spec?.template.metadata?.labels)) continue
+      if (one.spec?.replicas !== 0) blockers.push(...(await inquiry.follow(type, one)))
+      else blockers.push({ object: named(type, one), reason: 'ScaledToZero', message: 'is scaled to 0', setIn: 'spec.replicas' })
+    }
+  if (blockers.length > 0) return { ...finding, blockers }
+  const others = [...new Set(pods.map(({ metadata }) => text(metadata.labels)).filter(Boolean))].slice(0, 3).join('; ')
+  return { ...finding, message: `${finding.message}${others && `. Other pods have ${others}`}`, stuck: true, setIn: 'spec.selector' }
+}

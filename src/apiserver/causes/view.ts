@@ -1,0 +1,61 @@
+/** Reads the watch cache with the rights of the user who asks `troupe why`. */
+import type { ClusterView, Type } from '../../api/causes/blockers/inquiry.js'
+import type { ObjectName } from '../../api/causes/explanation.js'
+import { historyKey, type ObjectHistory } from '../../api/causes/history.js'
+import { ObjectWrites } from '../../api/causes/writes.js'
+import type { ApiObject } from '../../api/meta/object.js'
+import type { GroupResource } from '../../api/meta/status.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
+import type { ApiCall } from '../pipeline/request.js'
+import type { RequestScope } from '../resource/request-scope.js'
+
+/** A kind that is no longer served can be read only by a user who may read every resource of its group. */
+function resourceOfType({ registry }: RequestScope, { group, kind }: Type): GroupResource {
+  return { group, resource: [...registry.kinds()].find((one) => one.group === group && one.kind === kind)?.plural ?? '*' }
+}
+
+export async function may(scope: RequestScope, { user }: ApiCall, verb: 'get' | 'list', object: ObjectName): Promise<boolean> {
+  const { namespace, name } = object
+  return retryWhenResolved(() => scope.authorize({ user, verb, ...resourceOfType(scope, object), namespace, name }))
+}
+
+/** `historiesOf` resolves with undefined if the user may not get the object. `skip` is told of each other read that was forbidden. */
+export function createClusterView(
+  scope: RequestScope,
+  call: ApiCall,
+  historiesOf: (object: ObjectName) => Promise<readonly ObjectHistory[] | undefined>,
+  skip: (why: string) => void,
+): ClusterView {
+  const lists = new Map<string, readonly ApiObject[] | undefined>()
+  async function authorized(verb: 'get' | 'list', object: ObjectName): Promise<GroupResource | undefined> {
+    call.signal.throwIfAborted()
+    const resource = resourceOfType(scope, object)
+    if (await may(scope, call, verb, object)) return resource
+    skip(`you may not ${verb} ${resource.resource}`)
+    return undefined
+  }
+  return {
+    nowMs: scope.context.clock.now(),
+    async get<T extends ApiObject>(object: ObjectName): Promise<T | 'absent' | 'forbidden'> {
+      const resource = await authorized('get', object)
+      return resource ? (scope.lookup.get<T>(resource, object.namespace, object.name) ?? 'absent') : 'forbidden'
+    },
+    async list<T extends ApiObject>(type: Type, namespace: string) {
+      const all = { ...type, namespace, name: '' }
+      const key = historyKey(all)
+      if (!lists.has(key)) {
+        const resource = await authorized('list', all)
+        lists.set(key, resource && scope.lookup.list(resource, namespace || undefined))
+      }
+      return lists.get(key) as readonly T[] | undefined
+    },
+    async writes(object) {
+      const histories = await historiesOf(object)
+      return histories && new ObjectWrites(object, histories)
+    },
+    types() {
+      const stored = [...scope.registry.kinds()].filter(({ verbs, group, storedAs }) => verbs.includes('watch') && group === storedAs.group)
+      return [...new Map(stored.map(({ group, kind, namespaced }) => [`${group}/${kind}`, { group, kind, namespaced }])).values()]
+    },
+  }
+}

@@ -1,0 +1,19 @@
+/** Helpers for the tests of `why` on a simulated cluster. */
+import { sleep } from '../../src/base/clock.js'
+import type { ResourceType } from '../../src/client/resources.js'
+import type { Loose } from '../support/memory-api.js'
+import { podOf, type Tools } from '../support/simulated-cluster.js'
+
+export const wait = ({ hand }: Tools, seconds: number): Promise<void> => sleep(hand.context.clock, seconds * 1000)
+
+export const patch = ({ client }: Tools, resource: ResourceType, name: string, body: Loose, options: Loose = {}): Promise<Loose> =>
+  client.patch(resource, name, 'merge', body, { ...(resource.namespaced && { namespace: 'default' }), ...options })
+
+/** A Deployment, StatefulSet or DaemonSet whose pods have the label app=NAME. */
+export function workloadOf(name: string, spec: Loose = {}, container: Loose = {}, podSpec: Loose = {}): Loose {
+  const labels = { app: name }
+  return {
+    metadata: { name },
+    spec: { selector: { matchLabels: labels }, template: { ...podOf(name, container, podSpec), metadata: { labels } }, ...spec },
+  }
+}
