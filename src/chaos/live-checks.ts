@@ -6,8 +6,11 @@ import type { StoreClient } from '../store/client.js'
 import type { WatchItem } from '../store/protocol.js'
 import { groupKindOf } from './invariants/cluster-state.js'
 import { convergenceProblems } from './invariants/converged.js'
+import { type Aftereffect, FaultAftermath } from './invariants/fault-aftermath.js'
 import { defaultBounds } from './invariants/invariant.js'
+import { ofKind } from './invariants/kinds.js'
 import { createMonitor, type Monitor } from './invariants/monitor.js'
+import { PodLog, type WorkloadLog } from './invariants/pod-log.js'
 import { registryEvents, registryWatch } from './invariants/registry-events.js'
 import type { Violation } from './invariants/violation.js'
 import { type RecoveryLimits, WorkloadHealth } from './invariants/workload-health.js'
@@ -25,6 +28,12 @@ export interface MonitorSummary {
   readonly targetedWhileBroken: readonly string[]
   /** The pods of Jobs and operators, and the bare pods, that were never ready. */
   readonly neverUp: readonly string[]
+  /** The workloads that are in a back-off because of the faults. */
+  readonly backOffs?: readonly Aftereffect[]
+  /** The Jobs and bare pods that the faults have ended for good. */
+  readonly usedUp?: readonly Aftereffect[]
+  /** What happened to the pods of each workload, by the cluster's monotonic clock. */
+  readonly logs?: readonly WorkloadLog[]
 }
 
 export interface ClusterMonitor {
@@ -88,6 +97,8 @@ class LiveMonitor implements ClusterMonitor {
   readonly #meter: LoadMeter
   readonly #monitor: Monitor
   readonly #health: WorkloadHealth
+  readonly #aftermath: FaultAftermath
+  readonly #podLog: PodLog
   readonly #stopped = new AbortController()
   readonly #keys = new Set<string>()
   readonly #expected: Set<string>
@@ -111,7 +122,10 @@ class LiveMonitor implements ClusterMonitor {
       reportDelayMs: () => Math.min(reportDelayMs.max, reportDelayMs.idle * meter.slowdown()),
     }
     this.#health = new WorkloadHealth(this.#monitor.cluster, healthClock, limits)
+    this.#aftermath = new FaultAftermath(this.#monitor.cluster, () => clock.now())
+    this.#podLog = new PodLog(() => clock.monotonic())
     this.#observe(snapshot, true)
+    this.#podLog.begin()
     const problems = this.#problems()
     // A snapshot is no history: what the checkers make of its order means nothing.
     this.#expected = new Set(this.#monitor.violations.map(keyOf))
@@ -147,6 +161,7 @@ class LiveMonitor implements ClusterMonitor {
 
   disturb(object: string, killsContainers: boolean): void {
     this.#health.disturb(object, killsContainers)
+    this.#aftermath.disturb(object)
   }
 
   summary(): MonitorSummary {
@@ -157,6 +172,9 @@ class LiveMonitor implements ClusterMonitor {
       worse: health.worse(),
       targetedWhileBroken: health.targetedWhileBroken(),
       neverUp: health.neverUp(),
+      backOffs: this.#backOffs(),
+      usedUp: this.#aftermath.usedUp(),
+      logs: this.#podLog.logs(),
     }
   }
 
@@ -171,6 +189,7 @@ class LiveMonitor implements ClusterMonitor {
 
   fault(id: string, phase: 'begin' | 'end'): void {
     this.#monitor.observe({ type: 'FAULT', id, phase, timeMs: this.#now() })
+    this.#aftermath.fault(id, phase)
   }
 
   expect(invariant: string, object: string): void {
@@ -197,6 +216,10 @@ class LiveMonitor implements ClusterMonitor {
     return timeMs
   }
 
+  #backOffs(): Aftereffect[] {
+    return this.#aftermath.backOffs((name) => this.#health.excuses({ invariant: 'PodsReady', objects: [name], message: '' }) === true)
+  }
+
   #problems(): Violation[] {
     const all = [...convergenceProblems(this.#monitor.cluster), ...this.#monitor.pending(), ...this.#health.problems()]
     if (!this.unchecked.has('pods') && !this.unchecked.has('replicasets')) return all
@@ -216,6 +239,10 @@ class LiveMonitor implements ClusterMonitor {
       const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })
       this.#health.observe({ ...event, isInitial }, previous)
+      const pod = ofKind('Pod', object)
+      if (!pod) continue
+      for (const observer of [this.#aftermath, this.#podLog])
+        observer.observe(this.#health.nameOf(object), pod, ofKind('Pod', previous), event.type === 'DELETED')
     }
     this.#revision = changes.revision
   }
@@ -229,6 +256,8 @@ class LiveMonitor implements ClusterMonitor {
     for (;;) {
       await sleep(this.#clock, tickMs, signal)
       const timeMs = this.#now()
+      // A back-off can be longer than the time limits of the invariants.
+      if (this.#backOffs().length > 0) this.#monitor.observe({ type: 'FAULT', id: 'back-off', phase: 'end', timeMs })
       this.#monitor.observe({ type: 'TIME', timeMs })
       if (this.preexisting.length === 0) continue
       const problems = this.#problems()

@@ -2,6 +2,7 @@
 import type { Explanation } from '../api/causes/explanation.js'
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
+import { outOfScope, unmeasured } from '../base/obligations.js'
 import { type Fault, faultCatalog } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
 import type { FaultTarget } from './fault-target.js'
@@ -11,6 +12,7 @@ import type { ClusterMonitor, MonitorSummary } from './live-checks.js'
 import { Deadline, type LoadMeter } from './load.js'
 import { formatDuration } from './plan/duration.js'
 import type { Plan } from './plan/plan.js'
+import { some } from './report/parts.js'
 import type { ChaosEvent } from './result.js'
 
 export interface RecoveryContext {
@@ -31,7 +33,9 @@ interface State {
 const pollMs = 100
 /** A write gets at least this long after the faults, whatever `settle` is. */
 const writeMsMin = 1_000
-const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop', 'power-loss']
+/** How long a kubelet may take to report a kill, on an idle machine. */
+const killReportMs = 2_000
+export const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop', 'power-loss']
 
 const notConverged = (problem: Violation): string => `not converged: ${describeViolation(problem)}`
 
@@ -43,6 +47,11 @@ export class RecoveryCheck {
   readonly #faulted = new Set<string>()
   readonly #injected = new Map<string, { readonly fault: Fault; readonly actors: readonly string[] }>()
   #monitor: ClusterMonitor | undefined
+  /** The back-offs that `settle` has waited for. */
+  readonly #backOffs = new Set<string>()
+  /** The workloads whose latest Job the plan ended. */
+  #endedJobs = new Set<string>()
+  #killReported: Deadline | undefined
   /** What the last check found. */
   #unconverged: readonly Violation[] = []
 
@@ -81,24 +90,32 @@ export class RecoveryCheck {
 
   /**
    * Waits up to `settle` for the cluster to be healthy, and then for as long as its pods are on probation. Resolves with what is still
-   * wrong, and with how much of `settle` was left.
+   * wrong, and with how much of `settle` was left. `settle` starts when the back-offs that the faults caused are over.
    */
   async awaitRecovery(canWrite: () => boolean): Promise<{ problems: string[]; leftMs: number }> {
     const { cluster, meter, findings, signal } = this.#context
     const { settleMs } = this.#plan
-    const [settle, firstWrite] = [new Deadline(meter, settleMs), new Deadline(meter, Math.max(settleMs, writeMsMin))]
+    const firstWrite = new Deadline(meter, Math.max(settleMs, writeMsMin))
+    let settle = new Deadline(meter, settleMs)
     let leftMs: number | undefined
     let isExtended = false
     for (let before = ''; !signal.aborted; await sleep(cluster.clock, pollMs)) {
       // Taken first, so that a slow check cannot turn an old state into a missed deadline.
       const deadline = canWrite() ? settle : firstWrite
       const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
-      const { problems, isOnProbation, unknown } = await this.#state(canWrite)
+      const { problems, isOnProbation, unknown } = await this.#state(canWrite, isLate)
       if (signal.aborted) break
+      if (this.#isHeldBack()) {
+        settle = new Deadline(meter, settleMs)
+        leftMs = undefined
+        isExtended = false
+        continue
+      }
       if (problems.length === 0 && !unknown) {
         leftMs ??= settle.leftMs()
         if (isOnProbation && !isLate) continue
         const interrupted = isOnProbation ? await this.#awaitProbation() : []
+        if (interrupted.length > 0 && this.#isHeldBack()) continue
         if (isExtended && interrupted.length === 0)
           findings.doubts.push(`the cluster recovered only after "settle" (${formatDuration(settleMs)}), on an overloaded machine`)
         return { problems: interrupted, leftMs }
@@ -110,6 +127,16 @@ export class RecoveryCheck {
       before = problems.join()
     }
     return { problems: [], leftMs: 0 }
+  }
+
+  /** What the plan has ended for good. A probe or a client that then fails does not show a bug in the application. */
+  excuse(): string | undefined {
+    return (
+      some(
+        (this.summary()?.usedUp ?? []).map(({ workload, cause }) => `${workload}: ${cause}`),
+        '; ',
+      ) || undefined
+    )
   }
 
   violations(): string[] {
@@ -134,11 +161,39 @@ export class RecoveryCheck {
   }
 
   warnings(): string[] {
-    return [...(this.#monitor?.unchecked ?? [])].map((resource) => `${resource} are encrypted at rest and were not checked`)
+    return [
+      ...(this.#backOffs.size > 0 ? [`"settle" started only after ${some([...this.#backOffs])}`] : []),
+      ...[...(this.#monitor?.unchecked ?? [])].map((resource) => `${resource} are encrypted at rest and were not checked`),
+    ]
   }
 
+  /** Stops monitoring, and adds the workloads that could not recover to the findings. */
   stop(): void {
     this.#monitor?.stop()
+    for (const { workload, cause } of this.summary()?.usedUp ?? []) {
+      const line = `cannot check the recovery of ${workload}: ${cause}`
+      this.#context.findings.obligations.push(this.#endedJobs.has(workload) ? unmeasured(line) : outOfScope(line))
+    }
+  }
+
+  /** Whether a workload has had no chance to recover yet. */
+  #isHeldBack(): boolean {
+    const backOffs = this.summary()?.backOffs ?? []
+    for (const { cause } of backOffs) this.#backOffs.add(cause)
+    return backOffs.length > 0 || this.#killReported?.isOver() === false
+  }
+
+  /** Leaves out the Jobs that the plan ended. A CronJob has until `settle` is over to run another. */
+  #withoutEndedJobs(problems: readonly Violation[], isLate: boolean): Violation[] {
+    const usedUp = this.summary()?.usedUp ?? []
+    const ended = problems.filter(
+      ({ invariant, objects: [name = ''], message }) =>
+        invariant === 'JobSucceeds' &&
+        (isLate || name.startsWith('Job ')) &&
+        usedUp.some(({ workload, job }) => workload === name && message.startsWith(`Job ${job} `)),
+    )
+    this.#endedJobs = new Set(ended.flatMap(({ objects }) => objects))
+    return problems.filter((problem) => !ended.includes(problem))
   }
 
   #healed(id: string): void {
@@ -146,17 +201,20 @@ export class RecoveryCheck {
     const injected = this.#injected.get(id)
     this.#injected.delete(id)
     const kind = injected && { pod: 'Pod', node: 'Node' }[faultCatalog[injected.fault.type].layer as string]
-    if (kind) for (const name of injected.actors) this.#monitor?.disturb(`${kind} ${name}`, containerKillers.includes(injected.fault.type))
+    if (!kind || !this.#monitor) return
+    const kills = containerKillers.includes(injected.fault.type)
+    for (const name of injected.actors) this.#monitor.disturb(`${kind} ${name}`, kills)
+    if (kills && injected.actors.length > 0) this.#killReported = new Deadline(this.#context.meter, killReportMs)
   }
 
-  async #state(canWrite: () => boolean): Promise<State> {
+  async #state(canWrite: () => boolean, isLate: boolean): Promise<State> {
     let unknown: string | undefined
     const unconverged = await this.#monitor?.unconverged().catch((error: unknown) => {
       unknown = `cannot check convergence: ${messageOf(error)}`
     })
-    this.#unconverged = (unconverged ?? []).filter(({ invariant }) => invariant !== 'StaysReady')
+    this.#unconverged = this.#withoutEndedJobs(unconverged ?? [], isLate).filter(({ invariant }) => invariant !== 'StaysReady')
     const problems = this.#unconverged.map(notConverged)
-    const isOnProbation = problems.length < (unconverged ?? []).length
+    const isOnProbation = (unconverged ?? []).some(({ invariant }) => invariant === 'StaysReady')
     const missing = await this.#missingActors()
     if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
     if (!canWrite()) problems.push('no write was acknowledged after the faults were healed')

@@ -2,7 +2,7 @@
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { isActive, isReady } from './kubernetes/pods.js'
 
-const containersOf = ({ status }: Pod): ContainerStatus[] => [
+export const containersOf = ({ status }: Pod): ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
   ...(status?.containerStatuses ?? []),
 ]

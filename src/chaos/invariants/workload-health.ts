@@ -215,6 +215,11 @@ export class WorkloadHealth {
     return waiting.map(({ pod }) => describeObject(pod as KubeObject))
   }
 
+  /** The workload of a pod that has been observed. */
+  nameOf(pod: KubeObject): string {
+    return this.#workloadOf(pod).name
+  }
+
   count(): number {
     return this.#workloads.size
   }

@@ -15,3 +15,34 @@ export function percentile(values: readonly number[], share: number): number {
 export function text(value: string): string {
   return value.replace(/[&<>"]/g, (sign) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' })[sign] ?? sign)
 }
+
+export const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' : 's'}`
+
+const namesShown = 5
+
+/** Lists the first few names. */
+export const some = (names: readonly string[], separator = ', '): string =>
+  names.slice(0, namesShown).join(separator) + (names.length > namesShown ? ` and ${names.length - namesShown} more` : '')
+
+/** Leaves out the lines that a report has already shown. */
+export const without = (lines: readonly string[] | undefined, shown: readonly string[]): string[] =>
+  (lines ?? []).filter((line) => !shown.includes(line))
+
+/** A longer table is summarized, and its rows are collapsed. */
+export const rowsShown = 24
+
+export function cards(facts: Readonly<Record<string, string>>): string {
+  const all = Object.entries(facts).map(([label, value]) => `<div><b>${text(value)}</b><span>${text(label)}</span></div>`)
+  return all.length > 0 ? `<div class="cards">${all.join('')}</div>` : ''
+}
+
+/** A table for a terminal. */
+export function alignedLines(rows: readonly (readonly string[])[]): string[] {
+  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((cells) => cells[i]?.length ?? 0)))
+  return rows.map((cells) =>
+    cells
+      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  )
+}

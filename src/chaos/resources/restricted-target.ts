@@ -53,8 +53,18 @@ function restrictMonitor(monitor: ClusterMonitor, namespaces: ReadonlySet<string
     },
     violations: () => visible(monitor.violations()),
     summary() {
-      const { nodes, workloads, worse, targetedWhileBroken, neverUp } = monitor.summary()
-      return { nodes, workloads, worse: worse.filter(isVisible), targetedWhileBroken, neverUp: neverUp.filter(isVisible) }
+      const { nodes, workloads, worse, targetedWhileBroken, neverUp, backOffs = [], usedUp = [], logs = [] } = monitor.summary()
+      const isOwn = ({ workload }: { readonly workload: string }): boolean => isVisible(workload)
+      return {
+        nodes,
+        workloads,
+        worse: worse.filter(isVisible),
+        targetedWhileBroken,
+        neverUp: neverUp.filter(isVisible),
+        backOffs: backOffs.filter(isOwn),
+        usedUp: usedUp.filter(isOwn),
+        logs: logs.filter(isOwn),
+      }
     },
     objects: () => monitor.objects().filter(({ metadata }) => namespaces.has(metadata.namespace ?? '')),
     disturb: monitor.disturb.bind(monitor),
