@@ -1,8 +1,10 @@
 /** States what a run's verdict covers and what it does not. */
+import type { Assessment } from '../base/obligations.js'
 import { faultCatalog } from './catalog.js'
 import { kubernetesInvariants } from './invariants/kubernetes/catalog.js'
 import type { MonitorSummary } from './live-checks.js'
 import { formatDuration } from './plan/duration.js'
+import { count, some, without } from './report/parts.js'
 import type { ChaosResult, ProbeResult } from './result.js'
 
 export interface Extent {
@@ -11,18 +13,15 @@ export interface Extent {
   /** Whether the wait for recovery ran to its end. */
   readonly awaitedRecovery: boolean
   readonly doubts: readonly string[]
+  /** What the findings' obligations came to. */
+  readonly evidence: Assessment
   /** The successful reads of read-check.ts. */
   readonly reads: number
 }
 
-const namesShown = 5
-const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' : 's'}`
-const some = (names: readonly string[]): string =>
-  names.slice(0, namesShown).join(', ') + (names.length > namesShown ? ` and ${names.length - namesShown} more` : '')
-
 export function coverageOf(
   result: ChaosResult,
-  { summary, awaitedRecovery, doubts, reads }: Extent,
+  { summary, awaitedRecovery, doubts, evidence, reads }: Extent,
 ): { checked: string[]; notChecked: string[] } {
   const { plan, workload, probes, verdict, preexisting = [], clients = [] } = result
   const checked: string[] = []
@@ -50,11 +49,8 @@ export function coverageOf(
     for (const phase of phases)
       if (!probes.some((one) => one.name === name && one.phase === phase)) notChecked.push(`probe "${name}" never ran ${phase} the plan`)
   notChecked.push(...unprobedSteps(result))
-  for (const { name, model, outcome, operations, notChecked: gaps } of clients) {
-    if (outcome !== 'inconclusive')
-      checked.push(`client "${name}": linearizability of ${count(operations.ok, 'successful operation')}, with the model ${model}`)
-    notChecked.push(...gaps.map((gap) => `client "${name}": ${gap}`))
-  }
+  checked.push(...evidence.checked)
+  notChecked.push(...without(evidence.notChecked, doubts))
   for (const { name } of plan.clients ?? []) if (!clients.some((one) => one.name === name)) notChecked.push(`client "${name}" never ran`)
   const means = [...(probes.length > 0 ? ['probes'] : []), ...(clients.length > 0 ? ['clients'] : [])].join(' and ')
   notChecked.push(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`)

@@ -70,7 +70,7 @@ const containerOf = ({ metadata, spec }: Pod, { container }: PodRef): string =>
 export const podsOf = (cluster: FaultTarget, { namespace, name, labels = {} }: PodRef): Promise<Pod[]> =>
   matchingPods(clientOf(cluster), name ? { pods: { [namespace]: [name] } } : { namespaces: [namespace], labelSelectors: labels })
 
-function findPod(cluster: FaultTarget, ref: PodRef): Promise<Pod> {
+export function findPod(cluster: FaultTarget, ref: PodRef): Promise<Pod> {
   const runs = (pod: Pod): boolean =>
     [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])].some(
       ({ name, state }) => name === containerOf(pod, ref) && state?.running,

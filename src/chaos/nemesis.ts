@@ -11,8 +11,10 @@
  */
 
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
+import { decide } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
+import { applicationOf } from './application.js'
 import { faultCatalog } from './catalog.js'
 import { ClientRunner } from './clients/client-runner.js'
 import { coverageOf } from './coverage.js'
@@ -138,7 +140,10 @@ class Run {
     }
     for (const crash of this.#cluster.crashes?.() ?? [])
       if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
-    return { ...this.#result(startedAt, workload, clients), ...(causes.length > 0 && { causes }) }
+    const result = this.#result(startedAt, workload, clients)
+    const sources = this.#clients.map((client) => client.source())
+    const application = applicationOf(result, this.#began, sources, this.#recovery.summary()?.logs)
+    return { ...result, application, ...(causes.length > 0 && { causes }) }
   }
 
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
@@ -148,6 +153,8 @@ class Run {
     // After a failed injection the plan ends early, which explains the steps that did not run.
     if (!this.#options.mayIdle && !this.#endedEarly) doubts.push(...steps.flatMap((step) => step.doubt() ?? []))
     for (const name of summary?.targetedWhileBroken ?? []) doubts.push(`a fault acted on ${name}, which was already down before the plan`)
+    const evidence = decide([], [{ measured: this.#events.length, unmet: 'the run never began' }, ...this.#findings.obligations])
+    doubts.push(...evidence.reasons)
     const verdict = this.#verdict()
     this.#emit({ type: 'ended', verdict })
     const result: ChaosResult = {
@@ -171,7 +178,7 @@ class Run {
       ],
       worse: summary?.worse ?? [],
     }
-    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts, reads: this.#reads }) }
+    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts, evidence, reads: this.#reads }) }
   }
 
   #verdict(): Verdict {
@@ -232,14 +239,24 @@ class Run {
       this.#blame([`cannot read back the workload's writes: ${messageOf(error)}`])
       return undefined
     })
-    this.#emit({ type: 'phase', phase: 'after' })
-    this.#blame(await this.#checkProbes('after', leftMs))
-    // A workload may have broken while the probes ran.
-    if (failures.length === 0 && this.#cluster.monitor && this.#probes.some((probe) => probe.result('after')))
-      await this.#awaitRecovery(() => true)
+    await this.#checkApplication(leftMs)
+    // A workload may have broken while the clients and probes ran.
+    const hasWaited = this.#clients.length > 0 || this.#probes.some((one) => one.result('after'))
+    if (failures.length === 0 && this.#cluster.monitor && hasWaited) await this.#awaitRecovery(() => true)
     failures.push(...this.#recovery.violations(), ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
     if (result?.acknowledged === 0) this.#blame(['no write was acknowledged'])
     return result
+  }
+
+  /** Waits for the clients to recover and runs the `after` probes, within `leftMs` together. */
+  async #checkApplication(leftMs: number): Promise<void> {
+    const excuse = this.#isUnhealed ? 'a fault may still be active' : this.#recovery.excuse()
+    const endMs = this.#meter.awakeMs() + leftMs
+    await Promise.all(this.#clients.map((client) => client.awaitRecovery(leftMs, excuse)))
+    this.#emit({ type: 'phase', phase: 'after' })
+    const problems = await this.#checkProbes('after', endMs - this.#meter.awakeMs())
+    if (excuse) this.#findings.doubts.push(...problems.map((problem) => `${problem} (${excuse})`))
+    else this.#blame(problems)
   }
 
   /** Resolves with the time that is left for the last checks. */

@@ -1,5 +1,6 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Explanation } from '../api/causes/explanation.js'
+import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
 import type { HistoryResult } from './clients/check-history.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
@@ -11,7 +12,7 @@ export type ChaosEvent = { readonly atMs: number } & (
   | { readonly type: 'injected'; readonly step: string; readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }
   /** A fault took effect for the first time. */
   | { readonly type: 'acted'; readonly step: string; readonly id: string }
-  | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number }
+  | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number; readonly inForceMs?: number }
   | { readonly type: 'actor'; readonly event: 'running' | 'ended' | 'degraded'; readonly actor: string; readonly reason?: string }
   | {
       readonly type: 'probe'
@@ -32,7 +33,7 @@ export type ChaosEvent = { readonly atMs: number } & (
 
 /**
  * - passed: every check held.
- * - failed: an acknowledged write was lost, a probe failed, a client's history is not linearizable, or the cluster did not recover.
+ * - failed: an acknowledged write was lost, a probe failed, a client's history is not linearizable, or a client or the cluster did not recover.
  * - inconclusive: nothing failed, but something could not be injected or observed.
  * - aborted: the run ended early.
  */
@@ -47,6 +48,10 @@ export interface StepResult {
   readonly name: string
   readonly injections: number
   readonly hits: number
+  /** For a lasting fault: how long it was really in force, and how long the plan asked for. */
+  readonly inForceMs?: number
+  readonly plannedMs?: number
+  readonly optional?: boolean
 }
 
 export interface ProbeResult {
@@ -66,7 +71,7 @@ export interface ProbeResult {
 
 export interface ClientResult extends HistoryResult {
   readonly name: string
-  /** The lines that it printed, up to a malformed one. */
+  /** The lines that it printed, up to a malformed one, and the run's own as the process `nemesis`. */
   readonly history: string
   /** The end of its stderr. */
   readonly stderr?: string
@@ -90,6 +95,8 @@ export interface ChaosResult {
   readonly events: readonly ChaosEvent[]
   readonly steps: readonly StepResult[]
   readonly probes: readonly ProbeResult[]
+  /** What the user's application did. `recoveries` and `workload` are about Troupe's own actors and store. */
+  readonly application?: ApplicationResult
   readonly recoveries: readonly Recovery[]
   readonly workload?: WorkloadResult
   /** Those of the plan's clients that were started. */

@@ -24,7 +24,7 @@ const unlessStalled = (work) =>
 
 test('etcd passes', async (t) => {
   const { stdout } = await unlessStalled(() => sh(block('Example: etcd passes', 'sh')))
-  t.match(stdout, /^Verdict +passed\nClients +registers: passed \(register, \d\d+ ok/m)
+  t.match(stdout, /^Verdict +passed\nApplication [\s\S]*^Clients +registers: passed \(register, \d\d+ ok/m)
   t.match(stdout, /^History +histories\/registers.jsonl: .*\nVerdict +passed$/m)
 })
 

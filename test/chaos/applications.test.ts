@@ -21,3 +21,10 @@ t.test('applications', { skip, timeout }, async (t) => {
   t.teardown(remove)
   await t.spawn('unshare', args, { timeout }, 'cases')
 })
+
+t.test('PostgreSQL', { skip: missingForOci() || missingForImages(['postgres']) || noKubectl(), timeout }, async (t) => {
+  const archives = { POSTGRES_ARCHIVE: await imageArchive('postgres') }
+  const { args, remove } = isolated('root', new URL('./postgres-client-cases.js', import.meta.url), archives)
+  t.teardown(remove)
+  await t.spawn('unshare', args, { timeout }, 'cases')
+})

@@ -23,7 +23,7 @@ function pod(name, { ready = true, restarts = 0, sidecarRestarts = 0, startedMs 
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: metadata(name, owner),
-    spec: { nodeName: 'node-1', containers: [{ name: 'app' }] },
+    spec: { nodeName: 'node-1', containers: [{ name: 'app' }], restartPolicy: owner?.kind === 'Job' ? 'Never' : 'Always' },
     status: {
       phase: 'Running',
       conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
@@ -222,5 +222,104 @@ t.test('a store that cannot be read is inconclusive', async (t) => {
     const { range } = script.store
     script.store.range = () => (script.clock.monotonic() >= fromMs ? Promise.reject(new Error('no leader')) : range())
     t.match((await script.run({})).verdict, { outcome: 'inconclusive', reasons: [/no leader/] })
+  }
+})
+
+/** A pod whose container ran from `startedMs`, and now waits for `delay`. */
+function backingOff(name, delay, { startedMs = -3_600_000, exitCode = 137, ...more } = {}) {
+  const waiting = pod(name, { ready: false, ...more })
+  Object.assign(waiting.status.containerStatuses[0], {
+    state: { waiting: { reason: 'CrashLoopBackOff', message: `back-off ${delay} restarting failed container=app` } },
+    lastState: { terminated: { exitCode, startedAt: timeAt(startedMs), containerID: String(startedMs) } },
+  })
+  return waiting
+}
+const briefly = { ...kill, settle: '2s', stableFor: '1s' }
+
+t.test('settle starts after a back-off that began under the faults', async (t) => {
+  const replicaSet = (available) => ({
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: metadata('web'),
+    spec: { replicas: 1 },
+    status: { replicas: 1, readyReplicas: available, availableReplicas: available },
+  })
+  const owner = replicaSet(1)
+  for (const exitCode of [137, 1]) {
+    const timeline = {
+      100: backingOff('a', '2m40s', { owner, exitCode }),
+      101: replicaSet(0),
+      160100: pod('a', { owner, restarts: 1 }),
+      160101: owner,
+    }
+    const { verdict, warnings, application } = await stageWith([owner, pod('a', { owner })], timeline).run(briefly)
+    t.same([verdict.outcome, verdict.reasons], ['passed', []])
+    t.match(warnings, [/back-off for container "app" of pod a/])
+    t.has(application, { steps: [{ containerRestarts: 1, longestUnreadyMs: 160_000 }], withoutFaults: { containerRestarts: 0 } })
+  }
+})
+
+t.test('a back-off excuses neither the next crash nor a container that never starts', async (t) => {
+  const killed = { 100: backingOff('a', '20s') }
+  const crashed = { 20100: pod('a', { restarts: 1 }), 21000: backingOff('a', '40s', { startedMs: 20_000, exitCode: 1, restarts: 1 }) }
+  for (const timeline of [killed, { ...killed, ...crashed }]) {
+    const { verdict, lengthMs } = await stageWith([pod('a')], timeline).run(briefly)
+    t.same([verdict.outcome, lengthMs < 45_000], ['failed', true])
+  }
+})
+
+t.test('a container that crashes while its database is in back-off is waited for too', async (t) => {
+  const script = stageWith([pod('db'), pod('web')], {
+    100: backingOff('db', '40s'),
+    31000: backingOff('web', '40s', { startedMs: 30_000, exitCode: 1 }),
+    40100: pod('db', { restarts: 1 }),
+    71000: pod('web', { restarts: 1 }),
+  })
+  t.equal((await script.run(briefly)).verdict.outcome, 'passed')
+})
+
+t.test('a kill that is reported after settle is not a relapse', async (t) => {
+  const script = stageWith([pod('a')], { 500: pod('a', { restarts: 1 }) })
+  t.equal((await script.run({ ...briefly, duration: 1, settle: 1 })).verdict.outcome, 'passed')
+})
+
+function failedPod(name, more) {
+  const failed = backingOff(name, '0s', more)
+  const [container] = failed.status.containerStatuses
+  return { ...failed, status: { ...failed.status, phase: 'Failed', containerStatuses: [{ ...container, state: container.lastState }] } }
+}
+
+t.test("a Job that the plan's kill ends is inconclusive, and one that fails by itself is not", async (t) => {
+  const job = (status) => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: metadata('work'), spec: {}, status })
+  const owner = job({ active: 1, ready: 1 })
+  const failed = job({ conditions: [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }] })
+  const verdictOf = async (timeline) =>
+    (await stageWith([owner, pod('a', { owner })], { 100: failedPod('a', { owner }), ...timeline }).run(briefly)).verdict
+  const retried = { 200: job({ failed: 3 }), 40100: pod('b', { owner }), 40200: job({ active: 1, ready: 1, failed: 3 }) }
+  t.match(await verdictOf({ 200: failed }), { outcome: 'inconclusive', reasons: [/own kills ended Job work \(BackoffLimitExceeded/] })
+  t.match(await verdictOf(retried), { outcome: 'passed' })
+  t.match(await verdictOf({ ...retried, 41000: failedPod('b', { owner, exitCode: 1 }), 41001: failed }), { outcome: 'failed' })
+})
+
+t.test('a probe that fails after the plan killed a pod without a controller is inconclusive', async (t) => {
+  const probes = [{ name: 'x', phases: 'after', check: { type: 'command', command: 'x' } }]
+  const verdictOf = async (exitCode) => {
+    const script = Object.assign(stageWith([pod('a')], { 100: failedPod('a', { exitCode }) }), { respond: async () => false })
+    return (await script.run({ ...briefly, probes })).verdict
+  }
+  t.match(await verdictOf(137), { outcome: 'inconclusive', reasons: [/probe "x" failed.*Pod default\/a: it was killed/] })
+  t.match(await verdictOf(1), { outcome: 'failed' })
+})
+
+t.test('a pod counts as replaced whether its successor comes before or after its end', async (t) => {
+  const member = (name) => pod(name, { owner: database })
+  for (const [timeline, podsReplaced] of [
+    [{ 500: member('c') }, 1],
+    [{ 1500: member('c') }, 1],
+    [{}, 0],
+  ]) {
+    const script = stageWith([database, member('a'), member('b')], timeline)
+    script.at(1_000, () => script.store.remove(member('a')))
+    t.has((await script.run({ settle: 1 })).application.total, { podsReplaced, podsLost: 1 - podsReplaced, longestUnreadyMs: 0 })
   }
 })

@@ -48,7 +48,7 @@ async function converged(count) {
   })
 }
 
-test('a Job of short pods passes while it runs, and one that a fault ends fails', async (t) => {
+test('a Job of short pods passes while it runs, and one that a kill ends is inconclusive', async (t) => {
   const short = { restartPolicy: 'Never', containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1'] }] }
   await cluster.apply([batch('Job', 'many', { completions: 10_000, template: { spec: short } })])
   await cluster.waitFor('job/many', ({ status }) => status?.succeeded > 0, { timeoutMs: timeout })
@@ -61,7 +61,9 @@ test('a Job of short pods passes while it runs, and one that a fault ends fails'
 
   await cluster.apply(batch('Job', 'fragile', job('Never', { backoffLimit: 0 })))
   await converged(1)
-  t.match(await run({ ...killAll, settle: '3s' }), { verdict: { outcome: 'failed', reasons: [/Job default\/fragile/] } })
+  t.match(await run({ ...killAll, settle: '3s' }), {
+    verdict: { outcome: 'inconclusive', reasons: [/Job default\/fragile.*BackoffLimitExceeded/] },
+  })
   await client.delete('job/fragile', { propagationPolicy: 'Foreground' })
   await until('its pod is gone', async () => (await pods()).length === 0)
 })
@@ -79,8 +81,8 @@ test('workloads that a kill leaves in a crash loop fail, and each is named', asy
   // The annotations apply from the next start of a container.
   const annotations = { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '1' }
   for (const { metadata } of await pods()) await client.patch(`pod/${metadata.name}`, { metadata: { annotations } }, { type: 'merge' })
-  // The containers start again after 10 s, crash after 12 s, and stay down until 32 s.
-  const { verdict, worse } = await run({ ...killAll, settle: '20s' })
+  // The containers start again after 10 s, when settle starts. They crash after 12 s, and stay down until 32 s.
+  const { verdict, worse } = await run({ ...killAll, settle: '10s' })
   t.equal(verdict.outcome, 'failed')
   t.same(worse.map((line) => line.split(':')[0]).sort(), names)
 })

@@ -12,7 +12,7 @@ t.setTimeout(3 * timeout)
 t.test('the first plan passes and writes a report', { timeout }, async (t) => {
   const { sh, block, dir } = docExamples(t, page)
   t.match((await sh(block('Run a plan', 'sh'))).stdout, /^Verdict +passed$/m)
-  t.match(readFileSync(join(dir, 'report.html'), 'utf8'), /Passed: no acknowledged write was lost/)
+  t.match(readFileSync(join(dir, 'report.html'), 'utf8'), />Passed<.*<b>0<\/b><span>test writes lost/s)
 })
 
 t.test('the library example passes', { timeout }, async (t) => {

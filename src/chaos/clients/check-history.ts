@@ -1,18 +1,23 @@
 /** Decides whether a client's history is linearizable, and whether it shows enough for that to mean something. */
+import { decide, type Obligation, type Outcome, outOfScope, unmeasured } from '../../base/obligations.js'
 import { searchLinearizable } from '../invariants/linearizable.js'
 import { show } from '../plan/plan-reader.js'
+import { count } from '../report/parts.js'
 import { type Anomaly, explain, findSetAnomaly } from './anomaly.js'
+import { evidenceOf } from './evidence.js'
 import type { ClientOperation, HistoryReader } from './history-reader.js'
 import { isRead, type ModelName, observes } from './signatures.js'
+import { groupBy } from './streams.js'
 import { translators } from './translate.js'
 
 export interface HistoryResult {
   readonly model: ModelName
-  readonly outcome: 'passed' | 'failed' | 'inconclusive'
+  readonly outcome: Outcome
   readonly reasons: readonly string[]
   /** How many operations had each outcome. `info` includes those that never completed. */
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number }
-  /** What the outcome does not cover. */
+  /** What the outcome covers, and what it does not. Results of earlier releases have no `checked`. */
+  readonly checked?: readonly string[]
   readonly notChecked: readonly string[]
   readonly anomaly?: Anomaly
 }
@@ -30,40 +35,48 @@ const searchMiBMax = 512
 const firstRoundSteps = 100_000
 
 export async function checkHistory(history: HistoryReader, options: HistoryCheckOptions = {}): Promise<HistoryResult> {
-  const { model, operations, problem } = history
-  const count = (wanted: ClientOperation['outcome']): number => operations.filter(({ outcome }) => outcome === wanted).length
-  const keys = byKey(operations.filter(({ input, outcome }) => outcome === 'ok' || (outcome === 'unknown' && !isRead(model, input))))
-  const unread = keys.map((part) => unreadWrites(model, part))
-  const unreadCount = unread.reduce((sum, writes) => sum + writes.length, 0)
-  const common = {
-    model,
-    operations: { ok: count('ok'), fail: count('failed'), info: count('unknown') },
-    notChecked: unreadCount > 0 ? [`${unreadCount} of the acknowledged writes, which no read followed`] : [],
-  }
-  const found = await search(model, keys, options)
-  if (typeof found === 'object') {
-    const order = history.hasTimeGoneBack ? ['the "time" fields are out of order, and only the order of the lines counts'] : []
-    return { ...common, outcome: 'failed', reasons: [`not linearizable: ${found.summary}`, ...order], anomaly: found }
-  }
+  return (await assessHistory(history, options)).result
+}
+
+/** Also returns the obligations behind the result, which a run adds to its own. */
+export async function assessHistory(
+  history: HistoryReader,
+  options: HistoryCheckOptions,
+): Promise<{ result: HistoryResult; obligations: Obligation[] }> {
+  const { model, operations } = history
+  const total = (wanted: ClientOperation['outcome']): number => operations.filter(({ outcome }) => outcome === wanted).length
+  const effective = operations.filter(({ input, outcome }) => outcome === 'ok' || (outcome === 'unknown' && !isRead(model, input)))
+  const keys = groupBy(effective, ({ input }) => input.key).map((key) => [...key.operations])
+  const unread = keys.reduce((sum, part) => sum + unreadWrites(model, part).length, 0)
   const writes = operations.filter(({ input, outcome }) => outcome === 'ok' && !isRead(model, input)).length
-  const doubt = problem ?? found ?? whyEmpty(operations.length, writes, unreadCount)
-  return { ...common, outcome: doubt ? 'inconclusive' : 'passed', reasons: doubt ? [doubt] : [] }
-}
-
-function whyEmpty(operations: number, writes: number, unread: number): string | undefined {
-  if (operations === 0) return 'the history has no operations'
-  if (writes === 0) return 'no write succeeded'
-  return writes === unread ? 'no successful read followed a write of the same key' : undefined
-}
-
-function byKey(operations: readonly ClientOperation[]): ClientOperation[][] {
-  const parts = new Map<string, ClientOperation[]>()
-  for (const operation of operations) {
-    const part = parts.get(operation.input.key) ?? []
-    part.push(operation)
-    parts.set(operation.input.key, part)
+  const found = await search(model, keys, options)
+  const [anomaly, unfinished] = typeof found === 'object' ? [found, undefined] : [undefined, found]
+  const order = history.hasTimeGoneBack ? ['the "time" fields are out of order, and only the order of the lines counts'] : []
+  const incomplete = whyIncomplete(history)
+  const evidence = evidenceOf(history)
+  const linearizability: Obligation = {
+    measured: anomaly ? total('ok') : unfinished ? 0 : writes - unread,
+    met: `linearizability of ${count(total('ok'), 'successful operation')}, with the model ${model}`,
+    unmet: unfinished ?? whyEmpty(operations.length, writes),
   }
-  return [...parts.values()]
+  const obligations = [
+    // Whatever else an incomplete history lacks follows from that.
+    ...(incomplete ? [unmeasured(incomplete)] : [linearizability, ...evidence.obligations]),
+    ...(unread > 0 ? [outOfScope(`${unread} of the acknowledged writes, which no read followed`)] : []),
+  ]
+  const failures = [...(anomaly ? [`not linearizable: ${anomaly.summary}`, ...order] : []), ...evidence.failures]
+  const counts = { ok: total('ok'), fail: total('failed'), info: total('unknown') }
+  return { result: { model, operations: counts, ...decide(failures, obligations), ...(anomaly && { anomaly }) }, obligations }
+}
+
+function whyIncomplete(history: HistoryReader): string | undefined {
+  const end = history.marked('end')
+  return end?.value ?? history.problem ?? (history.marks.length > 0 && !end ? 'the history stops before the end of its run' : undefined)
+}
+
+function whyEmpty(operations: number, writes: number): string {
+  if (operations === 0) return 'the history has no operations'
+  return writes === 0 ? 'no write succeeded' : 'no successful read followed a write of the same key'
 }
 
 function unreadWrites(model: ModelName, part: readonly ClientOperation[]): ClientOperation[] {

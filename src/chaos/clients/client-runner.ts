@@ -1,29 +1,28 @@
 /**
- * Runs one of a plan's clients and checks its history. The faults start after its first successful operation. Its stdin is closed when the
- * cluster has recovered, and it then makes its last reads and exits.
+ * Runs one of a plan's clients and checks its history. The faults start after its first successful write. Its stdin is closed when it and
+ * the cluster have recovered, and it then makes its last reads and exits.
  */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import type { Source } from '../application-result.js'
 import { faultCatalog } from '../catalog.js'
 import type { ProgramOptions } from '../fault-target.js'
-import { runInPod } from '../in-cluster.js'
+import { findPod, runInPod } from '../in-cluster.js'
 import { Deadline } from '../load.js'
 import { formatDuration } from '../plan/duration.js'
 import type { PlanClient } from '../plan/plan.js'
 import { lastLineOf } from '../probes.js'
-import type { RecoveryContext } from '../recovery.js'
+import { containerKillers, type RecoveryContext } from '../recovery.js'
 import type { ChaosEvent, ClientResult } from '../result.js'
-import { checkHistory } from './check-history.js'
+import { assessHistory } from './check-history.js'
 import { HistoryReader } from './history-reader.js'
-import { observes } from './signatures.js'
-
-/** The lines after `from`, up to and including `to`. */
-interface Span {
-  readonly from: number
-  to: number
-}
+import { RecoveryWait } from './recovery-wait.js'
+import { isRead } from './signatures.js'
+import { isOk, isRejectedCas } from './streams.js'
 
 const pollMs = 20
+/** Each of these polls reads the whole history. */
+const recoveryPollMs = 250
 const stderrMax = 2_000
 
 export class ClientRunner {
@@ -32,9 +31,11 @@ export class ClientRunner {
   readonly #history: HistoryReader
   readonly #closeStdin = new AbortController()
   readonly #kill = new AbortController()
-  readonly #injections = new Map<string, Span & { readonly step: string }>()
-  /** From the first injection to the end of the plan's duration. */
-  #faults: Span | undefined
+  readonly #lasting = new Set<string>()
+  /** Its pod and that pod's node, as a fault names its targets. */
+  #hosts: readonly (string | undefined)[] = []
+  /** The step that killed one of them. */
+  #killedBy: string | undefined
   #stderr = ''
   #state: 'new' | 'running' | 'ended' = 'new'
   /** Why the history is incomplete. */
@@ -43,28 +44,51 @@ export class ClientRunner {
   constructor(client: PlanClient, context: RecoveryContext) {
     this.#client = client
     this.#context = context
-    this.#history = new HistoryReader(client.model)
+    this.#history = new HistoryReader(client.model, () => context.cluster.clock.monotonic())
   }
 
   /** Resolves with whether the client works, so that the faults may start. */
   async start(): Promise<boolean> {
     this.#state = 'running'
     void this.#run()
-    const hasSucceeded = (): boolean => this.#history.operations.some(({ outcome }) => outcome === 'ok')
-    if (!(await this.#waitFor(hasSucceeded))) this.#giveUp(`had no successful operation within ${this.#timeout()}, before any fault`)
+    const { operations, model } = this.#history
+    if (!(await this.#waitFor(() => operations.some((one) => isOk(one) && !isRead(model, one.input)))))
+      this.#giveUp(`had no successful ${operations.some(isOk) ? 'write' : 'operation'} within ${this.#timeout()}, before any fault`)
     return this.#state === 'running' && !this.#kill.signal.aborted
   }
 
   observe(event: ChaosEvent): void {
-    const line = this.#history.lines.length
-    if (event.type === 'injected') {
-      const span = { from: line, to: Number.POSITIVE_INFINITY }
-      this.#faults ??= span
-      if (faultCatalog[event.fault.type].lasts) this.#injections.set(event.id, { ...span, step: event.step })
+    if (event.type === 'injected' && event.actors.length > 0) {
+      const { id, step, fault, actors } = event
+      this.#history.mark({ f: 'start', value: step, id })
+      if (faultCatalog[fault.type].lasts) this.#lasting.add(id)
+      const kills = fault.type === 'pod-kill' || containerKillers.includes(fault.type)
+      if (kills && actors.some((target) => this.#hosts.includes(target))) this.#killedBy ??= step
     }
-    const ended =
-      event.type === 'healed' ? this.#injections.get(event.id) : event.type === 'phase' && event.phase === 'healed' && this.#faults
-    if (ended) ended.to = line
+    if (event.type === 'healed' && this.#lasting.delete(event.id)) this.#history.mark({ f: 'stop', value: event.step, id: event.id })
+    if (event.type === 'phase' && event.phase === 'healed') this.#history.mark({ f: 'healed' })
+  }
+
+  /** Waits up to `limitMs` for the client to recover. With an `excuse`, one that does not is inconclusive instead of failed. */
+  async awaitRecovery(limitMs: number, excuse: string | undefined): Promise<void> {
+    this.#history.mark({ f: 'settled' })
+    const wait = new RecoveryWait(this.#history, this.#history.lines.length)
+    const isOver = await this.#waitFor(() => wait.isOver(), limitMs, recoveryPollMs)
+    if (!isOver && !this.#context.signal.aborted) this.#history.mark({ f: 'timeout', value: excuse })
+  }
+
+  /** Its operations, timed by the arrival of their lines. */
+  source(): Source {
+    const history = this.#history
+    const settled = history.marked('settled')?.line ?? 0
+    // An operation that the client's exit cut off has not failed.
+    const counted = history.operations.filter(({ call, end }) => end !== undefined || (call < settled && !this.#killedBy))
+    const samples = counted.map((operation) => {
+      const { call, end = history.lines.length, input } = operation
+      const kind = isRejectedCas(operation) ? 'rejected' : isRead(history.model, input) ? 'read' : 'write'
+      return { atMs: history.timeOf(call), ms: history.timeOf(end) - history.timeOf(call), ok: isOk(operation), kind } as const
+    })
+    return { source: `client "${this.#client.name}"`, samples }
   }
 
   /** Ends the client, checks its history and adds to the findings. Resolves with undefined if it was never started. */
@@ -74,20 +98,15 @@ export class ClientRunner {
     this.#closeStdin.abort()
     if (!(await this.#waitFor(() => false))) this.#giveUp(`did not exit within ${this.#timeout()} after its stdin was closed`)
     const pause = (): Promise<boolean> => sleep(cluster.clock, 0).then(() => !signal.aborted)
-    const checked = await checkHistory(this.#history, { pause })
-    const doubt = checked.outcome === 'failed' ? undefined : (this.#problem ?? checked.reasons[0] ?? this.#whyUntested())
+    const cause = this.#killedBy ? ` (step "${this.#killedBy}" hit the client's own pod)` : ''
+    this.#history.mark({ f: 'end', value: this.#problem ? this.#problem + cause : this.#history.problem })
+    const { result, obligations } = await assessHistory(this.#history, { pause })
     const { name } = this.#client
-    const result: ClientResult = {
-      name,
-      ...checked,
-      ...(doubt ? { outcome: 'inconclusive', reasons: [doubt] } : {}),
-      notChecked: [...checked.notChecked, ...this.#stepsWithoutSuccess()],
-      history: this.#history.lines.map((line) => `${line}\n`).join(''),
-      ...(this.#stderr ? { stderr: this.#stderr } : {}),
-    }
-    findings[result.outcome === 'failed' ? 'failures' : 'doubts'].push(...result.reasons.map((reason) => `client "${name}": ${reason}`))
-    if (result.outcome === 'failed' && this.#problem) findings.warnings.push(`client "${name}": ${this.#problem}`)
-    return result
+    const named = (line: string): string => `client "${name}": ${line}`
+    if (result.outcome === 'failed') findings.failures.push(...result.reasons.map(named))
+    for (const one of obligations) findings.obligations.push({ ...one, unmet: named(one.unmet), ...(one.met && { met: named(one.met) }) })
+    const history = this.#history.lines.map((line) => `${line}\n`).join('')
+    return { name, ...result, history, ...(this.#stderr ? { stderr: this.#stderr } : {}) }
   }
 
   async #run(): Promise<void> {
@@ -103,6 +122,8 @@ export class ClientRunner {
       },
     }
     try {
+      const host = pod && (await findPod(cluster, pod))
+      if (host) this.#hosts = [`${host.metadata.namespace}/${host.metadata.name}`, host.spec?.nodeName]
       const code = await (pod ? runInPod(cluster, pod, command, options) : cluster.command?.(command, options))
       const isEarly = !this.#closeStdin.signal.aborted
       // The last line of a client that crashed can be cut off.
@@ -125,33 +146,13 @@ export class ClientRunner {
   }
 
   /** Resolves with true once the condition holds or the client has ended, and with false after the timeout or a cancellation. */
-  async #waitFor(condition: () => boolean): Promise<boolean> {
+  async #waitFor(condition: () => boolean, limitMs = this.#client.timeoutMs, everyMs = pollMs): Promise<boolean> {
     const { cluster, meter, signal } = this.#context
-    const deadline = new Deadline(meter, this.#client.timeoutMs)
+    const deadline = new Deadline(meter, limitMs)
     while (this.#state !== 'ended' && !this.#kill.signal.aborted && !condition()) {
       if (signal.aborted || deadline.isOver()) return false
-      await sleep(cluster.clock, pollMs)
+      await sleep(cluster.clock, everyMs)
     }
     return true
-  }
-
-  #hasSuccessIn({ from, to }: Span): boolean {
-    return this.#history.operations.some(({ outcome, call, return: returned = 0 }) => outcome === 'ok' && call > from && returned <= to)
-  }
-
-  #whyUntested(): string | undefined {
-    if (!this.#faults) return undefined
-    if (!this.#hasSuccessIn(this.#faults)) return 'no operation succeeded during the faults'
-    const { from } = this.#faults
-    const { operations, model } = this.#history
-    const hasRead = operations.some(({ outcome, call, input }) => outcome === 'ok' && call > from && observes(model, input))
-    return hasRead ? undefined : 'no read succeeded after the first fault'
-  }
-
-  #stepsWithoutSuccess(): string[] {
-    const spans = [...this.#injections.values()]
-    return [...new Set(spans.map(({ step }) => step))]
-      .filter((step) => !spans.some((span) => span.step === step && this.#hasSuccessIn(span)))
-      .map((step) => `the time of step "${step}", in which no operation succeeded`)
   }
 }

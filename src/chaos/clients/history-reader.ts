@@ -9,8 +9,27 @@ import type { Operation } from '../history.js'
 import { show } from '../plan/plan-reader.js'
 import { type Invocation, type ModelName, signatures } from './signatures.js'
 
-/** `call` and `return` are line numbers, and `output` is the value of a read. */
-export type ClientOperation = Operation<Invocation, unknown>
+/** `call`, `return` and `end` are line numbers, and `output` is the value of a read. `end` is any completion, including `info`. */
+export type ClientOperation = Operation<Invocation, unknown> & { readonly end?: number }
+
+const markNames = ['start', 'stop', 'healed', 'settled', 'timeout', 'end'] as const
+
+/**
+ * A line that the run adds to the history.
+ *
+ * - start, stop: a fault of the step `value` began or ended. One that does not last has no `stop`.
+ * - healed: the plan's duration is over.
+ * - settled: the wait for the cluster is over.
+ * - timeout: `settle` ran out in the wait for the client. `value` is a cause for which the application is not to blame.
+ * - end: the client has ended. `value` is why its history is incomplete.
+ */
+interface Mark {
+  readonly f: (typeof markNames)[number]
+  readonly value?: string | undefined
+  /** Pairs a `start` with its `stop`. */
+  readonly id?: string | undefined
+  readonly line: number
+}
 
 type Open = { -readonly [Key in keyof ClientOperation]: ClientOperation[Key] }
 
@@ -31,13 +50,34 @@ export class HistoryReader {
   problem: string | undefined
   /** Whether `time` fields contradict the order of the lines, as in two logs that were joined. */
   hasTimeGoneBack = false
+  readonly marks: Mark[] = []
+  /** The last line in which a fault began or ended, or 0. */
+  lastFaultLine = 0
+  readonly #now: (() => number) | undefined
+  readonly #arrivals: number[] = []
   readonly #open = new Map<string, Open>()
   #rest = ''
   #size = 0
   #time = Number.NEGATIVE_INFINITY
 
-  constructor(model: ModelName) {
+  /** `now` is given for a running client. */
+  constructor(model: ModelName, now?: () => number) {
     this.model = model
+    this.#now = now
+  }
+
+  /** When a line of a running client arrived. */
+  timeOf(line: number): number {
+    return this.#arrivals[line - 1] ?? 0
+  }
+
+  mark(mark: Omit<Mark, 'line'>): void {
+    this.#takeMark(mark)
+    this.#append(JSON.stringify({ process: 'nemesis', type: 'info', ...mark, troupe: true }))
+  }
+
+  marked(name: Mark['f']): Mark | undefined {
+    return this.marks.find(({ f }) => f === name)
   }
 
   write(text: string): void {
@@ -45,9 +85,7 @@ export class HistoryReader {
       if (i > 0) this.#takeLine()
       if (this.problem) return
       this.#rest += part
-      this.#size += part.length
       if (this.#rest.length > lineMiBMax * 2 ** 20) this.#stop(`is longer than ${lineMiBMax} MiB`)
-      else if (this.#size > historyMiBMax * 2 ** 20) this.#stop(`exceeds the limit of ${historyMiBMax} MiB for a history`)
     }
   }
 
@@ -64,17 +102,42 @@ export class HistoryReader {
     const line = this.#rest
     this.#rest = ''
     try {
-      if (this.lines.length === linesMax) throw new Error(`exceeds the limit of ${linesMax} lines for a history`)
-      if (line.trim() !== '') this.#takeEvent(objectOf(line), this.lines.length + 1)
-      this.lines.push(line)
+      const event = line.trim() === '' ? undefined : objectOf(line)
+      const mark = event && markOf(event)
+      if (mark && this.#now) throw new Error('has the field "troupe", which only the run may write')
+      if (mark) this.#takeMark(mark)
+      else this.#checkLimits(line)
+      if (event && !mark) this.#takeEvent(event, this.lines.length + 1)
+      this.#append(line)
     } catch (error) {
       this.#stop(messageOf(error))
     }
   }
 
+  /** Marks do not count, so that a history that reached a limit can be saved and read again. */
+  #checkLimits(line: string): void {
+    this.#size += line.length
+    if (this.#size > historyMiBMax * 2 ** 20) throw new Error(`exceeds the limit of ${historyMiBMax} MiB for a history`)
+    if (this.lines.length - this.marks.length === linesMax) throw new Error(`exceeds the limit of ${linesMax} lines for a history`)
+  }
+
+  #append(line: string): void {
+    this.lines.push(line)
+    if (this.#now) this.#arrivals.push(this.#now())
+  }
+
+  #takeMark(mark: Omit<Mark, 'line'>): void {
+    const line = this.lines.length + 1
+    this.marks.push({ ...mark, line })
+    if (mark.f === 'start' || mark.f === 'stop') this.lastFaultLine = line
+  }
+
   #takeEvent({ process, type, f, key, value, time }: Record<string, unknown>, line: number): void {
     // Jepsen logs its faults in the same history.
-    if (process === 'nemesis' && type === 'info') return
+    if (process === 'nemesis' && type === 'info') {
+      if (this.marks.length === 0) this.lastFaultLine = line
+      return
+    }
     const functions = signatures[this.model]
     const signature = typeof f === 'string' && Object.hasOwn(functions, f) ? functions[f] : undefined
     const outcome = typeof type === 'string' && Object.hasOwn(outcomes, type) ? outcomes[type] : undefined
@@ -102,6 +165,7 @@ export class HistoryReader {
     if (open.input.f !== f || (key !== undefined && String(key) !== open.input.key) || isOtherValue)
       throw new Error(`has another "f", "key" or "value" than its invocation in line ${open.call}`)
     this.#open.delete(client)
+    open.end = line
     if (outcome !== 'unknown')
       Object.assign(open, { outcome, return: line, ...(outcome === 'ok' && signature.isRead ? { output: value } : {}) })
   }
@@ -109,6 +173,16 @@ export class HistoryReader {
 
 const isSameValue = (a: unknown, b: unknown): boolean =>
   Array.isArray(a) && Array.isArray(b) ? a.length === b.length && a.every((one, i) => one === b[i]) : a === b
+
+function markOf({ process, troupe, f, value, id }: Record<string, unknown>): Omit<Mark, 'line'> | undefined {
+  if (process !== 'nemesis' || troupe !== true) return undefined
+  const textOf = (field: unknown): string | undefined => (typeof field === 'string' ? field.replace(/\p{Cc}/gu, ' ') : undefined)
+  return {
+    f: markNames.find((name) => name === f) ?? refuse('f', f, `one of ${markNames.join(', ')}`),
+    value: textOf(value),
+    id: textOf(id),
+  }
+}
 
 function objectOf(line: string): Record<string, unknown> {
   let value: unknown

@@ -1,12 +1,18 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
+
+import type { ApplicationResult } from '../application-result.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult, Write } from '../workload.js'
 import { text } from './parts.js'
+import { describeHits } from './steps.js'
+
+/** In the order of their rows. 'down' is an actor's outage. */
+const bandKinds = ['fault', 'outage', 'restart', 'down', 'probe'] as const
 
 /** An interval on the timeline. */
 export interface Band {
-  readonly kind: 'fault' | 'down' | 'probe'
+  readonly kind: (typeof bandKinds)[number]
   readonly row: string
   readonly fromMs: number
   readonly toMs: number
@@ -21,23 +27,24 @@ const plotWidth = width - left - right
 /** With more steps than this, the timeline has one row per fault type instead of one per step. */
 const stepRowsMax = 24
 
-/** Returns the timeline's bands, with a row for each step, each actor that went down and each probe that failed. */
-export function bandsOf({ plan, events, recoveries, lengthMs }: ChaosResult): Band[] {
-  const bands: Band[] = []
+/** Returns the timeline's bands, with a row for each step and for everything that went down or failed. */
+export function bandsOf({ plan, events, recoveries, lengthMs, application }: ChaosResult): Band[] {
+  const bands: Band[] = application ? applicationBands(application) : []
+  const heals = new Map(events.flatMap((event) => (event.type === 'healed' ? [[event.id, event] as const] : [])))
   const byKind = plan.steps.length > stepRowsMax
   for (const event of events) {
     if (event.type === 'injected') {
-      const healed = events.find((other) => other.type === 'healed' && other.id === event.id)
-      const hits = healed?.type === 'healed' ? `, hits: ${healed.hits}` : ''
+      const healed = heals.get(event.id)
+      const hits = healed ? `, ${application ? describeHits(event.fault.type, healed.hits) : `hits: ${healed.hits}`}` : ''
       bands.push({
         kind: 'fault',
         row: byKind ? event.fault.type : event.step,
         fromMs: event.atMs,
-        toMs: healed?.atMs ?? lengthMs,
+        toMs: Math.min(healed?.atMs ?? lengthMs, event.atMs + (healed?.inForceMs ?? lengthMs)),
         title: `${byKind ? `${event.step}: ` : ''}${event.fault.type} on ${event.actors.join(', ')}${hits}`,
       })
     }
-    if (event.type === 'probe' && !event.ok)
+    if (event.type === 'probe' && !event.ok && !application?.sources.some(({ source }) => source === `probe "${event.probe}"`))
       bands.push({ kind: 'probe', row: event.probe, fromMs: event.atMs, toMs: event.atMs, title: event.found ?? 'failed' })
   }
   for (const { actor, atMs, ms, reason } of recoveries)
@@ -45,8 +52,24 @@ export function bandsOf({ plan, events, recoveries, lengthMs }: ChaosResult): Ba
   return bands
 }
 
+function applicationBands({ sources, workloads }: ApplicationResult): Band[] {
+  const ofPods = workloads.flatMap(({ workload, outages, incidents }) => {
+    const name = workloads.length > stepRowsMax ? 'workloads' : workload.split('/').at(-1)
+    return [
+      ...outages.map((one): Band => ({ ...one, kind: 'outage', row: `not ready: ${name}`, title: `${workload} had no ready pod` })),
+      ...incidents.map(
+        ({ atMs, type, what }): Band => ({ kind: 'restart', row: `${type}: ${name}`, fromMs: atMs, toMs: atMs, title: what }),
+      ),
+    ]
+  })
+  const ofSources = sources.flatMap(({ source, outages }) =>
+    outages.map((one): Band => ({ ...one, kind: 'outage', row: `outage: ${source}`, title: `outage seen by ${source}` })),
+  )
+  return [...ofSources, ...ofPods]
+}
+
 export function timelineChart(bands: readonly Band[], lengthMs: number): string {
-  const rows = (['fault', 'down', 'probe'] as const).flatMap((kind) =>
+  const rows = bandKinds.flatMap((kind) =>
     [...new Set(bands.filter((band) => band.kind === kind).map(({ row }) => row))].map((row) => ({ kind, row })),
   )
   if (rows.length === 0) return '<p>Nothing.</p>'

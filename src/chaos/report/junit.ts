@@ -1,5 +1,8 @@
 /** A run as JUnit XML: a test case for the verdict, and one for each step, probe and client. An inconclusive run is an error, not a failure. */
 import type { ChaosResult } from '../result.js'
+import { applicationLines } from './application.js'
+import { without } from './parts.js'
+import { stepLines } from './steps.js'
 
 interface TestCase {
   readonly name: string
@@ -49,11 +52,13 @@ export function reportJunit(result: ChaosResult): string {
   const labelled = (label: string, lines: readonly string[] = []): string[] => lines.map((line) => `${label}: ${line}`)
   const notes = [
     `seed ${plan.seed}`,
+    ...labelled('application', applicationLines(result)),
+    ...labelled('fault', stepLines(result)),
     ...labelled('ended worse', result.worse),
     ...(result.warnings ?? []),
     ...labelled('before the run', result.preexisting),
     ...labelled('checked', result.checked),
-    ...labelled('not checked', result.notChecked),
+    ...labelled('not checked', without(result.notChecked, verdict.reasons)),
     ...probes.flatMap(({ name, phase, lastOutput }) => (lastOutput ? `output of probe "${name}" ${phase} the plan:\n${lastOutput}` : [])),
   ]
   return `<?xml version="1.0" encoding="UTF-8"?>

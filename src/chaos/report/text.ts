@@ -2,7 +2,10 @@
 import { causeLines } from '../causes.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
+import { applicationLines } from './application.js'
 import { anomalyLines, describeCounts } from './history.js'
+import { without } from './parts.js'
+import { stepLines } from './steps.js'
 
 export function reportText(result: ChaosResult, htmlPath: string | undefined): string {
   const { plan, verdict, workload, recoveries, probes, lengthMs } = result
@@ -13,7 +16,7 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   const clients = (result.clients ?? []).flatMap((client) => [
     `${client.name}: ${client.outcome} (${describeCounts(client)})`,
     ...(client.anomaly ? anomalyLines(client.anomaly) : []),
-    ...(client.outcome === 'inconclusive' && client.stderr ? printable(client.stderr).map((line) => `  ${line}`) : []),
+    ...(client.outcome !== 'passed' && !client.anomaly && client.stderr ? printable(client.stderr).map((line) => `  ${line}`) : []),
   ])
   const writes = workload && [
     `${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome; ${workload.lost.length} lost`,
@@ -22,14 +25,17 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   const sections: Record<string, readonly string[] | undefined> = {
     Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`],
     Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
-    Causes: causeLines(result.causes),
+    Application: applicationLines(result),
     Clients: clients,
+    Faults: stepLines(result),
+    Causes: causeLines(result.causes),
     'Ended worse': result.worse,
     Warning: result.warnings,
     Preexisting: result.preexisting,
     Output: outputs,
     Checked: result.checked,
-    'Not checked': result.notChecked,
+    'Not checked': without(result.notChecked, verdict.reasons),
+    Troupe: workload || times.length > 0 ? ["The figures below are about the cluster's own store and actors, not your application."] : [],
     Writes: writes,
     'Longest gap': workload && [formatDuration(workload.longestGapMs)],
     Recoveries: times.length > 0 ? [`${recoveries.length}, longest ${formatDuration(Math.max(...times))}`] : [],

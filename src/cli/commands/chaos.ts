@@ -11,6 +11,7 @@ import { formatPlan, type Plan, summarize } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { anomalyLines, describeCounts } from '../../chaos/report/history.js'
 import { reportHistoryHtml } from '../../chaos/report/html.js'
+import { without } from '../../chaos/report/parts.js'
 import { formatSections } from '../../chaos/report/text.js'
 import type { Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
@@ -37,17 +38,19 @@ interface CheckOptions {
 /** Checks a saved history. The exit code reflects the outcome. */
 export async function check({ model, maxSteps, report, json = false }: CheckOptions, path: string): Promise<number> {
   const history = new HistoryReader(model)
-  history.write(readTextFile(path, { role: 'the history', maxMiB: historyMiBMax }))
+  // The reader applies the limit to the client's own lines, and a run adds others.
+  history.write(readTextFile(path, { role: 'the history', maxMiB: 2 * historyMiBMax }))
   history.end()
   if (history.problem) throw new CodedError('InvalidHistory', `Invalid history "${path}": ${history.problem}`)
   const result = await checkHistory(history, { stepsMax: maxSteps })
   if (report) await writeText(report, reportHistoryHtml(path, result))
-  print(result, json, ({ outcome, reasons, anomaly, notChecked }) =>
+  print(result, json, ({ outcome, reasons, anomaly, checked, notChecked }) =>
     formatSections({
       History: [`${path}: ${describeCounts(result)}`],
       Verdict: [outcome, ...reasons],
       Operations: anomaly && anomalyLines(anomaly),
-      'Not checked': notChecked,
+      Checked: checked,
+      'Not checked': without(notChecked, reasons),
       Report: report ? [report] : [],
     }),
   )

@@ -28,6 +28,8 @@ export interface RunDetails extends RunSummary {
   readonly result:
     | (Pick<ChaosResult, 'verdict' | 'probes'> & {
         readonly notes: readonly string[]
+        /** The application's headline figures, by their labels. */
+        readonly application: Readonly<Record<string, string>>
         readonly lost: number | undefined
         readonly longestGapMs: number | undefined
       })

@@ -1,9 +1,11 @@
 /** The back end of the Chaos view. A run continues when its page is closed, and stops with the dashboard. */
+
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { faultCatalog } from '../../chaos/catalog.js'
 import { parsePlanText } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
+import { applicationFacts, applicationNotes } from '../../chaos/report/application.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { Write } from '../../chaos/workload.js'
 import type { ChaosApi, LatencyPoint, RunDetails, RunSummary } from '../protocol/chaos.js'
@@ -86,13 +88,22 @@ class Run {
   }
 }
 
-function shortResult({ verdict, probes, workload, warnings = [], preexisting = [], worse = [] }: ChaosResult): RunDetails['result'] {
+function shortResult(result: ChaosResult): RunDetails['result'] {
+  const { verdict, probes, workload, warnings = [], preexisting = [], worse = [] } = result
   const notes = [
+    ...applicationNotes(result),
     ...worse.map((line) => `Ended worse: ${line}`),
     ...warnings,
     ...preexisting.map((problem) => `Already broken before the plan: ${problem}`),
   ]
-  return { verdict, probes, notes, lost: workload?.lost.length, longestGapMs: workload?.longestGapMs }
+  return {
+    verdict,
+    probes,
+    notes,
+    application: applicationFacts(result),
+    lost: workload?.lost.length,
+    longestGapMs: workload?.longestGapMs,
+  }
 }
 
 export function chaosRoutes(backend: Backend): Routes<ChaosApi> {

@@ -130,15 +130,23 @@ function Verdict({ run: { name, outcome, elapsedMs, writes, result } }: { run: R
     'Writes acknowledged': count(writes.acknowledged),
     'Failed or unknown': count(writes.failed),
     Lost: result?.lost ?? '–',
-    'Longest outage': result?.longestGapMs === undefined ? '–' : duration(result.longestGapMs),
-    ...Object.fromEntries(
-      result?.probes.map((one) => [`Probe ${one.name} (${one.phase})`, `${one.looks - one.failures}/${one.looks}`]) ?? [],
-    ),
+    'Longest gap': result?.longestGapMs === undefined ? '–' : duration(result.longestGapMs),
   }
+  const application = [
+    ...Object.entries(result?.application ?? {}).map(([label, value]) => [label.charAt(0).toUpperCase() + label.slice(1), value]),
+    ...(result?.probes.map((one) => [`Probe ${one.name} (${one.phase})`, `${one.looks - one.failures}/${one.looks}`]) ?? []),
+  ]
   return (
     <Card title="Verdict" class="chaos-verdict" tools={<span class="muted">{name}</span>}>
       <Notice tone={tone}>{[text, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])].join('\n• ')}</Notice>
+      {application.length > 0 && (
+        <div class="pad">
+          <p class="muted">Your application</p>
+          <Facts class="stats" of={Object.fromEntries(application)} />
+        </div>
+      )}
       <div class="pad">
+        <p class="muted">Troupe's own test writes to the cluster's store</p>
         <Facts class="stats" of={facts} />
       </div>
     </Card>

@@ -1,0 +1,59 @@
+/** Finds the outages in the operations of a client or the checks of a probe. */
+import { percentile } from './report/parts.js'
+
+export interface Sample {
+  /** When it began. */
+  readonly atMs: number
+  readonly ms: number
+  readonly ok: boolean
+  /** A rejected comparison is no sign of an outage. */
+  readonly kind?: 'read' | 'write' | 'rejected'
+}
+
+export interface Interval {
+  readonly fromMs: number
+  readonly toMs: number
+  /** It had not ended when it was last observed. */
+  readonly ongoing?: boolean
+}
+
+/** A successful operation was blocked if it took this long, and this many times the median. */
+const blocked = { msMin: 1_000, factor: 10 }
+
+const endOf = ({ atMs, ms }: Sample): number => Math.round((atMs + ms) * 10) / 10
+
+/** The times in which operations failed or were blocked, and none succeeded. It is enough that all reads or all writes do. */
+export function outagesOf(samples: readonly Sample[]): Interval[] {
+  const all = samples.filter(({ kind }) => kind !== 'rejected').sort((a, b) => endOf(a) - endOf(b))
+  const ofKind = (wanted: Sample['kind']): Sample[] => all.filter(({ kind }) => kind === wanted)
+  return merge([...gapsOf(all, 'success'), ...gapsOf(ofKind('read'), 'failure'), ...gapsOf(ofKind('write'), 'failure')])
+}
+
+/** A gap ends with the next success, or with its last failure, which suits operations that are tried seldom. */
+function gapsOf(samples: readonly Sample[], endsWith: 'success' | 'failure'): Interval[] {
+  const times = samples.filter(({ ok }) => ok).map(({ ms }) => ms)
+  const blockedMs = Math.max(blocked.msMin, blocked.factor * percentile(times, 0.5))
+  const gaps: Interval[] = []
+  let lastSuccessMs = Number.NEGATIVE_INFINITY
+  let open: Interval | undefined
+  for (const sample of samples) {
+    const [fromMs, toMs] = [Math.max(lastSuccessMs, sample.atMs), endOf(sample)]
+    if (!sample.ok || toMs - fromMs >= blockedMs) open = { fromMs: Math.min(fromMs, open?.fromMs ?? fromMs), toMs }
+    if (!sample.ok) continue
+    if (open) gaps.push(endsWith === 'success' ? { ...open, toMs } : open)
+    open = undefined
+    lastSuccessMs = toMs
+  }
+  return open ? [...gaps, { ...open, ongoing: true }] : gaps
+}
+
+/** Joins the intervals that overlap. */
+export function merge(intervals: readonly Interval[]): Interval[] {
+  const merged: Interval[] = []
+  for (const next of intervals.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const last = merged.at(-1)
+    if (!last || next.fromMs >= last.toMs) merged.push(next)
+    else merged[merged.length - 1] = { ...last, ...next, fromMs: last.fromMs, toMs: Math.max(last.toMs, next.toMs) }
+  }
+  return merged
+}
