@@ -35,9 +35,10 @@ function controller({ actor, expose }) {
 export default defineSystem({
   title: 'Two controllers, one object',
   root: supervisor({ first: worker(controller), apiserver: worker(apiserver), second: worker(controller) }),
-  faults: {},
-  scenario(system) {
+  faults: { delays: 1 },
+  async scenario(system) {
     system.actor('first').cast('reconcile')
+    await system.sleep(100)
     system.actor('second').cast('reconcile')
   },
   invariants: {

@@ -38,9 +38,10 @@ function teller({ actor, expose }) {
 export default defineSystem({
   title: 'The lost update',
   root: supervisor({ ann: worker(teller), bank: worker(bank), ben: worker(teller) }),
-  faults: {},
-  scenario(system) {
+  faults: { delays: 1 },
+  async scenario(system) {
     system.actor('ann').cast('deposit', 10)
+    await system.sleep(100)
     system.actor('ben').cast('deposit', 5)
   },
   invariants: {

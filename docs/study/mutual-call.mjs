@@ -37,9 +37,10 @@ const isBlocked = ({ busyWith, waitingFor }) => busyWith !== null && waitingFor 
 export default defineSystem({
   title: 'Deadlock by mutual call',
   root: supervisor({ ann: worker(account), ben: worker(account) }),
-  faults: {},
-  scenario(system) {
+  faults: { delays: 1 },
+  async scenario(system) {
     system.actor('ann').cast('pay', { to: 'ben', amount: 30 })
+    await system.sleep(100)
     system.actor('ben').cast('pay', { to: 'ann', amount: 20 })
   },
   invariants: {
