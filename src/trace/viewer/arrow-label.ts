@@ -1,8 +1,8 @@
 /** The labels of a sequence diagram: a message's value at each end of its arrow, and what an event changed in its actor's state. */
 import { isMessage, summaryOf, type TraceRecord, userRole } from '../event.js'
 import type { Run } from '../run.js'
-import { formatStateChange } from '../states.js'
-import { inlineValue } from '../value.js'
+import { changesIn } from '../states.js'
+import { formatChange, inlineValue } from '../value.js'
 import { gutter } from './layout.js'
 import { rowText, summarize } from './row-text.js'
 import { ellipsize, font, type Scene } from './scene.js'
@@ -42,9 +42,11 @@ function messageParts(scene: Scene, record: TraceRecord, i: number): Part[] {
   ]
 }
 
-function partsOf(scene: Scene, record: TraceRecord, i: number): Part[] {
+/** A short label leaves out the values before a change. */
+function partsOf(scene: Scene, record: TraceRecord, i: number, isShort: boolean): Part[] {
   const { model, palette } = scene
-  const changed = formatStateChange(model.run.states.byEvent.get(i))
+  const state = model.run.states.byEvent.get(i)
+  const changed = (state ? changesIn(state) : []).map((one) => formatChange(isShort ? { ...one, before: undefined } : one)).join(', ')
   const isFirstStart = record.kind === 'started' && record.incarnation <= 1 && record.detail === userRole
   const own =
     isMessage(record) && !model.folds.has(i)
@@ -59,7 +61,7 @@ function partsOf(scene: Scene, record: TraceRecord, i: number): Part[] {
 
 const gap = 6
 
-/** Draws the label on the side of the event that its arrow leaves free, or on the side with more room if it does not fit there. */
+/** Without a column for it, draws the label on the side of the event that its arrow leaves free, or on the side with more room if it does not fit there. */
 export function drawArrowLabel(
   pen: CanvasRenderingContext2D,
   scene: Scene,
@@ -67,19 +69,23 @@ export function drawArrowLabel(
   { i, x, y, width }: { i: number; x: number; y: number; width: number },
 ): void {
   const { palette, matches, model } = scene
-  const parts = partsOf(scene, record, i)
+  const { labelX } = scene.layout
   const sizeOf = ({ text, weight }: Part): number => {
     pen.font = font(12, weight)
     return pen.measureText(text.slice(0, 300)).width + gap
   }
-  const size = parts.reduce((sum, part) => sum + sizeOf(part), 0)
-  const [leftRoom, rightRoom] = [x - 10 - gutter, width - x - 12]
+  const total = (all: readonly Part[]): number => all.reduce((sum, part) => sum + sizeOf(part), 0)
+  const right = labelX ?? x + 12
+  const [leftRoom, rightRoom] = [labelX === undefined ? x - 10 - gutter : 0, width - right]
+  const whole = partsOf(scene, record, i, false)
+  const parts = total(whole) <= Math.max(leftRoom, rightRoom) ? whole : partsOf(scene, record, i, true)
+  const size = total(parts)
   const isPreferredLeft = isMessage(record) && isPeerLeft(model.run, i) === (record.kind === 'sent')
   const isLeft = size <= (isPreferredLeft ? leftRoom : rightRoom) ? isPreferredLeft : leftRoom > rightRoom
-  let at = isLeft ? Math.max(gutter, x - 10 - size + gap) : x + 12
+  let at = isLeft ? Math.max(gutter, x - 10 - size + gap) : right
   const end = isLeft ? x - 8 : width
   // A send's label lies above its arrow.
-  const middle = record.kind === 'sent' ? y - 3 : y + 0.5
+  const middle = record.kind === 'sent' && labelX === undefined ? y - 3 : y + 0.5
   for (const { text, colour, weight, background } of parts) {
     if (end - at < 14) break
     pen.font = font(12, weight)

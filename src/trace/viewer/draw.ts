@@ -203,7 +203,7 @@ function label(
 
 function mark(
   pen: CanvasRenderingContext2D,
-  { model, palette, hovered }: Scene,
+  { model, palette, hovered, layout }: Scene,
   record: TraceRecord,
   { i, x, y, small, side }: { i: number; x: number; y: number; small: boolean; side: string },
 ): void {
@@ -221,7 +221,8 @@ function mark(
     pen.beginPath()
     pen.arc(x, y, kind === 'sent' ? 2.6 : 3.4, 0, 2 * Math.PI)
     pen.fill()
-    if (kind === 'sent' && (model.run.partner[i] as number) < 0) unfinishedArrow(pen, x, y, isPeerLeft(model.run, i) ? -36 : 36)
+    const reach = Math.min(36, layout.laneWidth * 0.7)
+    if (kind === 'sent' && (model.run.partner[i] as number) < 0) unfinishedArrow(pen, x, y, isPeerLeft(model.run, i) ? -reach : reach)
     return
   }
   const colour = colourOfLife(palette, kind)

@@ -53,7 +53,7 @@ function drawRoleBadge(pen: CanvasRenderingContext2D, { palette, layout }: Scene
 /** The band of actor names, with each Raft member's role at the top edge of the view. */
 export function drawHead(pen: CanvasRenderingContext2D, scene: Scene, laneX: ReadonlyMap<number, number>, width: number): void {
   const { model, palette } = scene
-  const { headHeight, laneWidth, descriptionX, isSlanted } = scene.layout
+  const { headHeight, laneWidth, descriptionX, labelX, isSlanted } = scene.layout
   pen.fillStyle = palette.of('panel')
   pen.fillRect(0, 0, width, headHeight)
   pen.strokeStyle = palette.of('faint')
@@ -70,6 +70,8 @@ export function drawHead(pen: CanvasRenderingContext2D, scene: Scene, laneX: Rea
       pen.translate(x, headHeight - (role ? 28 : 10))
       pen.rotate(-0.66)
       pen.fillText(ellipsize(pen, name, headHeight * 1.4), 0, 0)
+    } else if (labelX !== undefined && a === model.columns.at(-1)) {
+      pen.fillText(name, x - Math.min(laneWidth - 6, pen.measureText(name).width) / 2, 17)
     } else {
       pen.textAlign = 'center'
       const lines = !role && pen.measureText(name).width > laneWidth - 6 ? name.replace(/-| /, '$&\n').split('\n') : [name]

@@ -5,6 +5,8 @@ export const gutter = 76
 export const rowHeight = 20
 const descriptionWidth = { preferred: 340, min: 280 }
 const laneWidthMin = 72
+const labelledLaneWidthMin = 140
+const labelsWidth = { preferred: 290, min: 230 }
 
 export interface Layout {
   readonly laneWidth: number
@@ -14,6 +16,8 @@ export interface Layout {
   /** Whether the lanes are so narrow that their names are slanted. */
   readonly isSlanted: boolean
   readonly isSequence?: true
+  /** Where a sequence diagram's labels start, if they are not on the arrows. */
+  readonly labelX?: number
 }
 
 /** The lanes fill the width and the labels are on the arrows, as in a sequence diagram. `nameChars` is the longest name's length. */
@@ -25,6 +29,25 @@ export function sequenceLayoutOf(laneCount: number, width: number, nameChars: nu
     headHeight: isSlanted ? 76 : nameChars * 7.5 < laneWidth ? 32 : 48,
     descriptionX: undefined,
     isSlanted,
+    isSequence: true,
+  }
+}
+
+/**
+ * A sequence diagram whose labels would cover its arrows: the lanes move together, and the labels get a column. Undefined if the lanes are
+ * wide enough as they are, or if no column fits. The last name can reach into the column's heading.
+ */
+export function narrowLayoutOf(names: readonly string[], width: number): Layout | undefined {
+  const room = width - gutter
+  const needed = Math.max(28, ...names.slice(0, -1).map((name) => name.length * 7.5 + 8))
+  if (room / names.length >= labelledLaneWidthMin || room - needed * names.length < labelsWidth.min) return undefined
+  const laneWidth = Math.max(needed, (room - labelsWidth.preferred) / names.length)
+  return {
+    laneWidth,
+    headHeight: 32,
+    descriptionX: undefined,
+    labelX: gutter + names.length * laneWidth,
+    isSlanted: false,
     isSequence: true,
   }
 }

@@ -1,6 +1,6 @@
 /** Scrolling, zooming and hit testing. */
 import { liveLanesMax } from '../focus.js'
-import { gutter, type Layout, layoutOf, rowHeight, sequenceLayoutOf } from './layout.js'
+import { gutter, type Layout, layoutOf, narrowLayoutOf, rowHeight, sequenceLayoutOf } from './layout.js'
 import type { Model } from './model.js'
 
 const pixelsPerMsMax = 100_000
@@ -34,8 +34,11 @@ export class Viewport {
     const isSequence = hasValues || (run.header.source === 'cluster' && columns.length <= liveLanesMax)
     if (!isSequence) return layoutOf(columns.length, this.width)
     // A cluster's lanes need the second line for Raft roles.
-    const nameChars = hasValues ? Math.max(0, ...columns.map((a) => run.actors[a]?.name.length ?? 0)) : Number.POSITIVE_INFINITY
-    return sequenceLayoutOf(columns.length, this.width, nameChars)
+    if (!hasValues) return sequenceLayoutOf(columns.length, this.width, Number.POSITIVE_INFINITY)
+    const names = columns.map((a) => run.actors[a]?.name ?? '')
+    return (
+      narrowLayoutOf(names, this.width) ?? sequenceLayoutOf(names.length, this.width, Math.max(0, ...names.map(({ length }) => length)))
+    )
   }
 
   scrollTo(top: number): void {
