@@ -1,35 +1,49 @@
-/** Each grader gives full marks to a correct solution, and catches every wrong one. */
+/** Each grader gives full marks to correct solutions of different designs, and catches students' mistakes. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { studyFile } from '../../src/study/drivers/lesson-files.js'
 import { labs } from '../../src/study/labs/catalog.js'
-import { runTest } from '../../src/study/labs/grade.js'
+import { firstFailure, solutionOf } from '../support/labs.js'
 import { wrongSolutions } from './wrong-solutions.js'
 
 const timeout = 400_000
 t.setTimeout(3 * timeout)
-const solutionOf = (name) => readFileSync(new URL(`../../../test/study/solutions/${name}.mjs`, import.meta.url), 'utf8')
-const load = (code) => import(`data:text/javascript,${encodeURIComponent(code)}`)
 
-for (const lab of labs)
-  t.test(lab.name, { timeout }, async (t) => {
-    const code = solutionOf(lab.name)
-    const page = readFileSync(studyFile(`labs/${lab.name}.md`), 'utf8')
-    for (const test of lab.tests) {
-      t.match(page, `| ${test.name} | ${test.points} |`)
-      t.has(await runTest(test, await load(code), { turn: nextTurn }), { outcome: 'passed' }, test.name)
-    }
-    for (const [mistake, [name, from, to]] of Object.entries(wrongSolutions[lab.name])) {
-      const test = lab.tests.find((one) => one.name === name)
-      const { outcome, counterexample } = await runTest(test, await load(code.replace(from, to)), { turn: nextTurn })
-      t.equal(outcome, 'failed', mistake)
-      t.match(counterexample?.message, /not linearizable|^Agreement|did not return within|does not allow call/)
+t.test("a lab's page lists its tests", async (t) => {
+  for (const { name, tests } of labs)
+    for (const test of tests) t.match(readFileSync(studyFile(`labs/${name}.md`), 'utf8'), `| ${test.name} | ${test.points} |`)
+})
+
+for (const [design, mistakes] of Object.entries(wrongSolutions)) {
+  const { tests } = labs.find(({ name }) => design.startsWith(name))
+  const code = solutionOf(design)
+  t.test(`${design} passes`, { timeout }, async (t) => t.equal((await firstFailure(tests, code))?.summary, undefined))
+  t.test(`${design} fails with each mistake`, { timeout }, async (t) => {
+    for (const [mistake, [name, from, to]] of Object.entries(mistakes)) {
+      const failure = await firstFailure([tests.find((one) => one.name === name)], code.replace(from, to))
+      const message = failure?.counterexample?.verdict.message
+      t.match(message, /not linearizable|^Agreement|did not return within|does not allow call/, `${mistake}: ${failure?.summary}`)
     }
   })
+}
+
+t.test('a Paxos that sends no message passes no test', { timeout }, async (t) => {
+  t.teardown(() => delete globalThis.chosen)
+  for (const body of [
+    'chosen = undefined; return { propose: (value) => (chosen ??= value) }',
+    'return { propose: (value) => (chosen ??= value) }',
+    'return { propose: (value) => (globalThis.chosen ??= value) }',
+    "return { propose: () => 'apple' }",
+  ])
+    for (const test of labs.find(({ name }) => name === 'paxos').tests)
+      t.ok(
+        await firstFailure([test], `let chosen; export const acceptor = () => ({}); export function proposer() { ${body} }`),
+        `${test.name}: ${body}`,
+      )
+})
 
 t.test('a student copies, edits and grades', { timeout }, async (t) => {
   const cwd = t.testdir()
@@ -51,11 +65,14 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
   write(solutionOf('exactly-once').replace('let number = 0', 'process.exit(0)'))
   const exited = study('grade', 'exactly-once.mjs', '--json')
   t.match([exited.status, JSON.parse(exited.stdout)], [1, { score: 0, tests: [{ summary: /process.exit/ }] }])
+  write(solutionOf('exactly-once').replace('every(200,', 'every(200 + Math.random(),'))
+  const unchecked = study('grade', 'exactly-once.mjs', '--json')
+  t.match([unchecked.status, JSON.parse(unchecked.stdout)], [1, { score: 0, tests: [{ outcome: 'inconclusive', summary: /Math.random/ }] }])
   write("export const lab = 'paxos'")
   t.match(study('grade', 'exactly-once.mjs'), { stdout: /^$/, stderr: /must export the function `proposer`/ })
 
   study('copy', 'dual-reconcile')
-  t.match(study('check', 'dual-reconcile.mjs'), { status: 1, stdout: /AtMostOneChild[\s\S]* 8\. Deliver create/ })
+  t.match(study('check', 'dual-reconcile.mjs'), { status: 1, stdout: /AtMostOneChild[\s\S]* 9\. Deliver create/ })
   const lesson = join(cwd, 'dual-reconcile.mjs')
   const fixed = readFileSync(lesson, 'utf8').replace("generateName: 'parent-child-'", "name: 'only'")
   writeFileSync(lesson, fixed.replace(/throw new Error.*/, 'done = true'))

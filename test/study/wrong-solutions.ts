@@ -1,15 +1,23 @@
-/** Mistakes that students make, as edits of the correct solutions. Each names a test that must catch it. */
+/** Mistakes that mutate.ts does not make, as edits of the files in solutions/. Each names a test that must catch it. */
 export const wrongSolutions = {
   'exactly-once': {
     'never retries': ['lost messages', 'every(200, send)', 'every(200, () => {})'],
-    'executes repeats': ['lost messages', 'number > (state.last[from]?.number ?? 0)', 'true'],
-    'recognizes only the last request': [
-      'late and repeated messages',
-      'number > (state.last[from]?.number ?? 0)',
-      'number !== state.last[from]?.number',
+    'gives up after five tries': [
+      'lost messages',
+      'const timer = every(200, send)',
+      'let left = 4; const timer = every(200, () => left-- > 0 && send())',
     ],
-    'takes any reply': ['late and repeated messages', 'reply.number === number', 'true'],
+    'compares numbers as text': [
+      'lost messages',
+      'number > (state.last[from]?.number ?? 0)',
+      'String(number) > String(state.last[from]?.number ?? 0)',
+    ],
     'stores only the text': ['server crashes', "storage.set('state', state)", "storage.set('state', { ...state, last: {} })"],
+    'stores only one client': [
+      'server crashes',
+      "storage.set('state', state)",
+      "storage.set('state', { ...state, last: { [from]: state.last[from] } })",
+    ],
     'stores the text and the request separately': [
       'server crashes',
       'state.last[from] = {',
@@ -22,34 +30,59 @@ export const wrongSolutions = {
     ],
     'uses a call': ['two clients on a reliable network', ".cast('execute'", ".call('execute'"],
   },
+  'exactly-once-log': {
+    'remembers five requests': ['late and repeated messages', '[...log, entry]', '[...log, entry].slice(-5)'],
+  },
   'primary-backup': {
-    'replies before the backup has the write': [
-      'the primary fails',
-      '      await replicate()\n      actor(from)',
-      '      replicate()\n      actor(from)',
-    ],
+    'replies before the backup has the write': ['the primary fails', '      await replicate()', 'replicate()'],
     'does not replicate the last requests': ['the primary fails', '{ number, state })', '{ number, state: { ...state, last: {} } })'],
-    'reads locally': [
-      'a replaced primary keeps running',
-      '      await replicate()\n      actor(from)',
-      '      if (operation.append) await replicate()\n      actor(from)',
+    'answers a repeat at once': [
+      'the primary fails',
+      'if (number > (',
+      "if (number === state.last[from]?.number) return actor(from).cast('reply', state.last[from]); $&",
     ],
-    'lets the backup follow an old primary': ['a replaced primary keeps running', 'if (copy.number !== view.number) return', ''],
-    'lets an old copy replace a newer one': ['all faults', 'if (copy.state.version > state.version) state', 'state'],
+    'gives up on its backup': ['the primary fails', '      await replicate()', 'await Promise.race([replicate(), sleep(900)])'],
+    'does not wait for the transfer': ['two primaries fail in turn', 'name) await replicate()', 'name) replicate()'],
+    'reads locally': ['a replaced primary keeps running', '      await replicate()', 'if (operation.append) await replicate()'],
+  },
+  'primary-backup-forwarding': {
+    'reads confirmed data locally': [
+      'a replaced primary keeps running',
+      'forward({ request },',
+      "if (!request.append) actor(from).cast('result', { id: request.id, text: data.text }); else $&",
+    ],
+    'installs a repeated transfer': ['the primary fails', 'if (installed < view.number)', ''],
+    'takes any acknowledgement': ['the primary fails', 'serial !== queue[0]?.message.serial', '!queue[0]'],
+    'forwards operations concurrently': [
+      'the primary fails',
+      '=== 1) pump()',
+      "$&; else if (queue[0].message.request) actor(view.backup).cast('forward', queue.at(-1).message)",
+    ],
+    'transfers only the text': ['all faults', 'forward({ data }', 'forward({ data: { ...data, results: {} } }'],
   },
   paxos: {
-    'ignores accepted values': ['one proposer after another', 'accepted && accepted.ballot > round.highest', 'false'],
-    'waits for every acceptor': [
+    'adopts the first accepted value': ['interrupted ballots', 'accepted.ballot > round.highest', 'round.highest === 0'],
+    'counts an old vote in the second phase': ['interrupted ballots', 'vote.ballot === ballot', 'round.promises.size === 2'],
+    'keeps the votes of its last ballot': ['interrupted ballots', 'votes: new Set()', 'votes: round?.votes ?? new Set()'],
+    'lets one proposer decide': [
       'a different acceptor is unreachable each time',
-      'round.votes.add(from).size === 2',
-      'round.votes.add(from).size === 3',
+      /propose\(value\) \{[\s\S]*?\n {4}\},/,
+      `propose(value) {
+        const send = () => { actor('p1').cast('decide', value); timer = after(200, send) }
+        return new Promise((resolve) => { finish = resolve; send() }).finally(() => timer.cancel())
+      },
+      decide: (value, from) => actor(from).cast('decided', (round ??= value)),
+      decided: (value) => finish(value),`,
     ],
-    'breaks its promise': ['competing proposers', 'if (proposal.ballot < promised) return', ''],
-    'adopts the first accepted value': ['competing proposers', 'accepted.ballot > round.highest', 'round.highest === 0'],
-    'counts a repeated vote twice': ['repeated messages', 'round.votes.add(from)', 'round.votes.add({})'],
-    'counts a repeated promise twice': ['repeated messages', 'round.promises.add(from)', 'round.promises.add({})'],
-    'counts a vote for an old ballot': ['lost and late messages', 'vote.ballot === ballot && ', ''],
-    'forgets its promise': ['acceptors crash', "      storage.set('state', { promised, accepted })\n", ''],
-    'forgets what it accepted': ['acceptors crash', '{ promised, accepted: proposal }', '{ promised }'],
+  },
+  'paxos-rejections': {
+    'shares ballots': ['interrupted ballots', '[++round, id]', '[++round, 0]'],
+    'counts an old vote': ['interrupted ballots', '|| compare(', '|| reply.phase === 1 && compare('],
+    'counts an old promise': ['interrupted ballots', '|| compare(', '|| reply.phase === 2 && compare('],
+    'counts a promise as a vote': ['interrupted ballots', 'reply.phase !== request.phase || ', ''],
+    'votes without promising': ['interrupted ballots', 'if (ok) ', 'if (ok && phase === 1) '],
+    'adopts the greatest value': ['interrupted ballots', 'compare(b.ballot, a.ballot)', 'b.value.localeCompare(a.value)'],
+    'orders votes by round alone': ['interrupted ballots', 'compare(b.ballot, a.ballot)', 'b.ballot[0] - a.ballot[0]'],
+    'keeps the ballot of a repeated value': ['interrupted ballots', 'ok && phase === 2', "$& && storage.get('vote')?.value !== value"],
   },
 }

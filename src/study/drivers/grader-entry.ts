@@ -4,8 +4,9 @@ import { codeOf, toWire } from '../../base/errors.js'
 import { nextTurn, rejectionScope } from '../../kernel/thread/platform.js'
 import { importUserModule } from '../../kernel/thread/user-module.js'
 import { loadSystem } from '../../user-actors/drivers/load.js'
-import { checkSystem, labOf, runTest } from '../labs/grade.js'
-import type { LabTest, Solution } from '../labs/lab.js'
+import { checkModel } from '../../user-actors/model/check.js'
+import { labOf, reportOf, runTest } from '../labs/grade.js'
+import type { LabTest } from '../labs/lab.js'
 import type { Job, JobResult, ThreadData } from './grader.js'
 import { readLesson } from './lesson-files.js'
 
@@ -19,11 +20,11 @@ async function perform({ type, file, test = 0 }: Job): Promise<JobResult> {
   const options = { turn, rejectionScope }
   if (type === 'check') {
     const [system, { schedule }] = [await loadSystem(file), readLesson(file)]
-    return { checked: await checkSystem(system, { ...options, schedules: schedule ? [schedule] : [] }) }
+    return { checked: reportOf(await checkModel(system, { ...options, schedules: schedule ? [schedule] : [] })) }
   }
-  const exports = await importUserModule(file)
-  const lab = labOf(file, exports)
-  return type === 'name' ? { lab: lab.name } : { checked: await runTest(lab.tests[test] as LabTest, exports as Solution, options) }
+  const load = () => importUserModule(file, { fresh: true })
+  const lab = labOf(file, await load())
+  return type === 'name' ? { lab: lab.name } : { checked: reportOf(await runTest(lab.tests[test] as LabTest, load, options)) }
 }
 
 parentPort?.postMessage(

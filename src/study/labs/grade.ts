@@ -3,10 +3,11 @@ import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { TraceFile } from '../../trace/event.js'
 import { defineSystem } from '../../user-actors/definition.js'
 import { type CheckOptions, checkModel } from '../../user-actors/model/check.js'
-import type { Verdict } from '../../user-actors/model/protocol.js'
+import type { CheckResult, Verdict } from '../../user-actors/model/protocol.js'
 import type { SystemDefinition } from '../../user-actors/types.js'
 import { labs } from './catalog.js'
 import type { Lab, LabTest, Solution } from './lab.js'
+import { scoreOf } from './score.js'
 
 export interface Counterexample {
   readonly message: string
@@ -31,8 +32,10 @@ export interface Grade {
 /** The trace of the first counterexample. */
 export type Traced<T> = T & { readonly trace?: TraceFile | undefined }
 
-export async function checkSystem(system: SystemDefinition, options: CheckOptions): Promise<Traced<Checked>> {
-  const { outcome, summary, counterexample } = await checkModel(system, options)
+/** The result of one test, with its whole failing run. */
+export type TestResult = Pick<CheckResult, 'outcome' | 'summary' | 'counterexample'>
+
+export function reportOf({ outcome, summary, counterexample }: TestResult): Traced<Checked> {
   if (!counterexample) return { outcome, summary }
   const { verdict, seed, schedule, steps, trace } = counterexample
   return {
@@ -54,21 +57,32 @@ export function labOf(file: string, exports: Readonly<Record<string, unknown>>):
   return lab
 }
 
-/** Code that cannot be replayed fails the test. */
-export async function runTest(test: LabTest, solution: Solution, options: CheckOptions): Promise<Traced<Checked>> {
+/** Evaluates the student's module, each time with new variables. */
+export type LoadSolution = () => Promise<Readonly<Record<string, unknown>>>
+
+/** What a correct design may give no occasion for: it can have slow timers, and one message on a link at a time. */
+const optional = ['delays', 'reorders', 'timers', 'scenario'] as const
+
+export async function systemOf(test: LabTest, load: LoadSolution): Promise<SystemDefinition> {
+  const { faults, ...system } = test.system((await load()) as Solution)
+  return { ...defineSystem({ title: test.name, ...system, faults: { ...faults, optional } }), reload: () => systemOf(test, load) }
+}
+
+/** Code that cannot be replayed, as when actors share a variable, fails the test. */
+export async function runTest(test: LabTest, load: LoadSolution, options: CheckOptions): Promise<TestResult> {
   try {
-    return await checkSystem(defineSystem({ title: test.name, ...test.system(solution) }), { ...options, seeds: test.seeds })
+    return await checkModel(await systemOf(test, load), { ...options, seeds: test.seeds, runner: test.runner })
   } catch (error) {
     if (codeOf(error) !== 'NotDeterministic') throw error
     return { outcome: 'failed', summary: messageOf(error) }
   }
 }
 
-/** `results` has one entry for each of the lab's tests. Only a pass earns points. */
+/** `results` has one entry for each of the lab's tests. */
 export function gradeOf({ name: lab, tests: all }: Lab, results: readonly Traced<Checked>[]): Traced<Grade> {
   const tests = all.map(({ name, points }, index) => {
     const { trace: _, ...result } = results[index] as Traced<Checked>
-    return { name, score: result.outcome === 'passed' ? points : 0, maxScore: points, ...result }
+    return { name, score: scoreOf(points, result), maxScore: points, ...result }
   })
   const sum = (field: 'score' | 'maxScore'): number => tests.reduce((total, test) => total + test[field], 0)
   return { lab, score: sum('score'), maxScore: sum('maxScore'), tests, trace: results.find(({ trace }) => trace)?.trace }

@@ -1,66 +1,96 @@
 /** The grader of docs/study/labs/paxos.md. */
 import { supervisor } from '../../user-actors/definition.js'
-import type { FaultBudget, System } from '../../user-actors/types.js'
+import type { FaultBudget, Heal, System } from '../../user-actors/types.js'
 import { ask, castOnly, type Lab, type LabTest } from './lab.js'
+import { acceptors, hostileMs, proposers, runAgainstPaxos } from './paxos-adversary.js'
 
-const acceptors = ['a1', 'a2', 'a3']
-const values: Readonly<Record<string, string>> = { p1: 'apple', p2: 'pear', p3: 'plum' }
+const fruits = ['apple', 'cherry', 'fig', 'lime', 'pear', 'plum']
 
 /** Has the proposers propose at the same time. Throws as soon as a result is wrong. */
-type Propose = (...proposers: string[]) => Promise<unknown>
+type Propose = (...names: string[]) => Promise<unknown>
 
-function proposing(system: System): Propose {
+function proposing(system: System, timeoutMs?: number): Propose {
+  // Each run has other values, so neither a constant nor their order can stand in for agreement.
+  const values = system.random.shuffle(fruits)
   const proposed: unknown[] = []
   let first: { readonly name: string; readonly value: unknown } | undefined
   const propose = async (name: string): Promise<void> => {
-    proposed.push(values[name])
-    const value = await ask(system, name, 'propose', values[name])
+    const own = values[proposers.indexOf(name)]
+    proposed.push(own)
+    const value = await ask(system, name, 'propose', own, timeoutMs)
     if (!proposed.includes(value)) throw new Error(`Validity: ${name} returned ${JSON.stringify(value)}, which nobody proposed`)
     first ??= { name, value }
     if (first.value !== value) throw new Error(`Agreement: ${first.name} returned "${first.value}", but ${name} returned "${value}"`)
   }
-  return (...proposers) => Promise.all(proposers.map(propose))
+  return (...names) => Promise.all(names.map(propose))
 }
+
+/** Cuts a group off from all other actors. */
+const isolate = (system: System, group: readonly string[]): Promise<Heal> =>
+  system.partition(
+    group,
+    [...proposers, ...acceptors].filter((name) => !group.includes(name)),
+  )
+
+async function inTurn(system: System): Promise<void> {
+  const propose = proposing(system)
+  for (const name of system.random.shuffle(proposers)) await propose(name)
+}
+
+/** Each proposer reaches two acceptors, and nobody else. At times it reaches nobody at first. */
+async function withMajorities(system: System): Promise<void> {
+  const propose = proposing(system)
+  for (const [i, name] of system.random.shuffle(proposers).entries()) {
+    const heal = await isolate(system, [name, ...acceptors.toSpliced(i, 1)])
+    const reconnect = system.random.chance(0.2) ? await isolate(system, [name]) : undefined
+    await Promise.all([propose(name), reconnect && system.sleep(1_000).then(reconnect)])
+    await heal()
+  }
+}
+
+const together =
+  (count: number, timeoutMs?: number) =>
+  (system: System): Promise<unknown> =>
+    proposing(system, timeoutMs)(...system.random.shuffle(proposers).slice(0, count))
 
 const test = (
   name: string,
-  { points, seeds }: Pick<LabTest, 'points' | 'seeds'>,
+  search: Omit<LabTest, 'name' | 'system'>,
   faults: FaultBudget,
-  scenario: (propose: Propose, system: System) => Promise<unknown>,
+  scenario: (system: System) => unknown,
 ): LabTest => ({
   name,
-  points,
-  seeds,
+  ...search,
   system: ({ proposer, acceptor }) => ({
-    root: supervisor({
-      ...Object.fromEntries(
-        Object.keys(values).map((one, i) => [one, castOnly(proposer, { config: { id: i + 1, proposers: 3, acceptors } })]),
-      ),
-      ...Object.fromEntries(acceptors.map((one) => [one, castOnly(acceptor)])),
-    }),
+    root: supervisor(
+      {
+        ...Object.fromEntries(proposers.map((one, i) => [one, castOnly(proposer, { config: { id: i + 1, proposers: 3, acceptors } })])),
+        ...Object.fromEntries(acceptors.map((one) => [one, castOnly(acceptor)])),
+      },
+      { maxRestarts: 10 + (faults.crashes ?? 0) },
+    ),
     faults: { ...faults, crashable: acceptors },
-    scenario: (system) => scenario(proposing(system), system),
+    scenario,
   }),
 })
 
 export const paxos: Lab = {
   name: 'paxos',
   title: 'Single-decree Paxos',
+  goal: 'Have three proposers agree on one value, whatever the network does.',
   exports: ['proposer', 'acceptor'],
   tests: [
-    test('one proposer after another', { points: 10, seeds: 20 }, {}, async (propose) => {
-      for (const name of ['p2', 'p1', 'p3']) await propose(name)
-    }),
-    test('a different acceptor is unreachable each time', { points: 10, seeds: 60 }, { drops: 3 }, async (propose, system) => {
-      for (const [i, name] of Object.keys(values).entries()) {
-        const heal = await system.partition(acceptors[i] as string, Object.keys(values))
-        await propose(name)
-        await heal()
-      }
-    }),
-    test('competing proposers', { points: 20, seeds: 500 }, {}, (propose) => propose('p1', 'p2', 'p3')),
-    test('lost and late messages', { points: 20, seeds: 500 }, { drops: 2, reorders: 1, delays: 3 }, (propose) => propose('p1', 'p2')),
-    test('repeated messages', { points: 20, seeds: 1_000 }, { duplicates: 4 }, (propose) => propose('p1', 'p2')),
-    test('acceptors crash', { points: 20, seeds: 800 }, { crashes: 2 }, (propose) => propose('p1', 'p2')),
+    test('one proposer after another', { points: 10, seeds: 20 }, {}, inTurn),
+    test('a different acceptor is unreachable each time', { points: 10, seeds: 40 }, { drops: 2 }, withMajorities),
+    test('competing proposers', { points: 15, seeds: 100 }, {}, together(3)),
+    test('lost and late messages', { points: 15, seeds: 100 }, { drops: 2, reorders: 1, delays: 3 }, together(2)),
+    test('repeated messages', { points: 15, seeds: 100 }, { duplicates: 4 }, together(2)),
+    test('acceptors crash', { points: 15, seeds: 100 }, { crashes: 2 }, together(2)),
+    test(
+      'interrupted ballots',
+      { points: 20, seeds: 30, runner: runAgainstPaxos },
+      { duplicates: 100, reorders: 100, delays: 100, crashes: 30, longestMs: hostileMs },
+      together(3, 120_000),
+    ),
   ],
 }
