@@ -3,9 +3,23 @@ import type { Lesson } from '../study/lesson-file.js'
 
 export const siteFile = 'lessons.json'
 
+export interface LabOutline {
+  readonly name: string
+  readonly tests: readonly { readonly name: string; readonly points: number }[]
+}
+
+/** A lesson, or the page and code of a lab. */
+export interface SiteLesson extends Lesson {
+  readonly lab?: LabOutline
+}
+
 /** The contents of `siteFile`. */
 export interface Site {
   /** The lecturer's own lessons. */
-  readonly own: readonly Lesson[]
-  readonly lessons: readonly Lesson[]
+  readonly own: readonly SiteLesson[]
+  readonly lessons: readonly SiteLesson[]
+  readonly labs: readonly SiteLesson[]
 }
+
+/** In the recommended order. */
+export const pagesOf = ({ own, lessons, labs }: Site): SiteLesson[] => [...own, ...lessons, ...labs]

@@ -1,4 +1,4 @@
-/** The lessons of an exported site, in Chromium. */
+/** The lessons and labs of an exported site, in Chromium. */
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
@@ -7,6 +7,7 @@ import { readLessons, studyFile } from '../../src/study/drivers/lesson-files.js'
 import { playModel } from '../../src/user-actors/model/play.js'
 import { until } from '../support/cluster.js'
 import { withoutChromium } from '../support/dashboard.js'
+import { solutionOf } from '../support/labs.js'
 import { openSite, writeLesson } from '../support/study-site.js'
 import { troupe } from '../support/troupe.js'
 
@@ -64,7 +65,7 @@ t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
     t.equal(await part('till').locator('mark').textContent(), '10', 'marks the change')
     t.match(await message('receipt').textContent(), '"<b>thanks</b>"')
     await click('Deliver', message('pay'))
-    t.match(await text('Verdict'), /^This run failed.*paidOnce/)
+    t.match(await text('Verdict'), /^You caused the bug.*paidOnce.*Next: fix the code, and press Check/)
     const hash = await text('Hash')
     await page.keyboard.press('b')
     await idle()
@@ -93,11 +94,11 @@ t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
     await click('Reset')
     await click('Check')
     t.match(await text('Check result'), 'Found a bug')
-    t.match(await text('Verdict'), 'paidOnce')
+    t.match(await text('Verdict'), /^This run failed.*paidOnce/, 'the student did not cause this one')
     await type(source.replace("(storage.get('total') ?? 0) + amount", 'amount'))
     t.equal(await part('Check result').count(), 0, 'the result of other code is not shown')
     await click('Check')
-    t.match(await text('Check result'), /^No bug found.*\d+ runs/)
+    t.match(await text('Check result'), /^No bug found.*\d+ runs.*Next: The lost update/)
     t.match(await text('Verdict'), 'passed')
     const hash = await text('Hash')
     await page.reload()
@@ -192,6 +193,84 @@ throw new Error((await Promise.allSettled(attempts.map(async (attempt) => attemp
     await click('Show the fix')
     await click('Run the fixed code')
     t.match(await text('Verdict'), 'This run passed')
+    t.same(problems, [])
+  })
+
+  await t.test('the default order is no success, and a stale read is drawn after the write that it missed', async (t) => {
+    await open('lesson?name=split-brain')
+    await click('Run to end')
+    t.match(await text('Verdict'), /^No bug in this run.*try another order/)
+    t.equal(await button('Timeline').count(), 0)
+    await click('Check')
+    const rows = part('Timeline').getByRole('listitem')
+    t.match(await rows.allTextContents(), [/write:."two" → done1/, /read:."s1" → "one" expected "two"✕/])
+    const [write, read] = await Promise.all([0, 1].map((i) => rows.nth(i).locator('.period').boundingBox()))
+    t.ok(write.width > 20 && write.x + write.width < read.x)
+    await screenshot('study-site-timeline')
+  })
+
+  await t.test('at 1024 pixels, Figure 8 shows its task, and whole labels beside the arrows', async (t) => {
+    const { name, schedule } = readLessons().find((one) => one.name === 'figure-8')
+    await open(`lesson?${new URLSearchParams({ name, schedule })}`)
+    await screenshot('study-site-figure-8')
+    t.ok(
+      await part('Story')
+        .locator('.scroll')
+        .evaluate((story) => story.scrollHeight <= story.clientHeight),
+    )
+    await page.evaluate(() => {
+      const { fillText } = CanvasRenderingContext2D.prototype
+      globalThis.drawn = []
+      CanvasRenderingContext2D.prototype.fillText = function (words, x, y) {
+        globalThis.drawn.push({ words, x })
+        fillText.call(this, words, x, y)
+      }
+    })
+    await click('Back')
+    await click('Step')
+    await page.waitForFunction(() => globalThis.drawn.some(({ words }) => words.startsWith('violation')))
+    const drawn = await page.evaluate(() => globalThis.drawn)
+    const lastLane = drawn.findLast(({ words }) => words === 'scenario').x
+    const labels = drawn.filter(({ words }) => /vote|append|term|log|role|committed/i.test(words))
+    t.ok(labels.some(({ words }) => words.endsWith('[1, 3, 5]')))
+    t.same(
+      labels.filter(({ words, x }) => x < lastLane || words.includes('…')),
+      [],
+    )
+  })
+
+  await t.test('a lab is read, edited and graded, and its counterexample can be stepped through', async (t) => {
+    const solution = solutionOf('exactly-once')
+    await visit('')
+    await part('Labs').getByRole('link', { name: 'Exactly-once RPC' }).click()
+    await part('Hash').waitFor()
+    t.match(await text('Task'), 'A server holds a text')
+    await type(solution.replace("storage.set('state', state)", "storage.set('state', { ...state, last: {} })"))
+    await click('Grade')
+    t.equal(await text('Score'), '60 of 100 points')
+    t.match(await text('Verdict'), /^This run failed.*not linearizable/)
+    t.match(await text('Timeline'), 'expected')
+    await screenshot('study-site-lab')
+    await part('Grade').getByRole('button', { name: 'all faults' }).click()
+    const hash = await text('Hash')
+    await click('Back')
+    t.equal(await part('Verdict').count(), 0)
+    await click('Step')
+    t.equal(await text('Hash'), hash)
+    await page.reload()
+    t.equal(await text('Hash'), hash, 'the address has the test')
+
+    await type(solution.replace('every(200,', 'every(200 + Math.random(),'))
+    await click('Grade')
+    t.equal(await text('Score'), '0 of 100 points')
+    t.match(await text('Run'), 'Math.random')
+    await type(solutionOf('paxos'))
+    t.equal(await part('Score').count(), 0, 'the score of other code is not shown')
+    await click('Grade')
+    t.match(await page.getByRole('alert').textContent(), "lab = 'exactly-once'")
+    await type(solution)
+    await click('Grade')
+    t.match(await text('Grade'), /^100 of 100 pointsNext: Primary-backup/)
     t.same(problems, [])
   })
 })

@@ -5,6 +5,7 @@ import { openBrowser } from '../../dashboard/drivers/browser.js'
 import { exportSite } from '../../study-site/drivers/export.js'
 import { readSite } from '../../study-site/drivers/files.js'
 import { serveSite, usualPort } from '../../study-site/drivers/server.js'
+import { pagesOf } from '../../study-site/protocol.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
@@ -15,10 +16,12 @@ export async function exportTo(dir: string, files: readonly string[], { json = f
     if (misfit) throw new CodedError('InvalidScenario', `Cannot apply the answer of lesson "${name}": ${misfit}`)
   const written = await exportSite(dir, site)
   const lessons = [...site.own, ...site.lessons].map(({ name }) => name)
+  const labs = site.labs.map(({ name }) => name)
   print(
-    { dir: resolve(dir), lessons, files: written },
+    { dir: resolve(dir), lessons, labs, files: written },
     json,
-    () => `Wrote ${lessons.length} lessons and the simulated cluster to ${dir}. Serve that directory with any web server.`,
+    () =>
+      `Wrote ${lessons.length} lessons, ${labs.length} labs and the simulated cluster to ${dir}. Serve that directory with any web server.`,
   )
   return exitCodes.ok
 }
@@ -32,7 +35,7 @@ interface OpenFlags {
 export async function open(target: string | undefined, { port, open, json = false }: OpenFlags): Promise<number> {
   if (port !== undefined && (port < 0 || port > 65_535))
     throw new CodedError('InvalidOption', `--port must be from 0 to 65535, got ${port}`)
-  const builtIn = readSite([]).lessons.map(({ name }) => name)
+  const builtIn = pagesOf(readSite([])).map(({ name }) => name)
   if (target !== undefined && !/[./\\]/.test(target) && !builtIn.includes(target))
     throw new CodedError('InvalidOption', `No lesson is named "${target}". Give a file, or one of: ${builtIn.join(', ')}`)
   const files = target === undefined || builtIn.includes(target) ? [] : [target]

@@ -6,15 +6,15 @@ export function addStudySite(study: Command, run: Run): void {
   const commands = () => import('../commands/study-site.js')
   study
     .command('open')
-    .description('Open the lessons and a simulated cluster in a browser, and serve them until interrupted')
-    .argument('[file]', 'Lesson to open: a module that exports an actor system, or the name of a built-in lesson')
+    .description('Open the lessons, the labs and a simulated cluster in a browser, and serve them until interrupted')
+    .argument('[file]', 'Lesson or lab to open: a module, or the name of a built-in one')
     .option('--port <port>', 'Port on 127.0.0.1 (default: 7439, or a free port if that is in use)', integer)
     .option('--no-open', 'Only print the URL')
     .option('--json', 'Print JSON')
     .action((file: string | undefined, options) => run(async () => (await commands()).open(file, options)))
   study
     .command('export')
-    .description('Write the lessons and a simulated cluster as a static web site')
+    .description('Write the lessons, the labs and a simulated cluster as a static web site')
     .argument('<dir>', 'Output directory; only the files of an earlier export are overwritten')
     .argument('[files...]', 'Your own lessons: modules that export an actor system')
     .option('--json', 'Print JSON')

@@ -1,6 +1,5 @@
-/** What can happen next: the messages in flight, timers and faults. When the run is over, its verdict. */
+/** What can happen next: the messages in flight, timers and faults. */
 import { type ChoiceView, faultKinds, type MessageView, type ModelRun } from '../../user-actors/model/protocol.js'
-import { outcomes } from './outcomes.js'
 import type { Session } from './session.js'
 import { formatJson } from './values.js'
 
@@ -51,7 +50,7 @@ export function Choices({ run, session }: Props) {
   ]
   return (
     <div class="choices">
-      {verdict ? <Verdict verdict={verdict} /> : <Messages run={run} session={session} />}
+      {!verdict && <Messages run={run} session={session} />}
       {sections.map(
         ({ title, rows }) =>
           rows.length > 0 && (
@@ -79,18 +78,6 @@ export function Choices({ run, session }: Props) {
         </section>
       )}
     </div>
-  )
-}
-
-function Verdict({ verdict: { outcome, property, message } }: { verdict: NonNullable<ModelRun['verdict']> }) {
-  return (
-    <output class={`verdict ${outcomes[outcome].tone}`} aria-label="Verdict" tabIndex={-1}>
-      <strong>
-        {outcomes[outcome].runTitle}
-        {!message.includes(property) && `: ${property}`}
-      </strong>
-      <span>{outcome === 'passed' ? message || 'Go back and try another order of events, or a fault.' : message}</span>
-    </output>
   )
 }
 

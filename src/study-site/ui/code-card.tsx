@@ -2,8 +2,10 @@
 import { useState } from 'preact/hooks'
 import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
 import { Editor } from './editor.js'
+import { Grade } from './grade.js'
 import { outcomes } from './outcomes.js'
 import type { Session, Version } from './session.js'
+import { NextLink } from './verdict.js'
 
 interface Props {
   session: Session
@@ -11,6 +13,7 @@ interface Props {
 
 export function CodeCard({ session }: Props) {
   const { busy, error } = session.state.value
+  const { lab } = session.lesson
   return (
     <section class="card code" aria-label="Code">
       <header>
@@ -22,7 +25,7 @@ export function CodeCard({ session }: Props) {
           disabled={session.awaitsConsent}
           onClick={() => (busy === 'check' ? session.stop() : session.check())}
         >
-          {busy === 'check' ? 'Stop the check' : 'Check'}
+          {busy === 'check' ? 'Stop the check' : lab ? 'Grade' : 'Check'}
         </button>
       </header>
       <Editor
@@ -33,7 +36,7 @@ export function CodeCard({ session }: Props) {
         onChange={(code) => session.edit(code)}
         onSubmit={() => session.check()}
       />
-      {error ? <Notice>{error}</Notice> : <CheckOutcome session={session} />}
+      {error ? <Notice>{error}</Notice> : lab ? <Grade lab={lab} session={session} /> : <CheckOutcome session={session} />}
       <Footer session={session} />
     </section>
   )
@@ -68,7 +71,8 @@ function CheckOutcome({ session }: Props) {
   const { outcome, summary } = check.result
   return (
     <output class={`notice ${outcomes[outcome].tone}`} aria-label="Check result">
-      <strong>{outcomes[outcome].checkTitle}.</strong> <span class="plain">{summary}</span>
+      <strong>{outcomes[outcome].checkTitle}.</strong> <span class="plain">{summary}</span>{' '}
+      {outcome === 'passed' && <NextLink session={session} />}
     </output>
   )
 }

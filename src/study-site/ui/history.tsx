@@ -1,8 +1,9 @@
-/** What has happened: a sequence diagram, or the list of steps. */
+/** What has happened: a sequence diagram, the list of steps, or the timeline of a history that is not linearizable. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { TraceViewer } from '../../trace/viewer/viewer.js'
 import type { ModelRun } from '../../user-actors/model/protocol.js'
 import type { Session } from './session.js'
+import { Timeline } from './timeline.js'
 
 interface Props {
   run: ModelRun
@@ -10,7 +11,10 @@ interface Props {
 }
 
 export function History({ run, session, isStale }: Props & { isStale: boolean }) {
-  const [tab, setTab] = useState('Diagram')
+  const operations = run.verdict?.operations
+  const tabs = [...(operations ? ['Timeline'] : []), 'Diagram', 'Steps']
+  const [chosen, setTab] = useState('')
+  const tab = tabs.includes(chosen) ? chosen : tabs[0]
   const changeSeed = (event: SubmitEvent): void => {
     event.preventDefault()
     void session.restart(String(new FormData(event.target as HTMLFormElement).get('seed')).trim() || '1')
@@ -19,7 +23,7 @@ export function History({ run, session, isStale }: Props & { isStale: boolean })
     <section class="card history" aria-label="History" inert={isStale}>
       <header>
         <fieldset class="segments" aria-label="View">
-          {['Diagram', 'Steps'].map((name) => (
+          {tabs.map((name) => (
             <button key={name} type="button" aria-pressed={name === tab} onClick={() => setTab(name)}>
               {name}
             </button>
@@ -34,7 +38,9 @@ export function History({ run, session, isStale }: Props & { isStale: boolean })
           </output>
         </form>
       </header>
-      {tab === 'Diagram' ? <Diagram run={run} /> : <Steps run={run} session={session} />}
+      {tab === 'Timeline' && operations && <Timeline operations={operations} />}
+      {tab === 'Diagram' && <Diagram run={run} />}
+      {tab === 'Steps' && <Steps run={run} session={session} />}
     </section>
   )
 }

@@ -6,18 +6,23 @@ import type { Site } from '../protocol.js'
 import { readDraft } from './drafts.js'
 import { Markdown, splitLead } from './markdown.js'
 
-export function LessonList({ site: { own, lessons } }: { site: Site }) {
+/** Opens the student's edit, if there is one. */
+export const lessonHref = (name: string): string => href('lesson', { name, use: readDraft(name) === undefined ? undefined : 'edited' })
+
+export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
   return (
     <div class="home">
       <header>
         <h2>Cause the bug. Then fix it.</h2>
         <p>
           Each lesson is a small distributed program with one mistake. You play the network: deliver messages in any order, drop them and
-          crash actors until something breaks. Then edit the code, and let the model checker try to break it again.
+          crash actors until something breaks. Then edit the code, and let the model checker try to break it again. In a lab, you write the
+          protocol and a grader plays the network.
         </p>
       </header>
       {own.length > 0 && <Lessons title="Course lessons" lessons={own} />}
       <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons} />
+      {labs.length > 0 && <Lessons title="Labs" lessons={labs} />}
       <a class="card tile wide" href={href('cluster')}>
         <strong>A whole Kubernetes cluster</strong>
         <p>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</p>
@@ -37,7 +42,7 @@ function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[]
         {lessons.map(({ name, title, question }) => {
           const isEdited = readDraft(name) !== undefined
           return (
-            <a key={name} class="card tile" href={href('lesson', { name, use: isEdited ? 'edited' : undefined })}>
+            <a key={name} class="card tile" href={lessonHref(name)}>
               <strong>
                 {title} {isEdited && <Badge tone="accent">Edited</Badge>}
               </strong>

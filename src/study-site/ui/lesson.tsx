@@ -1,11 +1,11 @@
-/** A lesson: its story and code on the left, and the run on the right. */
+/** A lesson or lab: its story and code on the left, and the run on the right. */
 import './lesson.css'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { Card, Dialog } from '../../dashboard/ui/components/basics.js'
 import { Diff } from '../../dashboard/ui/components/diff.js'
 import type { Params } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
-import type { Lesson } from '../../study/lesson-file.js'
+import type { SiteLesson } from '../protocol.js'
 import { CodeCard } from './code-card.js'
 import { Markdown, splitLead } from './markdown.js'
 import { Player } from './player.js'
@@ -13,8 +13,8 @@ import { Session } from './session.js'
 
 const layouts = { both: 'Both', code: 'Code', run: 'Run' }
 
-export function LessonPage({ lesson, params }: { lesson: Lesson; params: Params }) {
-  const session = useMemo(() => new Session(lesson, params), [lesson, params])
+export function LessonPage({ lesson, next, params }: { lesson: SiteLesson; next: SiteLesson | undefined; params: Params }) {
+  const session = useMemo(() => new Session(lesson, next, params), [lesson, params])
   const { busy, run } = useStore(session.state)
   // A lesson without a page has only what its system declares.
   const header = run?.trace.header
@@ -64,7 +64,7 @@ function Story({ session }: { session: Session }) {
     </button>
   )
   return (
-    <Card title={showsAnswer ? 'Answer' : 'Story'} class="story" tools={toggle}>
+    <Card title={showsAnswer ? 'Answer' : session.lesson.lab ? 'Task' : 'Story'} class="story" tools={toggle}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <div key={showsAnswer} class="scroll pad" tabIndex={0}>
         <Markdown text={showsAnswer ? withoutDiffs(answer) : story} />

@@ -5,8 +5,10 @@ import { Dialog, Empty, Notice } from '../../dashboard/ui/components/basics.js'
 import { useShortcuts } from '../../dashboard/ui/lib/keyboard.js'
 import { Actors } from './actors.js'
 import { Choices } from './choices.js'
+import { TestPicker } from './grade.js'
 import { History } from './history.js'
 import type { Session } from './session.js'
+import { Verdict } from './verdict.js'
 
 interface Props {
   session: Session
@@ -19,7 +21,7 @@ export function Player({ session }: Props) {
   // A step removes the button that chose it. The keyboard continues at the next choice.
   useLayoutEffect(() => {
     if (hadFocus && document.activeElement === document.body)
-      root.current?.querySelector<HTMLElement>('.choices button, .choices [tabindex]')?.focus({ preventScroll: true })
+      root.current?.querySelector<HTMLElement>('.verdict, .choices button')?.focus({ preventScroll: true })
   })
   if (session.awaitsConsent) return <Consent session={session} />
   const isStale = runCode !== session.code
@@ -27,10 +29,12 @@ export function Player({ session }: Props) {
     <section ref={root} class="player" aria-label="Run">
       <div class="card now">
         <Controls session={session} />
+        {session.lesson.lab && <TestPicker lab={session.lesson.lab} session={session} />}
         {warning && <Notice tone="warn">{warning}</Notice>}
         {isStale && <Outdated session={session} />}
         {run && (
           <div class="position" inert={isStale}>
+            {run.verdict && <Verdict verdict={run.verdict} session={session} />}
             <Actors run={run} session={session} />
             <Choices run={run} session={session} />
           </div>

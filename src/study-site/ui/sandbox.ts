@@ -28,13 +28,14 @@ interface Pending {
 }
 
 export class Sandbox {
-  #running: { readonly code: string; readonly frame: HTMLIFrameElement; readonly port: MessagePort } | undefined
+  #running: { readonly key: string; readonly frame: HTMLIFrameElement; readonly port: MessagePort } | undefined
   #pending: Pending | undefined
 
   /** Stops the request before it, if that still runs. Rejects with 'Aborted' if it is stopped itself. */
   request<R extends Request>(request: R, onProgress: (runs: number) => void): Promise<Results[R['type']]> {
-    if (this.#pending || this.#running?.code !== request.code) this.stop()
-    this.#running ??= this.#start(request.code)
+    const key = `${request.test?.index} ${request.code}`
+    if (this.#pending || this.#running?.key !== key) this.stop()
+    this.#running ??= this.#start(key)
     this.#running.port.postMessage(request)
     return new Promise((resolve, reject) => (this.#pending = { resolve, reject, onProgress }))
   }
@@ -47,7 +48,7 @@ export class Sandbox {
     this.#running = this.#pending = undefined
   }
 
-  #start(code: string) {
+  #start(key: string) {
     const frame = Object.assign(document.createElement('iframe'), { hidden: true, src: 'sandbox.html' })
     frame.sandbox.add('allow-scripts')
     const [requests, status] = [new MessageChannel(), new MessageChannel()]
@@ -68,6 +69,6 @@ export class Sandbox {
       fail,
     )
     document.documentElement.append(frame)
-    return { code, frame, port: requests.port1 }
+    return { key, frame, port: requests.port1 }
   }
 }

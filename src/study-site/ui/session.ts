@@ -1,9 +1,10 @@
-/** The state of one open lesson: which code is shown, the run so far, and the last check. */
+/** The state of one open lesson or lab: which code is shown, the run so far, and the last check. */
 import { codeOf, messageOf } from '../../base/errors.js'
 import { href, type Params } from '../../dashboard/ui/lib/router.js'
 import { Store } from '../../dashboard/ui/lib/store.js'
-import type { Lesson } from '../../study/lesson-file.js'
-import type { CheckResult, ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
+import type { TestResult } from '../../study/labs/grade.js'
+import type { ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
+import type { LabOutline, SiteLesson } from '../protocol.js'
 import type { Position, Request, Results } from '../worker/protocol.js'
 import { readDraft, saveDraft } from './drafts.js'
 import { packCode, unpackCode } from './link-code.js'
@@ -20,12 +21,18 @@ export interface State {
   readonly showsAnswer?: boolean
   readonly run?: ModelRun | undefined
   /** The code that made `run`. */
-  readonly runCode?: string
+  readonly runCode?: string | undefined
   /** The steps of the run, followed by those that were undone. */
   readonly path: readonly ChoiceView[]
+  /** The path came from a check, the answer or a shared link, and not from the student. */
+  readonly isGiven?: boolean
   readonly busy?: Request['type'] | undefined
   readonly checkedRuns?: number
-  readonly check?: { readonly code: string; readonly result: CheckResult } | undefined
+  readonly check?: { readonly code: string; readonly result: TestResult } | undefined
+  /** The index of the lab's test that `run` belongs to. */
+  readonly test: number
+  /** The results of a lab's tests so far. */
+  readonly grade?: { readonly code: string; readonly results: readonly TestResult[] } | undefined
   readonly error?: string | undefined
   readonly warning?: string | undefined
 }
@@ -34,18 +41,21 @@ const scheduleOf = (steps: readonly ChoiceView[]): string => steps.map(({ id }) 
 
 export class Session {
   readonly state: Store<State>
-  readonly lesson: Lesson
+  readonly lesson: SiteLesson
+  readonly next: SiteLesson | undefined
   readonly #params: Params
   readonly #sandbox = new Sandbox()
   #lastFailure: { readonly run: ModelRun; readonly code: string } | undefined
 
-  constructor(lesson: Lesson, params: Params) {
+  constructor(lesson: SiteLesson, next: SiteLesson | undefined, params: Params) {
+    this.next = next
     this.lesson = lesson
     this.#params = params
     const draft = readDraft(lesson.name)
     const { use, code } = params
     const chosen = use === 'edited' && draft !== undefined ? 'edited' : use === 'fix' && lesson.fixedCode ? 'fix' : 'lesson'
-    this.state = new Store<State>({ version: code ? 'link' : chosen, draft, needsConsent: Boolean(code), path: [] })
+    const test = Math.max(0, lesson.lab?.tests.findIndex(({ name }) => name === params['test']) ?? 0)
+    this.state = new Store<State>({ version: code ? 'link' : chosen, draft, needsConsent: Boolean(code), path: [], test })
     if (use && !code && use !== chosen) this.#set({ warning: `This address names code that is not here. The lesson's code is shown.` })
   }
 
@@ -109,22 +119,23 @@ export class Session {
 
   showBug(): Promise<void> {
     this.#set({ version: 'lesson', warning: undefined })
-    return this.#play({ seed: '1', schedule: this.lesson.schedule ?? '', complete: true })
+    return this.#play({ seed: '1', schedule: this.lesson.schedule ?? '', complete: true }, true)
   }
 
   /** Takes the same steps with the code that is shown now, as far as it offers them. */
   replay(): Promise<void> {
     const { run } = this.state.value
     const { seed = '1', schedule = '' } = run ?? this.#params
-    return this.#play({ seed, schedule, lenient: true, complete: run?.verdict !== undefined })
+    return this.#play({ seed, schedule, lenient: true, complete: run?.verdict !== undefined }, this.state.value.isGiven)
   }
 
   restart(seed = this.state.value.run?.seed ?? '1'): Promise<void> {
     return this.#play({ seed, schedule: '' })
   }
 
-  choose({ id }: ChoiceView): void {
-    this.#move((steps) => [scheduleOf(steps), id].filter(Boolean).join(','))
+  choose(choice: ChoiceView): void {
+    if (this.canMove) this.#set({ isGiven: false })
+    this.#take(choice)
   }
 
   /** Replaces the last step with one that a crash cuts short. */
@@ -141,14 +152,25 @@ export class Session {
   step(): void {
     const { run, path } = this.state.value
     const next = run && (path[run.steps.length] ?? run.choices[0])
-    if (next) this.choose(next)
+    if (next) this.#take(next)
   }
 
   finish(): void {
     this.#move(() => scheduleOf(this.state.value.path), true)
   }
 
+  /** Shows a lab's test: its failing run if the grader found one, and otherwise its start. */
+  async showTest(test: number): Promise<void> {
+    const { grade } = this.state.value
+    const failing = grade?.code === this.code ? grade.results[test]?.counterexample : undefined
+    this.stop()
+    this.#set({ test, run: undefined, runCode: undefined })
+    if (failing) this.#showRun(failing, this.code, true)
+    else await this.restart()
+  }
+
   async check(): Promise<void> {
+    if (this.lesson.lab) return this.#grade(this.lesson.lab)
     const { code } = this
     const failure = this.#lastFailure
     const schedules = [failure?.run.schedule, this.lesson.schedule].flatMap((schedule) => schedule || [])
@@ -158,9 +180,9 @@ export class Session {
     // The search tries these schedules with seed 1, so it can miss a failure that the student found with another.
     const isMissed = searched.outcome !== 'failed' && failure?.code === code
     const summary = 'The search did not find it, but you did.'
-    const result: CheckResult = isMissed ? { outcome: 'failed', summary, runs: searched.runs, counterexample: failure.run } : searched
+    const result: TestResult = isMissed ? { outcome: 'failed', summary, counterexample: failure.run } : searched
     this.#set({ check: { code, result } })
-    if (result.counterexample) this.#showRun(result.counterexample, code)
+    if (result.counterexample) this.#showRun(result.counterexample, code, !isMissed)
     else if (code === this.code && !this.canMove) await this.replay()
   }
 
@@ -175,12 +197,42 @@ export class Session {
   async link(): Promise<string> {
     const { version, run } = this.state.value
     const source = version === 'lesson' ? {} : version === 'fix' ? { use: version } : { code: await packCode(this.code) }
-    const params = { name: this.lesson.name, seed: run?.seed, schedule: run?.schedule, hash: run?.hash, ...source }
+    const params = { ...this.#place(), hash: run?.hash, ...source }
     return new URL(href('lesson', params), location.href).href
+  }
+
+  #place(): Params {
+    const { run, test } = this.state.value
+    return { name: this.lesson.name, test: this.lesson.lab?.tests[test]?.name, seed: run?.seed, schedule: run?.schedule }
+  }
+
+  async #grade({ name: lab, tests }: LabOutline): Promise<void> {
+    const { code } = this
+    let results: readonly TestResult[] = []
+    for (const index of tests.keys()) {
+      this.#set({ grade: { code, results }, checkedRuns: 0 })
+      // As on the command line, each test starts in a new worker.
+      this.#sandbox.stop()
+      const result = await this.#request({ type: 'check', code, test: { lab, index }, schedules: [] })
+      if (!result) return
+      results = [...results, result]
+    }
+    this.#set({ grade: { code, results } })
+    if (code === this.code)
+      await this.showTest(
+        Math.max(
+          0,
+          results.findIndex(({ outcome }) => outcome !== 'passed'),
+        ),
+      )
   }
 
   #set(changes: Partial<State>): void {
     this.state.set({ ...this.state.value, ...changes })
+  }
+
+  #take(choice: ChoiceView): void {
+    this.#move((steps) => scheduleOf([...steps, choice]))
   }
 
   #move(schedule: (steps: readonly ChoiceView[]) => string, complete = false): void {
@@ -192,7 +244,7 @@ export class Session {
     const { seed = '1', schedule = '', hash } = this.#params
     const { warning, version } = this.state.value
     // The draft may have changed since the address was written.
-    await this.#play({ seed, schedule, lenient: version === 'edited' })
+    await this.#play({ seed, schedule, lenient: version === 'edited' }, hash !== undefined)
     const { run } = this.state.value
     if (hash && run && run.hash !== hash)
       this.#set({
@@ -201,10 +253,11 @@ export class Session {
     else if (warning) this.#set({ warning })
   }
 
-  async #play(position: Position): Promise<void> {
+  async #play(position: Position, isGiven = false): Promise<void> {
     const { code } = this
-    const run = await this.#request({ type: 'play', code, position })
-    if (run) this.#showRun(run, code)
+    const test = this.lesson.lab && { lab: this.lesson.lab.name, index: this.state.value.test }
+    const run = await this.#request({ type: 'play', code, test, position })
+    if (run) this.#showRun(run, code, isGiven)
   }
 
   /** All code runs through here. Resolves with undefined if the request failed or was stopped. */
@@ -221,20 +274,20 @@ export class Session {
     }
   }
 
-  #showRun(run: ModelRun, code: string): void {
+  #showRun(run: ModelRun, code: string, isGiven: boolean): void {
     const { path, run: before, runCode } = this.state.value
     const isOnPath = runCode === code && before?.seed === run.seed && run.steps.every(({ id }, i) => id === path[i]?.id)
     if (run.verdict?.outcome === 'failed') this.#lastFailure = { run, code }
-    this.#set({ run, runCode: code, path: isOnPath ? path : run.steps })
+    this.#set({ run, runCode: code, ...(!isOnPath && { path: run.steps, isGiven }) })
     this.#writeAddress()
   }
 
   /** Keeps the address such that a reload comes back here. The router does not see this change. */
   #writeAddress(): void {
-    const { version, run } = this.state.value
+    const { version } = this.state.value
     const source = version === 'link' ? { code: this.#params['code'] } : { use: version === 'lesson' ? undefined : version }
     try {
-      history.replaceState(null, '', href('lesson', { name: this.lesson.name, seed: run?.seed, schedule: run?.schedule, ...source }))
+      history.replaceState(null, '', href('lesson', { ...this.#place(), ...source }))
     } catch {
       // Safari limits the rate of these calls. The next step writes the address again.
     }

@@ -1,11 +1,11 @@
-/** The frame around the pages. The address is #/ for the lessons, #/lesson?name=NAME for one of them, and #/cluster. */
+/** The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them, and #/cluster. */
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { messageOf } from '../../base/errors.js'
 import { Empty } from '../../dashboard/ui/components/basics.js'
 import { href, setParams, useRoute } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
 import { theme, toggleTheme } from '../../dashboard/ui/lib/theme.js'
-import { type Site, siteFile } from '../protocol.js'
+import { pagesOf, type Site, siteFile } from '../protocol.js'
 import { LessonPage } from './lesson.js'
 import { LessonList } from './lesson-list.js'
 import { fetchFile, loadWorkerScript } from './sandbox.js'
@@ -21,7 +21,7 @@ export function Shell() {
         </h1>
         <nav class="tabs" aria-label="Pages">
           <a href={href('')} aria-current={view !== 'cluster'}>
-            Lessons
+            Lessons and labs
           </a>
           <a href={href('cluster')} aria-current={view === 'cluster'}>
             Kubernetes cluster
@@ -48,7 +48,8 @@ function Page({ view }: { view: string }) {
 function Lessons() {
   const route = useRoute()
   const { data: site, error } = useLoaded<Site>(async () => (await fetchFile(siteFile)).json())
-  const lesson = site && [...site.own, ...site.lessons].find(({ name }) => route.view === 'lesson' && name === route.params['name'])
+  const pages = site ? pagesOf(site) : []
+  const lesson = pages.find(({ name }) => route.view === 'lesson' && name === route.params['name'])
   useEffect(() => void loadWorkerScript(), [])
   useEffect(() => void (document.title = [lesson?.title, 'Troupe study'].filter(Boolean).join(' · ')), [lesson])
   if (error) return <Empty title="Cannot load the lessons">{error.message}</Empty>
@@ -56,7 +57,7 @@ function Lessons() {
   if (route.view !== 'lesson') return <LessonList site={site} />
   if (!lesson) return <Empty title="No such lesson">This site has no lesson named "{route.params['name']}".</Empty>
   // Each change of the address by the user opens the lesson again.
-  return <LessonPage key={route} lesson={lesson} params={route.params} />
+  return <LessonPage key={route} lesson={lesson} next={pages[pages.indexOf(lesson) + 1]} params={route.params} />
 }
 
 function useLoaded<T>(load: () => Promise<T>): { data?: T; error?: Error } {

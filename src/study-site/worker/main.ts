@@ -1,17 +1,26 @@
 /** The lesson worker: the only place where a lesson's code runs. ui/sandbox.html starts it and hands it a port to the page. */
+import { CodedError } from '../../base/errors.js'
+import { labOf, runTest, systemOf } from '../../study/labs/grade.js'
+import type { LabTest } from '../../study/labs/lab.js'
 import { checkModel } from '../../user-actors/model/check.js'
 import { playModel } from '../../user-actors/model/play.js'
 import type { SystemDefinition } from '../../user-actors/types.js'
-import { describeError, loadSystem } from './modules.js'
+import { describeError, loadModule, loadSystem } from './modules.js'
 import { rejectionScope, turn, watchEventLoop } from './platform.js'
-import type { Request, Response, Results } from './protocol.js'
+import type { Request, Response, Results, TestChoice } from './protocol.js'
 
 const progressIntervalMs = 100
+
+async function testOf(code: string, { lab, index }: TestChoice): Promise<LabTest> {
+  const exports = await loadModule(code)
+  if (exports['lab'] !== lab) throw new CodedError('InvalidScenario', `The code must have the line: export const lab = '${lab}'`)
+  return labOf('the code', exports).tests[index] as LabTest
+}
 
 function serve(port: MessagePort): void {
   const send = (response: Response): void => port.postMessage(response)
   const fail = (error: unknown): void => send({ type: 'error', message: describeError(error) })
-  // The page starts another worker for other code.
+  // The page starts another worker for other code, or another test.
   let loaded: Promise<SystemDefinition> | undefined
   let reportedAt = 0
   const onProgress = (runs: number): void => {
@@ -20,10 +29,14 @@ function serve(port: MessagePort): void {
     send({ type: 'progress', runs })
   }
   async function handle(request: Request): Promise<Results[keyof Results]> {
-    const system = await (loaded ??= loadSystem(request.code))
+    const { code, test } = request
+    const load = () => loadModule(code)
+    const options = { turn, rejectionScope }
+    if (test && request.type === 'check') return runTest(await testOf(code, test), load, { ...options, onProgress })
+    const system = await (loaded ??= test ? systemOf(await testOf(code, test), load) : loadSystem(code))
     return request.type === 'play'
-      ? playModel(system, { ...request.position, turn, rejectionScope })
-      : checkModel(system, { schedules: request.schedules, turn, rejectionScope, onProgress })
+      ? playModel(system, { ...request.position, ...options })
+      : checkModel(system, { schedules: request.schedules, ...options, onProgress })
   }
   port.onmessage = ({ data }: MessageEvent<Request>) =>
     handle(data)

@@ -57,9 +57,14 @@ function linked(code: string): string {
   return imports.reduceRight((text, { source, address }) => `${text.slice(0, source.start)}'${address}'${text.slice(source.end)}`, code)
 }
 
+let copies = 0
+
+/** Each call evaluates the module again. */
+export const loadModule = async (code: string): Promise<Readonly<Record<string, unknown>>> =>
+  import(urlOf(`${linked(code)}\n// Copy ${copies++}\n//# sourceURL=${fileName}`))
+
 export async function loadSystem(code: string): Promise<SystemDefinition> {
-  let copies = 0
-  const load = () => import(urlOf(`${linked(code)}\n// Copy ${copies++}\n//# sourceURL=${fileName}`))
+  const load = () => loadModule(code)
   const system = reloadableSystem(await load(), load)
   if (!system) throw new CodedError('InvalidOption', 'The default export must be made by defineSystem().')
   return system

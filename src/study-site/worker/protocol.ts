@@ -1,5 +1,6 @@
 /** What the page and the lesson worker send each other. The page sends one request at a time. */
-import type { CheckResult, ModelRun } from '../../user-actors/model/protocol.js'
+import type { TestResult } from '../../study/labs/grade.js'
+import type { ModelRun } from '../../user-actors/model/protocol.js'
 
 export interface Position {
   readonly seed: string
@@ -10,14 +11,20 @@ export interface Position {
   readonly lenient?: boolean
 }
 
-export type Request = { readonly code: string } & (
+/** One test of a lab, whose solution the code is. */
+export interface TestChoice {
+  readonly lab: string
+  readonly index: number
+}
+
+export type Request = { readonly code: string; readonly test?: TestChoice | undefined } & (
   | { readonly type: 'play'; readonly position: Position }
   | { readonly type: 'check'; readonly schedules: readonly string[] }
 )
 
 export interface Results {
   readonly play: ModelRun
-  readonly check: CheckResult
+  readonly check: TestResult
 }
 
 export type Response =
