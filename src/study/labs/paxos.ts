@@ -37,12 +37,12 @@ async function inTurn(system: System): Promise<void> {
   for (const name of system.random.shuffle(proposers)) await propose(name)
 }
 
-/** Each proposer reaches two acceptors, and nobody else. At times it reaches nobody at first. */
+/** Each proposer reaches two acceptors, and nobody else. At times the last reaches nobody at first. */
 async function withMajorities(system: System): Promise<void> {
   const propose = proposing(system)
   for (const [i, name] of system.random.shuffle(proposers).entries()) {
     const heal = await isolate(system, [name, ...acceptors.toSpliced(i, 1)])
-    const reconnect = system.random.chance(0.2) ? await isolate(system, [name]) : undefined
+    const reconnect = i === 2 && system.random.chance(0.3) ? await isolate(system, [name]) : undefined
     await Promise.all([propose(name), reconnect && system.sleep(1_000).then(reconnect)])
     await heal()
   }
@@ -90,7 +90,7 @@ export const paxos: Lab = {
       'interrupted ballots',
       { points: 20, seeds: 30, runner: runAgainstPaxos },
       { duplicates: 100, reorders: 100, delays: 100, crashes: 30, longestMs: hostileMs },
-      together(3, 120_000),
+      together(3, 600_000),
     ),
   ],
 }

@@ -1,4 +1,4 @@
-// Another design: random request ids, a stored log, reads that are not logged, and a slow retry loop.
+// Another design: random request ids, a stored log, reads that are not logged, and pauses that double.
 export const lab = 'exactly-once'
 
 export function client({ actor, sleep, random }) {
@@ -7,9 +7,9 @@ export function client({ actor, sleep, random }) {
     async request({ append }) {
       const id = random.uint32()
       const answered = new Promise((resolve) => pending.set(id, resolve))
-      for (;;) {
+      for (let pause = 300; ; pause *= 2) {
         actor('server').cast('run', { id, append })
-        const answer = await Promise.race([answered, sleep(1100)])
+        const answer = await Promise.race([answered, sleep(pause)])
         if (answer) return answer.text
       }
     },
