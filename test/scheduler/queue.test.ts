@@ -1,7 +1,10 @@
 /** Tests the scheduling queue, the cache and the nominator with a manual clock. */
+
 import t from 'tap'
 import type { Clock, Timer } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
+import { deliver } from '../../src/client/causes.js'
+import { nodes } from '../../src/client/resources.js'
 import { createCache } from '../../src/scheduler/cache.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
 import type { Plugin } from '../../src/scheduler/framework/plugin.js'
@@ -351,4 +354,23 @@ t.test("a nomination lasts until the pod's status changes it", (t) => {
   t.equal(nominator.nodeOf('u'), undefined)
   t.strictSame(nominator.on('n2'), [])
   t.end()
+})
+
+t.test('a pod keeps the event that requeued it through a backoff, an error and an attempt in flight', async (t) => {
+  const { queue, pass, reject, fail } = createFixture()
+  const addNode = (name: string) =>
+    deliver({ resource: nodes, change: 'added', object: node(name), list: undefined }, () => queue.move(added))
+  queue.add(info('a'))
+  reject('a')
+  addNode('first')
+  pass(10_000)
+  fail('a')
+  pass(10_000)
+  const entry = queue.pop()
+  t.equal(entry.trigger?.source.name, 'first')
+  addNode('second')
+  addNode('bystander')
+  queue.requeue(entry, { rejectors: new Set(['OnNode']), pending: new Set(), failure: false })
+  pass(10_000)
+  t.equal(queue.pop().trigger?.source.name, 'second')
 })
