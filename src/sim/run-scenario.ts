@@ -83,7 +83,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     // The user chose no particular step of a random plan, so it is enough that one took effect.
     if (one.verdict.outcome === 'inconclusive' && (options?.plan || one.steps.every(({ hits }) => hits === 0)))
       for (const reason of one.verdict.reasons) onUnchecked(reason)
-    obligations.push(...stepObligations(one))
+    obligations.push(...stepObligations(one, obligations))
     options?.onResult?.(one)
   }
   const onChecked = (operations: number): void => {
@@ -104,11 +104,11 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   return { result, plan, chaos, judged, assessment, refused }
 }
 
-/** Lists what the plan's steps did. The chaos runner has decided which of them had to act. */
-function stepObligations({ steps, verdict }: ChaosResult): Obligation[] {
+/** Lists what the steps did that are not `listed` yet. The chaos runner has decided which of them had to act. */
+function stepObligations({ steps }: ChaosResult, listed: readonly Obligation[]): Obligation[] {
   if (steps.length === 0) return [outOfScope('the faults of a plan: it has no steps')]
   return steps
-    .filter(({ name }) => !verdict.reasons.some((reason) => reason.includes(`"${name}"`)))
+    .filter(({ name }) => !listed.some(({ unmet }) => unmet.includes(`step "${name}"`)))
     .map(({ name, hits }) => ({
       measured: hits,
       met: `step "${name}" (hits: ${hits})`,

@@ -123,6 +123,11 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
   t.has(tally.assess(), { outcome: 'inconclusive', notChecked: ['1 of 1 stale views were inconclusive'] })
 })
 
+t.test('a built-in scenario passes on a seed whose random steps have no effect', { timeout }, async (t) => {
+  const { outcome, checked, notChecked } = await simulate('race', { seed: '19' })
+  t.match([outcome, checked, notChecked], ['passed', [/step "kill-adder-a"/], [/never took effect/]])
+})
+
 t.test('a healthy controller passes although its backoff is longer than the idle time', { timeout }, async (t) => {
   let calls = 0
   const reconcile = (client) =>

@@ -14,6 +14,7 @@ import { createMonitor, type Monitor } from '../../chaos/invariants/monitor.js'
 import type { ObjectEvent } from '../../chaos/invariants/observed.js'
 import type { Violation } from '../../chaos/invariants/violation.js'
 import { runPlan } from '../../chaos/nemesis.js'
+import type { Step } from '../../chaos/plan/plan.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../chaos/result.js'
 import type { WorkloadOptions } from '../../chaos/workload.js'
@@ -34,6 +35,8 @@ export interface CheckedScenario {
   readonly invariants?: readonly Invariant[]
   /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
   readonly mask?: Partial<EndStateMask>
+  /** Whether the scenario injects a fault itself, so that a random plan need not act. */
+  readonly hasOwnFault?: boolean
   /** Whether every run must become idle. Directed runs always must. */
   readonly mustBecomeIdle?: boolean
 }
@@ -74,6 +77,7 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   working.catch((error: unknown) => programmingErrorOf(error) && sim.context.crash(error))
   const result = await runPlan(sim.faultTarget, plan, {
     workload: directed ? false : scenario.workload,
+    mayIdle: scenario.hasOwnFault === true && !options.plan,
     onEvent: (event) => recordViolations(sim, observeFault(monitor, event, clock.monotonic())),
   })
   options.onResult?.(result)
@@ -99,6 +103,18 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
 
 function generatePlan({ faultTarget }: ScenarioContext, { seed, draw = randomPlan }: ScenarioOptions, durationMs: number) {
   return draw({ seed, stage: 'sim', actors: faultTarget.actors(), durationMs })
+}
+
+/** Makes a random plan act on every seed: one without a kill gets a kill of this actor. */
+export function withKill(options: ScenarioOptions, actor: string, atMs: number): ScenarioOptions {
+  const step: Step = { name: `kill-${actor}`, atMs, fault: { type: 'kill', actors: [actor], pick: 'all' } }
+  return {
+    ...options,
+    draw(wanted) {
+      const plan = (options.draw ?? randomPlan)(wanted)
+      return plan.steps.some(({ fault }) => fault.type === 'kill') ? plan : { ...plan, steps: [step, ...plan.steps] }
+    },
+  }
 }
 
 function isUnmasked({ object }: ObjectEvent, { kinds }: EndStateMask): boolean {

@@ -1,7 +1,7 @@
 /** Gives every controller work while faults are injected, and checks each result and all invariants. */
 import type { ComponentSettings } from '../../cluster/config/options.js'
 import type { ScenarioContext } from '../scenario-context.js'
-import { runChecked } from './checkers.js'
+import { runChecked, withKill } from './checkers.js'
 import { clusterTasks } from './controllers/cluster.js'
 import { authority, credentialTasks } from './controllers/credentials.js'
 import { storageTasks } from './controllers/storage.js'
@@ -34,7 +34,7 @@ function run(sim: ScenarioContext, options: ScenarioOptions): Promise<void> {
   let endClockFaults = (): void => {}
   const user = new User(sim, new Promise((resolve) => (endClockFaults = resolve)))
   const observed: ScenarioOptions = {
-    ...options,
+    ...withKill(options, 'scheduler', 1000),
     onPlan(plan) {
       if (!plan.steps.some(({ fault }) => fault.type.startsWith('clock-'))) endClockFaults()
       options.onPlan?.(plan)

@@ -6,6 +6,7 @@ import type { ConfigMap } from '../../api/types/core-v1.js'
 import { configMaps } from '../../client/resources.js'
 import type { OwnController } from '../own-controller.js'
 import { type OwnScenario, ownScenario } from '../own-scenario.js'
+import { withKill } from './checkers.js'
 import type { Scenario } from './scenario.js'
 
 const namespace = 'default'
@@ -50,8 +51,11 @@ const own: OwnScenario = {
       }),
 }
 
+const plain = ownScenario(own, 'race')
+
 export const race: Scenario = {
-  ...ownScenario(own, 'race'),
+  ...plain,
   name: 'race',
   description: 'two controllers increment one counter; supports --strategy exhaustive',
+  run: (sim, options) => plain.run(sim, withKill(options, adders[0], 5)),
 }

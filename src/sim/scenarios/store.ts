@@ -61,7 +61,7 @@ export const store: Scenario = {
         operate({ sim, name: `client-${i + 1}`, recorder, known }, everyMs, untilMs),
       )
       const faults = injectRandomFaults(sim, members, seed, untilMs)
-      const result = await runPlan(faultTarget, plan, { workload: false })
+      const result = await runPlan(faultTarget, plan, { workload: false, mayIdle: !given })
       onResult?.(result)
       mustPass(result)
       await Promise.all([...working, faults])

@@ -58,7 +58,7 @@ export const storm: Scenario = {
       await converged(sim)
       if (!isDirected(options)) await clusterMustServe(sim, await pickMinority(sim, options.seed), 'web')
     }
-    return runChecked(sim, options, { work, converged: finish, faultsMs, workload: { writers: 1, everyMs: 100 } })
+    return runChecked(sim, options, { work, converged: finish, faultsMs, hasOwnFault: true, workload: { writers: 1, everyMs: 100 } })
   },
 }
 

@@ -36,7 +36,7 @@ export const tour: Scenario = {
   topology: 'cluster',
   // One replica is enough, because the tour does not test the store.
   settings: () => ({ nodes: nodeNames.length, replicas: 1 }),
-  async run(sim, { mutants = [], plan, reference, onPlan, onResult, onEnd }) {
+  async run(sim, { mutants = [], plan, reference, onPlan, onResult, onEnd, onMeasured }) {
     const { context, faultTarget } = sim
     const over = new AbortController()
     const invariants = reference ? [...kubernetesInvariants, sameEndState(reference, mask)] : kubernetesInvariants
@@ -76,7 +76,7 @@ export const tour: Scenario = {
     await Promise.race([steps(), broken]).finally(() => over.abort())
     // Let the closed watches finish before the final checks.
     await sleep(context.clock, 100)
-    mustHold([...monitor.violations, ...clients.violations(), ...monitor.finish()])
+    mustHold([...monitor.violations, ...clients.violations(onMeasured), ...monitor.finish()])
     onEnd?.(monitor.cluster.everything())
   },
 }

@@ -3,6 +3,7 @@
  * Several others concurrently create, update and delete a few ConfigMaps, and their history must be linearizable.
  */
 import { sleep } from '../../../base/clock.js'
+import type { Obligation } from '../../../base/obligations.js'
 import { createHistoryRecorder } from '../../../chaos/history.js'
 import { checkLinearizable, describeCounterexample } from '../../../chaos/invariants/linearizable.js'
 import { type ApiObjectInput, type ApiObjectOutput, apiObjectModel } from '../../../chaos/invariants/models/api-object.js'
@@ -23,8 +24,8 @@ import { configMap, namespace } from './objects.js'
 export interface CheckedClients {
   /** Records a change in the store. Call it in revision order. */
   changed(event: ObjectEvent): void
-  /** Returns the violations in the recorded history. */
-  violations(): readonly Violation[]
+  /** Returns the violations in the recorded history, and reports how much of it was checked. */
+  violations(onMeasured?: (obligation: Obligation) => void): readonly Violation[]
 }
 
 const clients = 3
@@ -43,9 +44,12 @@ export function startClients(sim: ScenarioContext, signal: AbortSignal): Checked
     changed({ type, object }) {
       if (object.kind === 'Pod') changes.push({ type, ...versionOf(object as ApiObject) })
     },
-    violations() {
+    violations(onMeasured) {
       const { operations, watches } = recorder.history()
       const verdict = checkLinearizable(apiObjectModel, operations, { stepsMax: 500_000 })
+      const measured = verdict.verdict === 'unknown' ? 0 : operations.filter(({ outcome }) => outcome === 'ok').length
+      const unmet = verdict.verdict === 'unknown' ? 'The linearizability check gave up' : 'No client operation succeeded'
+      onMeasured?.({ measured, met: `linearizability of ${measured} successful operations`, unmet })
       const wrong: Violation[] =
         verdict.verdict === 'illegal'
           ? [{ invariant: 'Linearizable', objects: names, message: describeCounterexample(apiObjectModel, verdict.counterexample) }]
