@@ -150,6 +150,24 @@ t.test('the study site', { skip: withoutChromium, timeout }, async (t) => {
     t.same(problems, [])
   })
 
+  await t.test('ordinary JavaScript works or is named', async (t) => {
+    const cases = [
+      ['new Lock()', '!a.value?.held', /Invariant "one" does not hold/],
+      ['new Set([1])', '!a.value?.length', /reads Set.length, which never existed/],
+      ['new Date()', 'a.value !== 0', /used new Date\(\), which a seed cannot replay/],
+      ['(chosen ??= name)', 'a.value !== 0', /must not share state/],
+    ]
+    for (const [value, holds, expected] of cases) {
+      await type(`import { defineSystem, supervisor, worker } from 'troupe/actors'
+let chosen
+class Lock { #held = true; get held() { return this.#held } }
+const site = worker(({ name, expose }) => { const value = ${value}; expose(() => ({ value })); return {} })
+export default defineSystem({ root: supervisor({ a: site, b: site }), faults: {}, scenario() {}, invariants: { one: ({ a }) => ${holds} } })`)
+      await click('Check')
+      t.match(await page.locator('.lesson').textContent(), expected, value)
+    }
+  })
+
   await t.test('edited code reaches neither the server nor the storage', async (t) => {
     await type(`const url = '${url}icon.svg?from-worker'
 const attempts = [() => fetch(url, { mode: 'no-cors' }), () => importScripts(url), () => eval('import(url)'), () => indexedDB.open('a')]

@@ -6,7 +6,7 @@ import { raft } from './textbook/raft.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
-const systems = { ...protocols, 'Raft compares only log lengths': (bug) => raft(bug && 'compares only log lengths') }
+const systems = { ...protocols, 'Raft compares only log lengths': raft }
 
 for (const [name, systemWith] of Object.entries(systems))
   t.test(name, { timeout }, async (t) => {

@@ -8,7 +8,7 @@ function server({ name, actor, storage, expose, after, every, random }, bug) {
   let { term, votedFor, log } = storage.get('saved') ?? { term: 0, votedFor: null, log: [] }
   let [role, commit, votes, next, match, timeout] = ['follower', 0, new Set(), {}, {}, undefined]
   expose(() => ({ role, term, committed: log.slice(0, commit) }))
-  const save = () => storage.set('saved', { term, votedFor: bug === 'forgets its vote' ? null : votedFor, log })
+  const save = () => storage.set('saved', { term, votedFor, log })
   const termAt = (index) => log[index - 1]?.term ?? 0
   function wait() {
     timeout?.cancel()
@@ -31,8 +31,7 @@ function server({ name, actor, storage, expose, after, every, random }, bug) {
       actor(peer).cast('append', { term, index: next[peer], previous: termAt(next[peer]), entries: log.slice(next[peer]), commit })
   }
   function isUpToDate({ length, last }) {
-    if (bug === 'votes for any log') return true
-    return bug === 'compares only log lengths' || last === termAt(log.length) ? length >= log.length : last > termAt(log.length)
+    return bug || last === termAt(log.length) ? length >= log.length : last > termAt(log.length)
   }
   wait()
   every(50, replicate)
@@ -51,7 +50,7 @@ function server({ name, actor, storage, expose, after, every, random }, bug) {
       actor(from).cast('vote', { term })
     },
     vote(message, from) {
-      if (role !== 'candidate' || (message.term !== term && bug !== 'counts stale votes') || votes.add(from).size < 2) return
+      if (role !== 'candidate' || message.term !== term || votes.add(from).size < 2) return
       role = 'leader'
       timeout.cancel()
       for (const peer of peers) [next[peer], match[peer]] = [log.length, 0]
@@ -63,8 +62,7 @@ function server({ name, actor, storage, expose, after, every, random }, bug) {
       if (message.term < term) return actor(from).cast('appended', { term })
       role = 'follower'
       wait()
-      if (index > log.length || (termAt(index) !== previous && bug !== 'skips the consistency check'))
-        return actor(from).cast('appended', { term })
+      if (index > log.length || termAt(index) !== previous) return actor(from).cast('appended', { term })
       if (entries.some((entry, i) => entry.term !== termAt(index + i + 1))) log = [...log.slice(0, index), ...entries]
       save()
       commit = Math.max(commit, Math.min(message.commit, index + entries.length))
@@ -75,20 +73,21 @@ function server({ name, actor, storage, expose, after, every, random }, bug) {
       if (role !== 'leader' || message.term !== term) return
       match[from] = Math.max(match[from], message.length ?? 0)
       next[from] = message.length ?? Math.max(0, next[from] - 1)
-      if (termAt(match[from]) === term || bug === 'commits entries of old terms') commit = Math.max(commit, match[from])
+      if (termAt(match[from]) === term) commit = Math.max(commit, match[from])
     },
   }
 }
 
 const pairs = (states) => names.flatMap((one, i) => names.slice(0, i).map((other) => [states[one], states[other]]))
 
-export const raft = (bug, { faults = { partitions: 2, crashes: 1, drops: 2, delays: 2 }, commands = 6, pauseMs = 250 } = {}) =>
+/** With the bug, a voter compares only the lengths of the logs. */
+export const raft = (bug) =>
   defineSystem({
     root: supervisor(Object.fromEntries(names.map((name) => [name, worker(server, { config: bug })]))),
-    faults,
+    faults: { partitions: 2, crashes: 1, drops: 2, delays: 2 },
     async scenario({ actor, sleep }) {
-      for (let i = 0; i < commands; i++) {
-        await sleep(pauseMs)
+      for (let i = 0; i < 6; i++) {
+        await sleep(250)
         for (const name of names) actor(name).cast('command', `${name}/${i}`)
       }
     },
