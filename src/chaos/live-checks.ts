@@ -122,7 +122,7 @@ class LiveMonitor implements ClusterMonitor {
       reportDelayMs: () => Math.min(reportDelayMs.max, reportDelayMs.idle * meter.slowdown()),
     }
     this.#health = new WorkloadHealth(this.#monitor.cluster, healthClock, limits)
-    this.#aftermath = new FaultAftermath(this.#monitor.cluster, () => clock.now())
+    this.#aftermath = new FaultAftermath(this.#monitor.cluster, () => clock.monotonic())
     this.#podLog = new PodLog(() => clock.monotonic())
     this.#observe(snapshot, true)
     this.#podLog.begin()

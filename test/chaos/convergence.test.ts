@@ -225,12 +225,12 @@ t.test('a store that cannot be read is inconclusive', async (t) => {
   }
 })
 
-/** A pod whose container ran from `startedMs`, and now waits for `delay`. */
-function backingOff(name, delay, { startedMs = -3_600_000, exitCode = 137, ...more } = {}) {
+/** A pod whose container waits for `delay`. Its timestamps are ahead, as after the cluster's clock was advanced. */
+function backingOff(name, delay, { exitCode = 137, ...more } = {}) {
   const waiting = pod(name, { ready: false, ...more })
   Object.assign(waiting.status.containerStatuses[0], {
     state: { waiting: { reason: 'CrashLoopBackOff', message: `back-off ${delay} restarting failed container=app` } },
-    lastState: { terminated: { exitCode, startedAt: timeAt(startedMs), containerID: String(startedMs) } },
+    lastState: { terminated: { exitCode, startedAt: timeAt(3_600_000) } },
   })
   return waiting
 }
@@ -261,7 +261,7 @@ t.test('settle starts after a back-off that began under the faults', async (t) =
 
 t.test('a back-off excuses neither the next crash nor a container that never starts', async (t) => {
   const killed = { 100: backingOff('a', '20s') }
-  const crashed = { 20100: pod('a', { restarts: 1 }), 21000: backingOff('a', '40s', { startedMs: 20_000, exitCode: 1, restarts: 1 }) }
+  const crashed = { 20100: pod('a', { restarts: 1 }), 21000: backingOff('a', '40s', { exitCode: 1, restarts: 1 }) }
   for (const timeline of [killed, { ...killed, ...crashed }]) {
     const { verdict, lengthMs } = await stageWith([pod('a')], timeline).run(briefly)
     t.same([verdict.outcome, lengthMs < 45_000], ['failed', true])
@@ -271,9 +271,10 @@ t.test('a back-off excuses neither the next crash nor a container that never sta
 t.test('a container that crashes while its database is in back-off is waited for too', async (t) => {
   const script = stageWith([pod('db'), pod('web')], {
     100: backingOff('db', '40s'),
-    31000: backingOff('web', '40s', { startedMs: 30_000, exitCode: 1 }),
+    30000: pod('web', { restarts: 1 }),
+    31000: backingOff('web', '40s', { restarts: 1, exitCode: 1 }),
     40100: pod('db', { restarts: 1 }),
-    71000: pod('web', { restarts: 1 }),
+    71000: pod('web', { restarts: 2 }),
   })
   t.equal((await script.run(briefly)).verdict.outcome, 'passed')
 })

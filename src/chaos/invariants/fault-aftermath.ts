@@ -6,7 +6,7 @@
  */
 import { parseDuration } from '../../api/meta/duration.js'
 import type { Job } from '../../api/types/batch-v1.js'
-import type { ContainerStateTerminated, Pod } from '../../api/types/core-v1.js'
+import type { Pod } from '../../api/types/core-v1.js'
 import type { ClusterState } from './cluster-state.js'
 import { isActive } from './kubernetes/pods.js'
 import { containersOf, hasCompleted } from './pod-health.js'
@@ -19,7 +19,14 @@ export interface Aftereffect {
   readonly job?: string | undefined
 }
 
-/** Times are in milliseconds since 1970. */
+/** Times are the observer's. A pod's own timestamps would not do, because the cluster's clock can be advanced or skewed. */
+interface PodTimes {
+  readonly firstSeenAt: number
+  lastSeenAt: number
+  /** When each run began, by container name and restart count. */
+  readonly runs: Map<string, number>
+}
+
 interface BackOff extends Aftereffect {
   /** Of the run that ended. */
   readonly startedAt: number
@@ -40,12 +47,12 @@ const firstDelayMs = 10_000
 const delayMsMax = 600_000
 /** A back-off that is this much overdue no longer explains anything. */
 const overdueMs = 15_000
-/** A pod's status has whole seconds. */
-const roundingMs = 1_000
+/** Containers whose back-offs end within this time of each other have not waited for each other. */
+const togetherMs = 2_000
 /** SIGKILL and SIGTERM. */
 const killedCodes = [137, 143]
 
-const startOf = (run: ContainerStateTerminated | undefined): number => Date.parse(run?.startedAt ?? '') || 0
+const startOf = ({ runs, firstSeenAt }: PodTimes, name: string, restarts: number): number => runs.get(`${name}/${restarts}`) ?? firstSeenAt
 
 export class FaultAftermath {
   readonly #cluster: ClusterState
@@ -58,6 +65,7 @@ export class FaultAftermath {
   readonly #heldAt = new Map<string, number>()
   /** By the pod's uid. */
   readonly #waiting = new Map<string, BackOff[]>()
+  readonly #times = new Map<string, PodTimes>()
   /** By the uid of a Job or of a bare pod. */
   readonly #losses = new Map<string, { readonly workload: string; readonly all: Map<string, Loss> }>()
 
@@ -78,19 +86,22 @@ export class FaultAftermath {
   observe(workload: string, pod: Pod, previous: Pod | undefined, isDeleted: boolean): void {
     const { uid = '', ownerReferences, deletionTimestamp } = pod.metadata
     const isGone = isDeleted || !isActive(pod)
-    const waiting = isGone ? [] : this.#containerBackOffs(workload, pod)
+    const times = this.#timesOf(uid, pod)
+    if (isGone) this.#times.delete(uid)
+    const waiting = isGone ? [] : this.#containerBackOffs(workload, pod, times)
     if (waiting.length > 0) this.#waiting.set(uid, waiting)
     else this.#waiting.delete(uid)
     const owner = ownerReferences?.find(({ controller }) => controller)
     if ((owner && owner.kind !== 'Job') || !previous || !isActive(previous) || hasCompleted(pod)) return
     const all = this.#losses.get(owner?.uid ?? uid)?.all ?? new Map<string, Loss>()
     const seenAt = this.#now()
-    for (const { name, state, lastState } of isDeleted || deletionTimestamp ? [] : containersOf(pod)) {
+    for (const { name, state, lastState, restartCount } of isDeleted || deletionTimestamp ? [] : containersOf(pod)) {
       const run = state?.terminated ?? lastState?.terminated
       const id = `${uid}/${name}/${run?.containerID}`
-      if (run?.exitCode && !all.has(id)) all.set(id, { pod, seenAt, startedAt: startOf(run), exitCode: run.exitCode })
+      const startedAt = startOf(times, name, state?.running ? restartCount - 1 : restartCount)
+      if (run?.exitCode && !all.has(id)) all.set(id, { pod, seenAt, startedAt, exitCode: run.exitCode })
     }
-    if (isGone) all.set(uid, { pod, seenAt, startedAt: Date.parse(pod.metadata.creationTimestamp ?? '') || 0 })
+    if (isGone) all.set(uid, { pod, seenAt, startedAt: times.firstSeenAt })
     if (all.size > 0) this.#losses.set(owner?.uid ?? uid, { workload, all })
   }
 
@@ -103,7 +114,7 @@ export class FaultAftermath {
     )
     for (const { workload, startedAt } of current) if (startedAt <= endedAt) this.#heldAt.set(workload, now)
     const followsAnother = ({ workload, startedAt }: BackOff): boolean =>
-      [...this.#heldAt].some(([other, heldAt]) => other !== workload && startedAt + 2 * roundingMs < heldAt)
+      [...this.#heldAt].some(([other, heldAt]) => other !== workload && startedAt + togetherMs < heldAt)
     return current.filter((one) => one.startedAt <= endedAt || followsAnother(one)).map(({ workload, cause }) => ({ workload, cause }))
   }
 
@@ -132,21 +143,33 @@ export class FaultAftermath {
     })
   }
 
+  #timesOf(uid: string, pod: Pod): PodTimes {
+    const now = this.#now()
+    const times: PodTimes = this.#times.get(uid) ?? { firstSeenAt: now, lastSeenAt: now, runs: new Map() }
+    this.#times.set(uid, times)
+    for (const { name, restartCount, state } of containersOf(pod)) {
+      const id = `${name}/${restartCount}`
+      // A run that is over when it is first reported may have begun at any time since the report before.
+      if (!times.runs.has(id)) times.runs.set(id, state?.running ? now : times.lastSeenAt)
+    }
+    times.lastSeenAt = now
+    return times
+  }
+
   #isFromFault({ pod: { metadata, spec }, startedAt, exitCode }: Loss): boolean {
     if (exitCode !== undefined && !killedCodes.includes(exitCode)) return false
     const targets = [`Pod ${metadata.namespace}/${metadata.name}`, `Node ${spec?.nodeName}`]
     return targets.some((target) => startedAt <= (this.#disturbedAt.get(target) ?? Number.NEGATIVE_INFINITY))
   }
 
-  #containerBackOffs(workload: string, pod: Pod): BackOff[] {
-    return containersOf(pod).flatMap(({ name, state, lastState }) => {
+  #containerBackOffs(workload: string, pod: Pod, times: PodTimes): BackOff[] {
+    return containersOf(pod).flatMap(({ name, state, restartCount }) => {
       const { reason, message = '' } = state?.waiting ?? {}
       // The kubelet retries a start that pod-failure refused only after a delay.
       if (reason !== 'CrashLoopBackOff' && !message.includes('pod-failure fault')) return []
       const delayMs = parseDuration(/^back-off (\S+)/.exec(message)?.[1] ?? '') ?? firstDelayMs
       const cause = `the kubelet's back-off for container "${name}" of pod ${pod.metadata.name}`
-      // A container that could not start has only the time of that failure.
-      const startedAt = startOf(lastState?.terminated) || Date.parse(lastState?.terminated?.finishedAt ?? '') || 0
+      const startedAt = startOf(times, name, restartCount)
       const known = this.#waiting.get(pod.metadata.uid ?? '')?.find((one) => one.cause === cause && one.startedAt === startedAt)
       return { workload, cause, delayMs: Math.min(delayMs, delayMsMax), startedAt, seenAt: known?.seenAt ?? this.#now() }
     })
