@@ -1,14 +1,23 @@
-/** The plans that have faults active or still to come, so that they can all be ended at once. */
+/** The plans that are running, so that they can all be ended at once. */
 
 import type { FaultTarget } from './fault-target.js'
-import { type RunOptions, runPlan } from './nemesis.js'
+import { type RunOptions, resetReason, runPlan } from './nemesis.js'
 import type { Plan } from './plan/plan.js'
 import type { ChaosEvent, ChaosResult } from './result.js'
 
-export class ActiveRuns {
-  readonly #runs = new Map<AbortController, { readonly name: string; readonly healed: Promise<void> }>()
+interface ActiveRunOptions extends RunOptions {
+  /** For a run that checks nothing, and ends with the API object that started it. */
+  readonly outlastsReset?: boolean
+}
 
-  run(cluster: FaultTarget, plan: Plan, options: RunOptions): Promise<ChaosResult> {
+export class ActiveRuns {
+  /** The runs that have faults active or still to come. */
+  readonly #runs = new Map<AbortController, { readonly name: string; readonly healed: Promise<void> }>()
+  /** The runs that a reset ends, until they have their verdict. */
+  readonly #undecided = new Map<AbortController, Promise<unknown>>()
+  #reset: Promise<unknown> | undefined
+
+  run(cluster: FaultTarget, plan: Plan, { outlastsReset, ...options }: ActiveRunOptions): Promise<ChaosResult> {
     const cancel = new AbortController()
     let resolve = (): void => {}
     this.#runs.set(cancel, { name: plan.name, healed: new Promise((done) => (resolve = done)) })
@@ -21,7 +30,13 @@ export class ActiveRuns {
       options.onEvent?.(event)
     }
     const signal = options.signal ? AbortSignal.any([options.signal, cancel.signal]) : cancel.signal
-    return runPlan(cluster, plan, { ...options, signal, onEvent }).finally(onHealed)
+    const start = (): Promise<ChaosResult> => runPlan(cluster, plan, { ...options, signal, onEvent })
+    const result = (this.#reset ? this.#reset.then(start, start) : start()).finally(() => {
+      onHealed()
+      this.#undecided.delete(cancel)
+    })
+    if (!outlastsReset) this.#undecided.set(cancel, result)
+    return result
   }
 
   names(): string[] {
@@ -37,5 +52,15 @@ export class ActiveRuns {
         return name
       }),
     )
+  }
+
+  /** A reset would look like lost writes and broken invariants, so runs end before it, and new ones start after it. */
+  async aroundReset(reset: () => Promise<void>): Promise<void> {
+    for (const cancel of this.#undecided.keys()) cancel.abort(resetReason)
+    const own = Promise.allSettled(this.#undecided.values()).then(reset)
+    this.#reset = own
+    await own.finally(() => {
+      if (this.#reset === own) this.#reset = undefined
+    })
   }
 }

@@ -1,82 +1,112 @@
-/** States what a run's verdict covers and what it does not. */
-import type { Assessment } from '../base/obligations.js'
+/** The obligations of a run's built-in checks and probes. Steps and clients report their own. */
+import { type Obligation, outOfScope } from '../base/obligations.js'
 import { faultCatalog } from './catalog.js'
 import { kubernetesInvariants } from './invariants/kubernetes/catalog.js'
 import type { MonitorSummary } from './live-checks.js'
 import { formatDuration } from './plan/duration.js'
-import { count, some, without } from './report/parts.js'
+import type { Probe } from './plan/plan.js'
+import { count, some } from './report/parts.js'
 import type { ChaosResult, ProbeResult } from './result.js'
+
+type Observed = Omit<ChaosResult, 'verdict'>
 
 export interface Extent {
   /** Undefined if the cluster was not monitored. */
   readonly summary: MonitorSummary | undefined
   /** Whether the wait for recovery ran to its end. */
   readonly awaitedRecovery: boolean
-  readonly doubts: readonly string[]
-  /** What the findings' obligations came to. */
-  readonly evidence: Assessment
   /** The successful reads of read-check.ts. */
   readonly reads: number
+  /** See RunOptions. */
+  readonly mayIdle: boolean
+  /** Whether another finding already keeps the run from passing, and explains what never ran. */
+  readonly isExplained: boolean
 }
 
-export function coverageOf(
-  result: ChaosResult,
-  { summary, awaitedRecovery, doubts, evidence, reads }: Extent,
-): { checked: string[]; notChecked: string[] } {
-  const { plan, workload, probes, verdict, preexisting = [], clients = [] } = result
-  const checked: string[] = []
-  const notChecked = doubts.filter((doubt) => !verdict.reasons.includes(doubt))
-  if (workload)
-    checked.push(`the cluster's store kept the writes of Troupe's own test client (${count(workload.acknowledged, 'ConfigMap write')})`)
-  else notChecked.push("whether the cluster's store keeps acknowledged writes")
-  if (reads > 0)
-    checked.push(`availability of reads while the API server and a majority of the store had no fault (${count(reads, 'read')})`)
-  else if (workload) notChecked.push('whether reads go on during the faults')
-  // QuietMeansNoWrites needs an idle cluster, which a plan never has.
-  if (summary) checked.push(`${kubernetesInvariants.length - 1} Kubernetes invariants, on every change in the store`)
-  else notChecked.push('the Kubernetes invariants')
-  if (!awaitedRecovery) notChecked.push('whether the cluster recovers')
-  else if (summary) checked.push(`recovery of the actors, ${count(summary.nodes, 'node')} and ${count(summary.workloads, 'workload')}`)
-  else {
-    checked.push('recovery of the actors')
-    notChecked.push('recovery of nodes and workloads')
-  }
-  if (summary?.neverUp.length) notChecked.push(`pods that were never ready: ${some(summary.neverUp)}`)
-  if (preexisting.length > 0) notChecked.push(`${count(preexisting.length, 'problem')} from before the run`)
-  if (plan.steps.length === 0) notChecked.push('any fault: the plan has no steps')
-  checked.push(...probes.map(describeProbe))
-  for (const { name, phases } of plan.probes)
-    for (const phase of phases)
-      if (!probes.some((one) => one.name === name && one.phase === phase)) notChecked.push(`probe "${name}" never ran ${phase} the plan`)
-  notChecked.push(...unprobedSteps(result))
-  checked.push(...evidence.checked)
-  notChecked.push(...without(evidence.notChecked, doubts))
-  for (const { name } of plan.clients ?? []) if (!clients.some((one) => one.name === name)) notChecked.push(`client "${name}" never ran`)
+export function obligationsOf(result: Observed, extent: Extent): Obligation[] {
+  const { plan, probes, clients = [] } = result
   const means = [...(probes.length > 0 ? ['probes'] : []), ...(clients.length > 0 ? ['clients'] : [])].join(' and ')
-  notChecked.push(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`)
-  return { checked, notChecked }
+  const all: Obligation[] = [
+    ...plan.probes.flatMap((probe) => [...ofProbe(probe, result), ...ofProbeUnderFaults(probe, result, extent)]),
+    ...(plan.clients ?? []).map(({ name }) => ({
+      measured: clients.filter((one) => one.name === name).length,
+      unmet: `client "${name}" never ran`,
+    })),
+    ...ofStore(result, extent),
+    ...ofCluster(result, extent),
+    outOfScope(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`),
+  ]
+  return extent.isExplained ? all.map((one) => ({ ...one, optional: true })) : all
 }
 
-function describeProbe({ name, phase, looks, failures, inconclusive = 0, failedMs = 0, observedMs = 0 }: ProbeResult): string {
-  const time = failedMs > 0 ? `; failed for ${formatDuration(failedMs)} of ${formatDuration(observedMs)}` : ''
-  return `probe "${name}" ${phase} the plan: ${looks - failures - inconclusive} of ${count(looks, 'check')} passed${time}`
+function ofStore({ workload }: Observed, { reads }: Extent): Obligation[] {
+  const unmet = "whether the cluster's store keeps acknowledged writes"
+  if (!workload) return [outOfScope(unmet)]
+  const writes = count(workload.acknowledged, 'ConfigMap write')
+  return [
+    { measured: workload.acknowledged, met: `the cluster's store kept the writes of Troupe's own test client (${writes})`, unmet },
+    {
+      measured: reads,
+      met: `availability of reads while the API server and a majority of the store had no fault (${count(reads, 'read')})`,
+      unmet: 'whether reads go on during the faults',
+      // A plan may leave no time without such a fault.
+      optional: true,
+    },
+  ]
 }
 
-/** The lasting faults that fell between two checks of a probe. */
-function unprobedSteps({ plan, events }: ChaosResult): string[] {
-  const lasting = plan.steps.filter(({ fault }) => faultCatalog[fault.type].lasts).map(({ name }) => name)
-  return plan.probes.flatMap(({ name, phases }) => {
-    const active = new Map<string, string>()
-    const healedAtMs = new Map<string, number>()
-    const seen = new Set<string>()
-    for (const event of phases.includes('during') ? events : []) {
-      if (event.type === 'injected') active.set(event.id, event.step)
-      if (event.type === 'healed' && active.delete(event.id)) healedAtMs.set(event.step, event.atMs)
-      if (event.type !== 'probe' || event.probe !== name || event.phase !== 'during') continue
-      for (const step of active.values()) seen.add(step)
-      for (const [step, atMs] of healedAtMs) if (event.atMs - (event.ms ?? 0) <= atMs) seen.add(step)
+function ofCluster({ preexisting = [] }: Observed, { summary, awaitedRecovery }: Extent): Obligation[] {
+  const recovery = { measured: Number(awaitedRecovery), met: 'recovery of the actors', unmet: 'whether the cluster recovers' }
+  if (!summary) return [outOfScope('the Kubernetes invariants'), recovery, outOfScope('recovery of nodes and workloads')]
+  return [
+    {
+      // The wait for recovery ends with the monitor catching up with the store.
+      measured: Number(awaitedRecovery),
+      // QuietMeansNoWrites needs an idle cluster, which a plan never has.
+      met: `${kubernetesInvariants.length - 1} Kubernetes invariants, on every change in the store`,
+      unmet: 'the Kubernetes invariants, to the end of the run',
+    },
+    { ...recovery, met: `${recovery.met}, ${count(summary.nodes, 'node')} and ${count(summary.workloads, 'workload')}` },
+    ...(summary.neverUp.length > 0 ? [outOfScope(`pods that were never ready: ${some(summary.neverUp)}`)] : []),
+    ...(preexisting.length > 0 ? [outOfScope(`${count(preexisting.length, 'problem')} from before the run`)] : []),
+  ]
+}
+
+const passesOf = ({ looks, failures, inconclusive = 0 }: ProbeResult): number => looks - failures - inconclusive
+
+function ofProbe({ name, phases }: Probe, { probes }: Observed): Obligation[] {
+  const own = probes.filter((one) => one.name === name)
+  const byPhase = phases.map((phase): Obligation => {
+    const found = own.find((one) => one.phase === phase)
+    if (!found) return { measured: 0, unmet: `probe "${name}" never ran ${phase} the plan` }
+    const { looks, inconclusive = 0, failedMs = 0, observedMs = 0 } = found
+    const time = failedMs > 0 ? `; failed for ${formatDuration(failedMs)} of ${formatDuration(observedMs)}` : ''
+    return {
+      measured: looks - inconclusive,
+      met: `probe "${name}" ${phase} the plan: ${passesOf(found)} of ${count(looks, 'check')} passed${time}`,
+      unmet: `probe "${name}" completed no check ${phase} the plan`,
     }
-    const missed = lasting.filter((step) => healedAtMs.has(step) && !seen.has(step)).map((step) => `"${step}"`)
-    return missed.length > 0 ? `probe "${name}" made no check while these steps were active: ${some(missed)}` : []
   })
+  const neverPassed = own.length > 0 && own.every((one) => passesOf(one) === 0)
+  return neverPassed ? [...byPhase, outOfScope(`whether probe "${name}" can pass: none of its checks did`)] : byPhase
+}
+
+/** A `during` probe must check while a lasting fault is active, or after a one-time fault. */
+function ofProbeUnderFaults({ name, phases }: Probe, { events }: Observed, { mayIdle }: Extent): Obligation[] {
+  const injections = new Map<string, { readonly step: string; readonly lasts: boolean; untilMs: number }>()
+  const seen = new Set<string>()
+  const injected = new Set<string>()
+  for (const event of phases.includes('during') ? events : []) {
+    if (event.type === 'injected' && !seen.has(event.step)) {
+      injected.add(event.step)
+      injections.set(event.id, { step: event.step, lasts: faultCatalog[event.fault.type].lasts, untilMs: Number.POSITIVE_INFINITY })
+    }
+    const healed = event.type === 'healed' ? injections.get(event.id) : undefined
+    if (healed?.lasts) healed.untilMs = event.atMs
+    if (event.type !== 'probe' || event.probe !== name || event.phase !== 'during' || event.inconclusive) continue
+    for (const { step, untilMs } of injections.values()) if (event.atMs - (event.ms ?? 0) <= untilMs) seen.add(step)
+  }
+  const missed = [...injected].filter((step) => !seen.has(step)).map((step) => `"${step}"`)
+  const unmet = `probe "${name}" made no check while these steps were active: ${some(missed)}`
+  return missed.length > 0 ? [{ measured: 0, unmet, optional: mayIdle || seen.size > 0 }] : []
 }

@@ -1,6 +1,7 @@
 /** Injects one fault, counts how often it takes effect, and heals it. */
 
 import { chooseActors, commandsOf, type Fault } from './catalog.js'
+import { sendCommands } from './commands.js'
 import type { FaultTarget, InjectOptions, Lapse } from './fault-target.js'
 import { injectIntoNodes } from './nodes/inject.js'
 import { injectIntoPods } from './pods/inject.js'
@@ -36,52 +37,19 @@ async function injectIntoActors(cluster: FaultTarget, fault: Fault, { id, random
   const actors = cluster.actors()
   const leader = 'pick' in fault && fault.pick === 'leader' ? await cluster.leader() : undefined
   const chosen = 'actors' in fault ? chooseActors(fault, actors, { random, leader }) : []
-  const counts = new Map<string, number>()
-  const total = (): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
-  const acted = (actor: string, count: number): void => {
-    counts.set(actor, Math.max(count, counts.get(actor) ?? 0))
-    onHit?.(total())
+  if (fault.type !== 'kill' && fault.type !== 'restart-storm') {
+    const commands = commandsOf(fault, id, actors, chosen)
+    const sent = await sendCommands(cluster.faults, id, commands, onHit)
+    return { id, fault, actors: [...new Set(commands.map(({ actor }) => actor))], ...sent }
   }
-  if (fault.type === 'kill' || fault.type === 'restart-storm') {
-    const kill = (actor: string): void => {
-      if (cluster.kill(actor, `killed by the plan (${id})`) === false) return
-      acted(actor, (counts.get(actor) ?? 0) + 1)
-    }
-    const storms = chosen.map((actor) => (fault.type === 'kill' ? kill(actor) : storm(cluster, { actor, ...fault, kill, signal })))
-    return {
-      id,
-      fault,
-      actors: chosen,
-      hits: total,
-      heal: async () => {
-        await Promise.all(storms)
-        return total()
-      },
-    }
+  let kills = 0
+  const kill = (actor: string): void => {
+    if (cluster.kill(actor, `killed by the plan (${id})`) === false) return
+    kills++
+    onHit?.(kills)
   }
-  const commands = commandsOf(fault, id, actors, chosen)
-  const hits = cluster.faults.onFaultHit((hit) => {
-    if (hit.id === id) acted(hit.actor, hit.count)
-  })
-  let healed: Promise<number> | undefined
-  const heal = async (): Promise<number> => {
-    const last = await Promise.all(commands.map(async ({ actor }) => ({ actor, count: await cluster.faults.heal(actor, id) })))
-    hits.cancel()
-    for (const { actor, count } of last) counts.set(actor, Math.max(count, counts.get(actor) ?? 0))
-    return total()
-  }
-  await Promise.all(commands.map(({ actor, spec }) => cluster.faults.fault(actor, spec))).catch(async (error: unknown) => {
-    // Other actors may have accepted the fault.
-    await heal().catch(() => {})
-    throw error
-  })
-  return {
-    id,
-    fault,
-    actors: [...new Set(commands.map(({ actor }) => actor))],
-    hits: total,
-    heal: () => (healed ??= heal()),
-  }
+  const storms = chosen.map((actor) => (fault.type === 'kill' ? kill(actor) : storm(cluster, { actor, ...fault, kill, signal })))
+  return { id, fault, actors: chosen, hits: () => kills, heal: () => Promise.all(storms).then(() => kills) }
 }
 
 interface Storm {

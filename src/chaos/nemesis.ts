@@ -10,14 +10,14 @@
  * not fire again while its fault is active.
  */
 
-import { CodedError, codeOf, messageOf } from '../base/errors.js'
-import { decide } from '../base/obligations.js'
+import { codeOf, messageOf } from '../base/errors.js'
+import { decide, type Obligation, unmeasured } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
 import { applicationOf } from './application.js'
 import { faultCatalog } from './catalog.js'
 import { ClientRunner } from './clients/client-runner.js'
-import { coverageOf } from './coverage.js'
+import { obligationsOf } from './coverage.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
 import { Findings } from './findings.js'
 import { type Injection, inject } from './injection.js'
@@ -39,11 +39,14 @@ export interface RunOptions {
   readonly onEvent?: (event: ChaosEvent) => void
   /** Options of the client that writes and reads during the plan, or false for no client. */
   readonly workload?: WorkloadOptions | false
-  /** Whether a step may have no effect, as in a random plan. Default false, which makes such a run inconclusive. */
+  /** Lets the run pass even if no step takes effect. Default false. To excuse only some steps, mark them `optional`. */
   readonly mayIdle?: boolean
   /** Whether to check the Kubernetes invariants and wait for convergence on a live cluster; default true. */
   readonly checks?: boolean
 }
+
+/** The reason with which a reset aborts a run's signal. */
+export const resetReason = 'the cluster was reset'
 
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
 export async function runPlan(cluster: FaultTarget, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {
@@ -75,7 +78,13 @@ class Run {
   readonly #events: ChaosEvent[] = []
   readonly #live = new Map<
     string,
-    { readonly injection: Injection; readonly step: Step; readonly plannedMs: number; readonly sinceMs: number }
+    {
+      readonly injection: Injection
+      readonly step: Step
+      readonly plannedMs: number
+      readonly sinceMs: number
+      readonly injectedAtMs: number
+    }
   >()
   readonly #steps = new Map<string, StepRecord>()
   readonly #probes: readonly ProbeRunner[]
@@ -111,7 +120,7 @@ class Run {
   async execute(): Promise<ChaosResult> {
     const startedAt = this.#cluster.clock.now()
     const { signal } = this.#options
-    const stop = (): void => this.#cancel('the run was cancelled')
+    const stop = (): void => this.#cancel(signal?.reason === resetReason ? resetReason : 'the run was cancelled')
     signal?.addEventListener('abort', stop, { once: true })
     if (signal?.aborted) stop()
     const gone = (): void => this.#cancel('the cluster was stopped')
@@ -147,17 +156,9 @@ class Run {
   }
 
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
-    const { doubts, warnings } = this.#findings
+    const { failures, warnings } = this.#findings
     const steps = [...this.#steps.values()]
-    const summary = this.#recovery.summary()
-    // After a failed injection the plan ends early, which explains the steps that did not run.
-    if (!this.#options.mayIdle && !this.#endedEarly) doubts.push(...steps.flatMap((step) => step.doubt() ?? []))
-    for (const name of summary?.targetedWhileBroken ?? []) doubts.push(`a fault acted on ${name}, which was already down before the plan`)
-    const evidence = decide([], [{ measured: this.#events.length, unmet: 'the run never began' }, ...this.#findings.obligations])
-    doubts.push(...evidence.reasons)
-    const verdict = this.#verdict()
-    this.#emit({ type: 'ended', verdict })
-    const result: ChaosResult = {
+    const observed: Omit<ChaosResult, 'verdict'> = {
       plan: this.#plan,
       stage: this.#cluster.name,
       startedAt,
@@ -168,25 +169,43 @@ class Run {
       recoveries: this.#recoveries as Recovery[],
       ...(workload ? { workload } : {}),
       ...(clients.length > 0 ? { clients } : {}),
-      verdict,
       preexisting: this.#recovery.preexisting,
-      warnings: [
-        ...planWarnings(this.#plan),
-        ...steps.flatMap((step) => step.shortfall() ?? []),
-        ...warnings,
-        ...this.#recovery.warnings(),
-      ],
-      worse: summary?.worse ?? [],
+      warnings: [...planWarnings(this.#plan), ...steps.flatMap((step) => step.warnings()), ...warnings, ...this.#recovery.warnings()],
+      worse: this.#recovery.summary()?.worse ?? [],
     }
-    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts, evidence, reads: this.#reads }) }
+    const { reasons, ...assessment } = decide(failures, this.#obligations(observed))
+    const { within } = this.#safety
+    const verdict: Verdict =
+      assessment.outcome === 'inconclusive' && this.#aborted.length > 0
+        ? { outcome: 'aborted', within, reasons: this.#aborted }
+        : { outcome: assessment.outcome, within, reasons }
+    this.#emit({ type: 'ended', verdict })
+    return { ...observed, lengthMs: this.#now(), verdict, ...assessment }
   }
 
-  #verdict(): Verdict {
-    const { within } = this.#safety
-    const { failures, doubts } = this.#findings
-    if (failures.length > 0) return { outcome: 'failed', within, reasons: failures }
-    if (this.#aborted.length > 0) return { outcome: 'aborted', within, reasons: this.#aborted }
-    return { outcome: doubts.length > 0 ? 'inconclusive' : 'passed', within, reasons: doubts }
+  #obligations(observed: Omit<ChaosResult, 'verdict'>): Obligation[] {
+    const { mayIdle = false } = this.#options
+    const summary = this.#recovery.summary()
+    const doubts = [
+      ...this.#aborted,
+      ...this.#findings.doubts,
+      ...(summary?.targetedWhileBroken ?? []).map((name) => `a fault acted on ${name}, which was already down before the plan`),
+    ]
+    const steps = [...this.#steps.values()]
+    const anyStep: Obligation = {
+      measured: steps.filter((step) => step.effectiveRounds() > 0).length,
+      unmet: this.#plan.steps.length > 0 ? 'no step took effect' : 'any fault: the plan has no steps',
+      optional: mayIdle || steps.length === 0,
+    }
+    const extent = { summary, awaitedRecovery: this.#awaitedRecovery, reads: this.#reads, mayIdle, isExplained: doubts.length > 0 }
+    return [
+      ...doubts.map(unmeasured),
+      ...this.#findings.obligations,
+      // After a failed injection the plan ends early, which explains the steps that did not run.
+      ...steps.flatMap((step) => step.obligations(mayIdle || this.#endedEarly)),
+      ...(this.#plan.steps.every(({ optional }) => optional) ? [anyStep] : []),
+      ...obligationsOf(observed, extent),
+    ]
   }
 
   /** Resolves with whether the faults may start. */
@@ -361,9 +380,9 @@ class Run {
     const began = this.#now()
     const { durationMs } = this.#plan
     const leftMs = Math.min(durationMs - step.atMs, this.#faultsBegan + durationMs - this.#meter.awakeMs())
-    const plannedMs = Math.min(step.forMs ?? leftMs, leftMs)
+    const plannedMs = Math.max(0, Math.min(step.forMs ?? leftMs, leftMs))
     const injection = await inject(this.#cluster, fault, { id, random, signal, onHit })
-    this.#live.set(id, { injection, step, plannedMs, sinceMs: this.#meter.awakeMs() })
+    this.#live.set(id, { injection, step, plannedMs, sinceMs: this.#meter.awakeMs(), injectedAtMs: this.#cluster.clock.monotonic() })
     this.#emit({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
     if (!faultCatalog[step.fault.type].lasts) return this.#heal(id)
     // A pod fault takes a while to apply, and must still end when the next step of a Workflow starts.
@@ -376,7 +395,7 @@ class Run {
     const live = this.#live.get(id)
     if (!live) return
     this.#live.delete(id)
-    const { injection, step, plannedMs, sinceMs } = live
+    const { injection, step, plannedMs, sinceMs, injectedAtMs } = live
     const activeMs = this.#meter.awakeMs() - sinceMs
     const hits = await injection.heal().catch((error: unknown) => {
       // Such a fault is healed, but it was interrupted before its time.
@@ -386,8 +405,8 @@ class Run {
       this.#findings.doubts.push(wasInterrupted ? `${messageOf(error)} (step "${step.name}")` : unhealed)
       return injection.hits()
     })
-    this.#steps.get(step.name)?.add({ hits, plannedMs, activeMs })
-    this.#emit({ type: 'healed', step: step.name, id, hits })
+    const time = this.#steps.get(step.name)?.add(injection, hits, { plannedMs, activeMs, injectedAtMs })
+    this.#emit({ type: 'healed', step: step.name, id, hits, ...time })
   }
 
   async #healAll(): Promise<void> {
@@ -477,47 +496,4 @@ function planWarnings({ steps, probes }: Plan): string[] {
       : [],
   )
   return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused, ...absent]
-}
-
-/** Tracks individual faults that are injected outside a plan, as by `cluster.chaos.inject`. */
-export class Injections {
-  readonly #cluster: FaultTarget
-  readonly #random: Random
-  readonly #live = new Map<string, Injection>()
-  #count = 0
-
-  constructor(cluster: FaultTarget, random: Random) {
-    this.#cluster = cluster
-    this.#random = random
-  }
-
-  async add(fault: Injection['fault']): Promise<Injection> {
-    const id = `fault-${++this.#count}`
-    const injection = await inject(this.#cluster, fault, { id, random: this.#random.fork(id) })
-    if (faultCatalog[fault.type].lasts) this.#live.set(id, injection)
-    // Remove a one-shot fault at once, so that the next incarnation does not get it. Do not wait, because a restart storm takes time.
-    else injection.heal().catch(() => {})
-    return injection
-  }
-
-  list(): Pick<Injection, 'id' | 'fault' | 'actors'>[] {
-    return [...this.#live.values()].map(({ id, fault, actors }) => ({ id, fault, actors }))
-  }
-
-  /** Throws code 'NoSuchFault'. */
-  async heal(id: string): Promise<number> {
-    const injection = this.#live.get(id)
-    if (!injection) throw new CodedError('NoSuchFault', `Cannot heal "${id}": no active fault has this id`)
-    this.#live.delete(id)
-    return injection.heal()
-  }
-
-  /** Resolves with the ids of the healed faults. */
-  async healAll(): Promise<string[]> {
-    const ids = [...this.#live.keys()]
-    // A fault that was interrupted is healed all the same.
-    const unlessInterrupted = (error: unknown) => (codeOf(error) === 'InjectionFailed' ? 0 : Promise.reject(error))
-    await Promise.all(ids.map((id) => this.heal(id).catch(unlessInterrupted)))
-    return ids
-  }
 }

@@ -1,5 +1,6 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Explanation } from '../api/causes/explanation.js'
+import type { Outcome } from '../base/obligations.js'
 import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
 import type { HistoryResult } from './clients/check-history.js'
@@ -32,7 +33,7 @@ export type ChaosEvent = { readonly atMs: number } & (
 )
 
 /**
- * - passed: every check held.
+ * - passed: every check held, and every required step, probe and client was measured.
  * - failed: an acknowledged write was lost, a probe failed, a client's history is not linearizable, or a client or the cluster did not recover.
  * - inconclusive: nothing failed, but something could not be injected or observed.
  * - aborted: the run ended early.
@@ -102,6 +103,8 @@ export interface ChaosResult {
   /** Those of the plan's clients that were started. */
   readonly clients?: readonly ClientResult[]
   readonly verdict: Verdict
+  /** The verdict's outcome, in the terms that all of Troupe's results share: an aborted run is inconclusive. */
+  readonly outcome?: Outcome
   /** In a failed run: `troupe why` for the first few objects that violate an invariant or have not converged. */
   readonly causes?: readonly Explanation[]
   /** What was already broken before the plan. It does not affect the verdict. */

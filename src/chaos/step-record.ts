@@ -1,19 +1,36 @@
-/** Records a step's injections and hits, and reports where they fall short of the plan. */
+/** Records a step's injections, hits and time in force, and reports where they fall short of the plan. */
+import { type Obligation, outOfScope } from '../base/obligations.js'
 import { faultCatalog } from './catalog.js'
+import type { Injection } from './injection.js'
 import { formatDuration } from './plan/duration.js'
 import type { Step } from './plan/plan.js'
+import { some } from './report/parts.js'
+import { describeHits } from './report/steps.js'
 import type { StepResult } from './result.js'
+
+export interface RoundTimes {
+  readonly plannedMs: number
+  /** From injection to healing, without the stalls of this process. */
+  readonly activeMs: number
+  /** When the injection was complete, by the cluster's monotonic clock. */
+  readonly injectedAtMs: number
+}
 
 interface Round {
   readonly hits: number
-  /** How long the fault was meant to be active, and was. A slow injection or a stalled process makes the difference. */
   readonly plannedMs: number
-  readonly activeMs: number
+  /** The mean over the targets. */
+  readonly inForceMs: number
+  readonly isCutShort: boolean
+  /** The targets on which the fault ended before its work was done, and why. */
+  readonly lapses: readonly string[]
 }
 
 const negligibleMs = 1_000
+/** A node has lost its containers however soon it is back. */
+const completeAtOnce: readonly string[] = ['node-stop', 'power-loss']
 
-const isCutShort = ({ plannedMs, activeMs }: Round): boolean => activeMs < plannedMs / 2 && plannedMs - activeMs > negligibleMs
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
 export class StepRecord {
   readonly #step: Step
@@ -23,34 +40,70 @@ export class StepRecord {
     this.#step = step
   }
 
-  /** Records an injection that has ended. */
-  add(round: Round): void {
-    this.#rounds.push(round)
+  /** Records an injection that has been healed. Returns its time in force, if it is a lasting fault. */
+  add(injection: Injection, hits: number, { plannedMs, activeMs, injectedAtMs }: RoundTimes): { inForceMs?: number } {
+    const { type } = this.#step.fault
+    const { lasts } = faultCatalog[type]
+    const targets = injection.actors.length
+    const timeDespite = (lapses: readonly { readonly atMs: number }[]): number =>
+      targets && activeMs - sum(lapses.map(({ atMs }) => Math.max(0, activeMs - Math.max(0, atMs - injectedAtMs)))) / targets
+    const early = injection.lapses().filter(({ isComplete }) => !isComplete)
+    const missingMs = plannedMs - timeDespite(early)
+    const isCutShort = lasts && !completeAtOnce.includes(type) && missingMs > Math.max(plannedMs / 2, negligibleMs)
+    const inForceMs = Math.round(timeDespite(injection.lapses()))
+    this.#rounds.push({ hits, plannedMs, inForceMs, isCutShort, lapses: early.map(({ target, reason }) => `${target}: ${reason}`) })
+    return lasts ? { inForceMs } : {}
   }
 
   result(): StepResult {
-    return { name: this.#step.name, injections: this.#rounds.length, hits: this.#rounds.reduce((sum, { hits }) => sum + hits, 0) }
+    const { name, fault, optional } = this.#step
+    const total = (field: 'hits' | 'inForceMs' | 'plannedMs'): number => Math.round(sum(this.#rounds.map((round) => round[field])))
+    const times = faultCatalog[fault.type].lasts && { inForceMs: total('inForceMs'), plannedMs: total('plannedMs') }
+    return { name, injections: this.#rounds.length, hits: total('hits'), ...times, ...(optional && { optional }) }
   }
 
-  /** Why the step tested nothing. */
-  doubt(): string | undefined {
-    const { name, fault } = this.#step
-    const acted = this.#rounds.filter(({ hits }) => hits > 0)
-    const [first] = acted
-    if (!first) return `step "${name}" never took effect`
-    // A node has lost its containers however soon it is back.
-    if (!faultCatalog[fault.type].lasts || ['node-stop', 'power-loss'].includes(fault.type) || !acted.every(isCutShort)) return undefined
-    const [active, planned] = [first.activeMs, first.plannedMs].map((ms) => formatDuration(Math.round(ms)))
-    return `step "${name}" was active for only ${active} of ${planned}, because the machine or the injection was too slow`
+  /** The injections that had a hit and were in force for long enough. */
+  effectiveRounds(): number {
+    return this.#rounds.filter(({ hits, isCutShort }) => hits > 0 && !isCutShort).length
   }
 
-  shortfall(): string | undefined {
-    const { name, fault, times } = this.#step
+  obligations(mayIdle: boolean): Obligation[] {
+    const { name, fault, optional = false } = this.#step
+    const { lasts, notChecked } = faultCatalog[fault.type]
+    const { hits } = this.result()
+    const cause = this.#describeLapses() ?? 'the machine or the injection was too slow'
+    const effect: Obligation = {
+      measured: this.effectiveRounds(),
+      met: `step "${name}": ${describeHits(fault.type, hits)}${lasts ? `, in force for ${this.#describeTime()}` : ''}`,
+      unmet: `step "${name}" ${hits === 0 ? 'never took effect' : `was active for only ${this.#describeTime()}, because ${cause}`}`,
+      optional: optional || mayIdle,
+    }
+    return notChecked ? [effect, outOfScope(notChecked)] : [effect]
+  }
+
+  warnings(): string[] {
+    const lapses = this.effectiveRounds() > 0 && this.#describeLapses()
+    const problems = [this.#shortfall(), lapses && `was in force for ${this.#describeTime()}, because ${lapses}`]
+    return problems.flatMap((problem) => (problem ? `step "${this.#step.name}" ${problem}` : []))
+  }
+
+  #shortfall(): string | undefined {
+    const { fault, times } = this.#step
     const acted = this.#rounds.filter(({ hits }) => hits > 0).length
     const requested = times ?? Math.max(1, this.#rounds.length)
-    if (acted < requested) return `step "${name}" took effect ${acted} of ${requested} times`
+    if (acted < requested) return `took effect ${acted} of ${requested} times`
     const each = fault.type === 'restart-storm' ? fault.kills : 'times' in fault ? (fault.times ?? 0) : 0
     const { hits } = this.result()
-    return hits < each * requested ? `step "${name}" had ${hits} of ${each * requested} hits` : undefined
+    return hits < each * requested ? `had ${hits} of ${each * requested} hits` : undefined
+  }
+
+  #describeTime(): string {
+    const { inForceMs = 0, plannedMs = 0 } = this.result()
+    return `${formatDuration(inForceMs)} of ${formatDuration(plannedMs)}`
+  }
+
+  #describeLapses(): string | undefined {
+    const lapses = [...new Set(this.#rounds.flatMap((round) => round.lapses))]
+    return lapses.length > 0 ? `it ended early (${some(lapses)})` : undefined
   }
 }

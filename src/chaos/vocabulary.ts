@@ -46,7 +46,7 @@ export interface FaultKind {
   readonly layer: FaultLayer | 'node'
   readonly about: string
   /** What one hit is, such as 'packet dropped'. A step without hits has tested nothing. */
-  readonly hit?: string
+  readonly hit: string
   /** What a reader might take the fault to test, although it does not. A run with this fault lists it in `notChecked`. */
   readonly notChecked?: string
   readonly stages: readonly ExecutionMode[]

@@ -3,6 +3,7 @@
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
+import { ActiveRuns } from '../chaos/active-runs.js'
 import { createHttpTransport } from '../client/drivers/http.js'
 import type { Transport } from '../client/transport.js'
 import { createActorTransport } from '../client/transport-actor.js'
@@ -37,6 +38,7 @@ export interface ActorSystem {
   readonly https: Transport
   readonly traces: TraceFeed
   readonly chaos: ClusterChaos
+  readonly chaosRuns: ActiveRuns
   readonly journal: Journal
   readonly nodeControl: LiveNodes
   close(): Promise<void>
@@ -113,11 +115,13 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     signal,
   })
   let isClosed = false
+  const chaosRuns = new ActiveRuns()
   const chaos = createClusterChaos(
     () => (isClosed ? undefined : faultTarget),
     () => context,
     createRandom(`${seed}/chaos`),
     openHealedFile(environment.directory),
+    chaosRuns,
   )
   const close = async (): Promise<void> => {
     await supervisor.stop()
@@ -128,7 +132,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, traces, chaos, journal, nodeControl, close }
+  return { host, supervisor, context, transport, https, traces, chaos, chaosRuns, journal, nodeControl, close }
 }
 
 /** Closes the host if it fails. */

@@ -59,6 +59,7 @@ export interface RunningActor {
   fault(spec: FaultSpec): void
   /** Removes a fault and returns its hit count. */
   heal(id: string): number
+  hits(id: string): number
   setClockOffset(offset: ClockOffset): void
   /** Reports every later message event to `observer`. Pass undefined to stop. */
   observe(observer: TraceObserver | undefined): void
@@ -231,8 +232,17 @@ class Actor implements RunningActor, SessionHost {
   fault(spec: FaultSpec): void {
     if (this.#stopped) return
     this.#faults.apply(spec)
-    if (spec.layer === 'actor') this.#faults.hit(spec.id)
-    if (spec.layer === 'actor' && (spec.type === 'hang' || spec.type === 'out-of-memory')) this.#platform.injectFatalFault?.(spec as never)
+    if (spec.layer !== 'actor' || (spec.type !== 'hang' && spec.type !== 'out-of-memory')) return
+    this.#faults.hit(spec.id)
+    this.#platform.injectFatalFault?.(spec as never)
+  }
+
+  hits(id: string): number {
+    return this.#faults.hits(id)
+  }
+
+  #hitAll(type: 'pause' | 'slow'): void {
+    for (const fault of this.#faults.of('actor')) if (fault.type === type) this.#faults.hit(fault.id)
   }
 
   heal(id: string): number {
@@ -249,8 +259,9 @@ class Actor implements RunningActor, SessionHost {
   }
 
   #unlessPaused(run: () => void): void {
-    if (this.#paused) this.#deferredByPause.push(run)
-    else this.#guard(run)
+    if (!this.#paused) return this.#guard(run)
+    this.#hitAll('pause')
+    this.#deferredByPause.push(run)
   }
 
   /** The delay that 'slow' faults add to each message, in milliseconds. */
@@ -362,6 +373,8 @@ class Actor implements RunningActor, SessionHost {
       const message = `Message rejected: an identical ${envelope.method} message crashed "${this.#self.name}" and is parked`
       return this.#refuse(session, envelope, 'poison', { code: 'PoisonMessage', message })
     }
+    this.#hitAll('pause')
+    this.#hitAll('slow')
     if (this.#mailbox.offer({ session, envelope }, laneOf(envelope))) return this.#scheduleTurn()
     const message = `Message rejected: the mailbox of "${this.#self.name}" is full`
     this.#refuse(session, envelope, 'overloaded', { code: 'Overloaded', message })

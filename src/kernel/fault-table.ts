@@ -10,6 +10,7 @@ import type { FaultHit, FaultHost } from './host.js'
 export interface FaultTarget {
   fault(spec: FaultSpec): Promise<void>
   heal(id: string): Promise<number>
+  hits(id: string): Promise<number>
 }
 
 export interface FaultTable extends FaultHost {
@@ -38,6 +39,7 @@ export function createFaultTable(target: (name: string) => FaultTarget | undefin
       tables.get(name)?.delete(id)
       return (await target(name)?.heal(id).catch(ignoreIfGone)) ?? 0
     },
+    hitsOf: async (name, id) => (await target(name)?.hits(id).catch(ignoreIfGone)) ?? 0,
     onFaultHit(listener) {
       listeners.add(listener)
       return { cancel: () => void listeners.delete(listener) }

@@ -76,6 +76,7 @@ export interface FaultSet extends Faults {
   apply(spec: FaultSpec): void
   /** Removes a fault, if it is active, and returns its hit count. */
   heal(id: string): number
+  hits(id: string): number
 }
 
 const none: readonly never[] = []
@@ -103,6 +104,7 @@ export function createFaultSet(onHit: (id: string, count: number) => void = () =
       hits.set(id, count)
       if ((count & (count - 1)) === 0 || specs.get(id)?.type === 'observe') onHit(id, count)
     },
+    hits: (id) => hits.get(id) ?? 0,
     apply(spec) {
       specs.set(spec.id, spec)
       changed()

@@ -37,8 +37,8 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
       else if (!jumped.has(fault.id)) {
         jumped.add(fault.id)
         jumpMs += fault.byMs
+        faults.hit(fault.id)
       }
-      faults.hit(fault.id)
     }
     wasFaulted = true
     anchor = { at: clock.monotonic(), own: now + jumpMs, rate }
@@ -49,6 +49,12 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
     }
   })
 
+  /** Counts a use of the clock for each fault that changes its result. */
+  function countUse(isWallTime: boolean): void {
+    for (const fault of faults.of('clock'))
+      if (fault.type === 'drift' ? fault.rate !== 1 : fault.type === 'skew' && isWallTime && fault.offsetMs !== 0) faults.hit(fault.id)
+  }
+
   function arm(entry: PendingTimer): void {
     entry.timer = clock.after(Math.max(0, (entry.dueAt - monotonic()) / anchor.rate), () => {
       pending.delete(entry)
@@ -58,6 +64,7 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
 
   function after(delayMs: number, run: () => void): Timer {
     if (!wasFaulted) return clock.after(delayMs, run)
+    countUse(false)
     const entry: PendingTimer = { run, dueAt: monotonic() + delayMs, timer: noTimer }
     pending.add(entry)
     arm(entry)
@@ -70,8 +77,15 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
   }
 
   return {
-    now: () => (wasFaulted ? Math.floor(clock.now() + monotonic() - clock.monotonic() + wallOffset) : clock.now()),
-    monotonic,
+    now() {
+      if (!wasFaulted) return clock.now()
+      countUse(true)
+      return Math.floor(clock.now() + monotonic() - clock.monotonic() + wallOffset)
+    },
+    monotonic() {
+      if (wasFaulted) countUse(false)
+      return monotonic()
+    },
     after,
     every(periodMs, run) {
       let timer: Timer

@@ -143,7 +143,7 @@ function applyFault(
       else effects.heldBy.add(fault.id)
       return hit(fault.id)
     case 'delay':
-      if (!random.chance(fault.probability)) return
+      if (fault.delayMs + fault.jitterMs === 0 || !random.chance(fault.probability)) return
       effects.delayMs += fault.delayMs + random.float() * fault.jitterMs
       return hit(fault.id)
     default:

@@ -113,6 +113,8 @@ export interface FaultHost {
   fault(name: string, spec: FaultSpec): Promise<void>
   /** Removes a fault. Resolves with its hit count in the current incarnation. */
   heal(name: string, id: string): Promise<number>
+  /** Resolves with an active fault's hit count in the current incarnation. */
+  readonly hitsOf?: ((name: string, id: string) => Promise<number>) | undefined
   /** Returns an actor's lasting faults. */
   readonly faultsOf?: ((name: string) => readonly FaultSpec[]) | undefined
   /** Calls `listener` on each fault's 1st, 2nd, 4th, ... hit, and on every hit of an 'observe' fault. */

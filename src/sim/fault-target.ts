@@ -5,7 +5,7 @@ import type { TargetActor } from '../chaos/vocabulary.js'
 import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
-import { activatingFaults, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
+import { activatingFaults, isAlive, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../store/protocol.js'
 
 export interface SimFaultTargetOptions {
@@ -37,7 +37,11 @@ export function createSimFaultTarget({ context, clock, supervisor, faults, trans
       }
       return undefined
     },
-    kill: (actor, message) => void supervisor.kill(actor, message),
+    kill(actor, message) {
+      const wasAlive = isAlive(supervisor, actor)
+      void supervisor.kill(actor, message)
+      return wasAlive
+    },
     onEvent: (listener) =>
       onSupervision(({ type, name, reason }) => {
         if (type !== 'running' && type !== 'ended' && type !== 'degraded') return

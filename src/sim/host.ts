@@ -127,6 +127,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
     advanceClock: shared.clocks.advanceClock,
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
+    hitsOf: faults.hitsOf,
     faultsOf: (name) => faults.of(name),
     onFaultHit: (listener) => faults.onFaultHit(listener),
     ...actorMonitor,
@@ -327,6 +328,9 @@ class SimActor implements Incarnation {
   async heal(id: string) {
     this.#emit({ type: 'fault', ...this.#self(), detail: `over: ${id}` })
     return this.#actor?.heal(id) ?? 0
+  }
+  async hits(id: string): Promise<number> {
+    return this.#actor?.hits(id) ?? 0
   }
   async setClockOffset(offset: ClockOffset) {
     this.#actor?.setClockOffset(offset)

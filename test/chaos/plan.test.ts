@@ -166,8 +166,9 @@ t.test('the seed determines a random plan', async (t) => {
   const kinds = new Set<string>()
   const shapes = new Set<string>()
   for (let i = 0; i < 60; i++) {
-    const plan = randomPlan({ seed: String(i), stage: 'sim', actors })
-    t.same(randomPlan({ seed: String(i), stage: 'sim', actors }), plan, `seed ${i}`)
+    const options = { seed: String(i), stage: 'sim', actors, durationMs: 90_000 }
+    const plan = randomPlan(options)
+    t.same(randomPlan(options), plan, `seed ${i}`)
     t.same(parsePlan(JSON.parse(formatPlan(plan))), plan)
     t.equal(checkPlan(plan, 'sim', actors).within, 'safe')
     for (const { fault } of plan.steps) kinds.add(fault.type)
@@ -192,6 +193,15 @@ t.test('with one replica, a random plan has message faults only where messages f
   t.same([...new Set(faults.map(({ type }) => type))].sort(), ['clog', 'delay'], 'the others act only on Raft messages')
   t.same(
     faults.filter(({ from, to }) => ![...from, ...to].includes('apiserver')),
+    [],
+  )
+})
+
+t.test('a random plan draws no fault that cannot act, and its steps are optional', async (t) => {
+  const steps = Array.from({ length: 300 }, (_, i) => randomPlan({ seed: String(i), stage: 'sim', actors }).steps).flat()
+  const isFutile = ({ type, requests }) => type === 'api-bookmark-withheld' || (/watch|view/.test(type) && requests.verb?.includes('write'))
+  t.same(
+    steps.filter(({ fault, optional }) => !optional || isFutile(fault)),
     [],
   )
 })
@@ -305,7 +315,7 @@ function referencePage(): string {
       '',
       kind.about,
       '',
-      `Modes: ${kind.stages.join(', ')}. Safety: ${kind.within}. ${kind.lasts ? 'Active until healed' : 'One-time fault'}.`,
+      `Modes: ${kind.stages.join(', ')}. Safety: ${kind.within}. ${kind.lasts ? 'Active until healed' : 'One-time fault'}. One hit: ${kind.hit}.`,
       '',
     )
     lines.push('| Parameter | Type | Default | Description |', '| --- | --- | --- | --- |')

@@ -1,82 +1,12 @@
 /** Every fault type takes effect and can be healed in the simulator, and plans run there, in virtual time under a seed. */
-import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { sleep } from '../../src/base/clock.js'
-import { createRandom } from '../../src/base/random.js'
-import { type Injection, inject } from '../../src/chaos/injection.js'
 import { runPlan } from '../../src/chaos/nemesis.js'
-import { parseFault } from '../../src/chaos/plan/parse-fault.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { randomPlan } from '../../src/chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../src/chaos/result.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
-import type { ScenarioContext } from '../../src/sim/scenario-context.js'
-import { simulate } from '../../src/sim/simulation.js'
+import { decode, mine, path, runScenario, tools } from './sim-support.js'
 
 t.setTimeout(120_000)
-// All simulated actors share this thread, and their signals have many listeners.
-setMaxListeners(0)
-
-async function runScenario<T>(seed: string, scenario: (sim: ScenarioContext) => Promise<T>): Promise<T & { readonly hash: string }> {
-  let outcome: T | undefined
-  const result = await simulate({ seed, turn: nextTurn, nodes: 1 }, async (sim) => {
-    await sim.until('the API', async () => (await sim.faultTarget.transport.request({ method: 'GET', path: '/readyz' })).status === 200)
-    outcome = await scenario(sim)
-  })
-  if (!result.ok) throw new Error(`seed ${seed}: ${result.message}`)
-  return { ...(outcome as T), hash: result.hash }
-}
-
-const path = '/api/v1/namespaces/default/configmaps'
-const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value))
-const decode = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes))
-
-/** Helpers that the scenarios share. */
-function tools({ faultTarget, context }: ScenarioContext) {
-  const { transport } = faultTarget
-  let ids = 0
-  const put = (fault: object): Promise<Injection> =>
-    inject(faultTarget, parseFault(fault), { id: `f${++ids}`, random: createRandom(`f${ids}`) })
-  const send = (method: string, at: string, body?: object, timeoutMs = 20_000) =>
-    transport.request({ method, path: at, headers: { 'user-agent': 'tester' }, ...(body ? { body: encode(body) } : {}) }, { timeoutMs })
-  return {
-    put,
-    create: async (name: string, timeoutMs?: number) => {
-      const began = context.clock.monotonic()
-      const { status, body } = await send('POST', path, { metadata: { name } }, timeoutMs).catch((error) => ({
-        status: error.code as string,
-        body: undefined,
-      }))
-      return { status, ms: context.clock.monotonic() - began, object: body && decode(body) }
-    },
-    names: async (query = '') =>
-      (decode((await send('GET', `${path}${query}`)).body).items as { metadata: { name: string } }[])
-        .map(({ metadata }) => metadata.name)
-        .filter((name) => name !== 'kube-root-ca.crt'),
-    send,
-    /** Opens a watch, whose events are appended to `seen`. */
-    watch: async (query = '') => {
-      const { chunks } = await transport.open({ method: 'GET', path: `${path}?watch=1&${query}`, headers: { 'user-agent': 'tester' } })
-      const watch = { seen: [] as string[], ended: false }
-      const read = async () => {
-        for await (const chunk of chunks)
-          for (const line of new TextDecoder().decode(chunk).split('\n'))
-            if (line) {
-              const { type, object } = JSON.parse(line)
-              // Skip the bookmark that ends the initial events, which is never withheld.
-              if (object.metadata?.annotations?.['k8s.io/initial-events-end']) continue
-              watch.seen.push(type === 'ERROR' ? `ERROR ${object.code}` : `${type} ${object.metadata.name ?? ''}`.trim())
-            }
-      }
-      void read()
-        .catch(() => {})
-        .finally(() => (watch.ended = true))
-      return watch
-    },
-    pause: (ms: number) => sleep(context.clock, ms),
-  }
-}
-const mine = { userAgent: ['tester'] }
 
 t.test('API faults', async (t) => {
   const found = await runScenario('api', async (sim) => {
@@ -444,10 +374,7 @@ t.test('random plans lose no writes', async (t) => {
       return { result: await runPlan(sim.faultTarget, plan, { workload: { everyMs: 50 } }) }
     })
     const { verdict, plan } = found.result
-    t.ok(
-      verdict.outcome === 'passed' || verdict.outcome === 'inconclusive',
-      `seed ${seed}: ${verdict.outcome} ${verdict.reasons.join('; ')}`,
-    )
+    t.equal(verdict.outcome, 'passed', `seed ${seed}: ${verdict.reasons.join('; ')}`)
     t.same(found.result.workload?.lost, [], plan.steps.map(({ name }) => name).join(', '))
   }
 })

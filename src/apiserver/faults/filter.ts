@@ -4,6 +4,7 @@
  * what reads return. With no active faults, the cost is one check of an empty list.
  */
 import { ApiError, conflict, expired, internalError, serviceUnavailable, timeout, tooManyRequests } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
 import { sleep } from '../../base/clock.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
@@ -22,11 +23,11 @@ export interface FaultFilter {
 const noFaults: FaultFilter = { around: ({ incoming }, handle) => handle(incoming), view: (_request, handler) => handler }
 
 /** `revision` returns the watch cache's current revision. */
-export function createApiFaults(context: Context, revision: () => number): FaultFilter {
+export function createApiFaults(context: Context, registry: Registry, revision: () => number): FaultFilter {
   const { faults } = context
   if (!faults) return noFaults
   const turns = new HitCounter(context.random.fork('api faults'))
-  const views = createViews({ context, faults, turns, revision })
+  const views = createViews({ context, faults, turns, registry, revision })
   const counts = new Map<string, number>()
   const active = (): readonly ApiSpec[] => apiSpecs(faults.of('api'))
   faults.onChange(() => turns.keep(active()))
@@ -53,7 +54,7 @@ export function createApiFaults(context: Context, revision: () => number): Fault
         continue
       }
       if (!requestFaultTypes.has(spec.type) || !turns.take(spec)) continue
-      faults?.hit(spec.id)
+      if (spec.type !== 'latency' || spec.delayMs + spec.jitterMs > 0) faults?.hit(spec.id)
       if (spec.type === 'latency')
         await sleep(context.clock, spec.delayMs + context.random.float() * spec.jitterMs, incoming.signal).catch(() => undefined)
       else if (spec.type === 'error') throw errorOf(spec, request)
@@ -75,7 +76,7 @@ export function createApiFaults(context: Context, revision: () => number): Fault
     around(request, handle) {
       const all = active()
       if (all.length === 0) return handle(request.incoming)
-      const specs = all.filter(({ requests }) => selects(requests, request))
+      const specs = all.filter(({ requests }) => selects(requests, request, registry))
       return specs.length === 0 ? handle(request.incoming) : inject(specs, request, handle)
     },
     view: (request, handler) => views.of(request, handler),

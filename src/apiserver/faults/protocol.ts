@@ -11,7 +11,7 @@ export interface RequestSelector {
   readonly userAgent?: readonly string[]
   /** get, list, watch, create, update, patch, delete or deletecollection, or the groups `read` and `write`. */
   readonly verb?: readonly string[]
-  /** Plural, or plural.group: `pods`, `deployments.apps`. */
+  /** As for kubectl or RBAC: `pods`, `Pod`, `po`, `deployments.apps`, `pods/status`, `pod/web`. */
   readonly resource?: readonly string[]
   readonly subresource?: readonly string[]
   readonly namespace?: readonly string[]

@@ -1,5 +1,6 @@
 /** Decides whether a fault applies to a request: first its selector, and then its skip, times and probability. */
 
+import type { Registry } from '../../api/registry.js'
 import type { Random } from '../../base/random.js'
 import type { HttpRequest } from '../../http/listener.js'
 import type { FaultOf } from '../../kernel/faults.js'
@@ -7,6 +8,7 @@ import { matchesGlob } from '../../kernel/faults.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 import type { ApiFault, RequestSelector } from './protocol.js'
+import { namesResource } from './resource-names.js'
 
 /** The parts of a request that selectors match. */
 export interface FaultRequest {
@@ -25,7 +27,7 @@ export function apiSpecs(specs: readonly FaultOf<'api'>[]): readonly ApiSpec[] {
 const reads: ReadonlySet<string> = new Set(['get', 'list', 'watch'])
 const writes: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 
-export function selects(selector: RequestSelector, { incoming, info, user }: FaultRequest): boolean {
+export function selects(selector: RequestSelector, { incoming, info, user }: FaultRequest, registry: Registry): boolean {
   const any = (globs: readonly string[] | undefined, ...texts: readonly string[]): boolean =>
     globs === undefined || globs.some((glob) => texts.some((text) => matchesGlob(glob, text)))
   const { name = '', role = '' } = incoming.actor ?? {}
@@ -37,7 +39,7 @@ export function selects(selector: RequestSelector, { incoming, info, user }: Fau
     any(selector.user, user.name) &&
     any(selector.userAgent, incoming.headers['user-agent'] ?? '') &&
     selectsVerb(selector.verb, info.verb) &&
-    any(selector.resource, info.resource, info.group ? `${info.resource}.${info.group}` : info.resource) &&
+    (selector.resource?.some((text) => namesResource(text, info, registry.findResource(info))) ?? true) &&
     any(selector.subresource, info.subresource) &&
     any(selector.namespace, info.namespace) &&
     any(selector.name, info.name)

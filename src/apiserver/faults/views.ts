@@ -4,6 +4,7 @@
  * well as new ones.
  */
 import { notFound, timeout } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
 import type { Context } from '../../kernel/context.js'
 import type { Faults } from '../../kernel/faults.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget } from '../pipeline/request.js'
@@ -16,6 +17,7 @@ export interface ViewsOptions {
   readonly context: Context
   readonly faults: Faults
   readonly turns: HitCounter
+  readonly registry: Registry
   readonly revision: () => number
 }
 
@@ -23,7 +25,7 @@ export interface Views {
   of(request: FaultRequest, handler: Handler): Handler
 }
 
-export function createViews({ context, faults, turns, revision }: ViewsOptions): Views {
+export function createViews({ context, faults, turns, registry, revision }: ViewsOptions): Views {
   const active = (): readonly ApiSpec[] => apiSpecs(faults.of('api'))
   const positions = createPositions({ context, faults, revision })
   const open = new Set<WatchView>()
@@ -38,11 +40,15 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
       if (spec.type !== 'frozen' && spec.type !== 'lagging' && spec.type !== 'past') continue
       if (spec.type === 'past' && isWatch) continue
       if (spec.type !== 'past' && spec.scope === 'allowed' && wanted === '') continue
-      if ((query.get('continue') ?? '') !== '' || query.get('resourceVersionMatch') === 'Exact' || !selects(spec.requests, request))
+      if (
+        (query.get('continue') ?? '') !== '' ||
+        query.get('resourceVersionMatch') === 'Exact' ||
+        !selects(spec.requests, request, registry)
+      )
         continue
       const at = positions.of(spec)
       if (at === undefined || at < 1 || !turns.take(spec)) continue
-      faults.hit(spec.id)
+      if (at < revision()) faults.hit(spec.id)
       if (spec.type !== 'past' && Number(wanted) > at)
         throw timeout(`Too large resource version: ${wanted}, current: ${at}`, 1, [
           { reason: 'ResourceVersionTooLarge', message: 'Too large resource version' },
@@ -71,7 +77,7 @@ export function createViews({ context, faults, turns, revision }: ViewsOptions):
     const view: WatchView = new WatchView({
       inner: result.events,
       context,
-      specs: () => active().filter(({ requests }) => selects(requests, request)),
+      specs: () => active().filter(({ requests }) => selects(requests, request, registry)),
       positions,
       turns,
       hit: (id) => faults.hit(id),

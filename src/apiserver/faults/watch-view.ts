@@ -89,8 +89,19 @@ export class WatchView extends Feed<Batch> {
         return later
       }
       if (next === over) this.#innerDone = true
-      else for (const event of next) if (!this.#isHidden(event)) this.#held.push({ event, arrivedAt: context.clock.monotonic() })
+      else for (const event of next) if (!this.#isHidden(event)) this.#hold(event)
     }
+  }
+
+  #hold(event: ServedEvent): void {
+    this.#held.push({ event, arrivedAt: this.#options.context.clock.monotonic() })
+    if (event.type === 'BOOKMARK') return
+    for (const spec of this.#specs) if (spec.type === 'lagging' || this.#isFrozenOut(spec, event)) this.#options.hit(spec.id)
+  }
+
+  #isFrozenOut(spec: ApiSpec, { served }: ServedEvent): boolean {
+    const at = spec.type === 'frozen' ? this.#options.positions.of(spec) : undefined
+    return at !== undefined && Number(served.object.metadata?.resourceVersion ?? 0) > at
   }
 
   #isHidden({ type, served }: ServedEvent): boolean {
@@ -119,17 +130,8 @@ export class WatchView extends Feed<Batch> {
   #waitMs({ event, arrivedAt }: Held): number | undefined {
     let wait = 0
     for (const spec of this.#specs) {
-      if (spec.type === 'lagging') {
-        const left = arrivedAt + spec.lagMs - this.#options.context.clock.monotonic()
-        if (left <= 0) continue
-        this.#options.hit(spec.id)
-        wait = Math.max(wait, left)
-      } else if (spec.type === 'frozen') {
-        const at = this.#options.positions.of(spec)
-        if (at === undefined || Number(event.served.object.metadata?.resourceVersion ?? 0) <= at) continue
-        this.#options.hit(spec.id)
-        return undefined
-      }
+      if (this.#isFrozenOut(spec, event)) return undefined
+      if (spec.type === 'lagging') wait = Math.max(wait, arrivedAt + spec.lagMs - this.#options.context.clock.monotonic())
     }
     return wait
   }

@@ -191,7 +191,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
         random,
         forwarding: options.forwarding,
       }),
-    faults: createApiFaults(context, () => lookup.revision),
+    faults: createApiFaults(context, registry, () => lookup.revision),
     requestTimeoutMs,
     audit: options.audit,
     flow,

@@ -19,9 +19,10 @@ export type ActorFault = OnActors &
   )
 
 const target = { actors: actorsParameter, pick: pickParameter }
-const kind = (about: string, more: Partial<FaultKind> = {}): FaultKind => ({
+const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultKind => ({
   layer: 'actor',
   about,
+  hit,
   stages: bothModes,
   within: 'safe',
   lasts: false,
@@ -30,22 +31,26 @@ const kind = (about: string, more: Partial<FaultKind> = {}): FaultKind => ({
 })
 
 export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
-  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.'),
-  'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', {
+  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed'),
+  'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', 'running actor killed', {
     parameters: {
       ...target,
       kills: { type: 'integer', about: 'Number of kills', default: 5, min: 2, max: 20 },
       everyMs: { type: 'duration', about: 'Minimum interval between kills', default: 200, min: 1 },
     },
   }),
-  hang: kind("Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.", {
-    parameters: {
-      ...target,
-      forMs: { type: 'duration', about: 'Time after which the actor recovers by itself (default: never)', min: 1 },
+  hang: kind(
+    "Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.",
+    'running actor blocked',
+    {
+      parameters: {
+        ...target,
+        forMs: { type: 'duration', about: 'Time after which the actor recovers by itself (default: never)', min: 1 },
+      },
     },
-  }),
-  pause: kind("Suspends the actor's message handling and timers.", { lasts: true }),
-  slow: kind('Slows the handling of every message.', {
+  ),
+  pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { lasts: true }),
+  slow: kind('Slows the handling of every message.', 'message delayed', {
     lasts: true,
     parameters: {
       ...target,
@@ -54,6 +59,7 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
   }),
   'out-of-memory': kind(
     'Allocates memory up to the heap limit or 512 MiB, and the actor exits as out of memory. The simulator terminates it with the same exit reason.',
+    'running actor out of memory',
   ),
 }
 

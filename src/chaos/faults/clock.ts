@@ -15,9 +15,10 @@ export type ClockFault = OnActors &
 
 const target = { actors: actorsParameter, pick: pickParameter }
 const yearMs = 365 * 86_400_000
-const kind = (about: string, parameters: FaultKind['parameters'], lasts = true): FaultKind => ({
+const kind = (about: string, hit: string, parameters: FaultKind['parameters'], lasts = true): FaultKind => ({
   layer: 'clock',
   about,
+  hit,
   stages: bothModes,
   within: 'safe',
   lasts,
@@ -25,15 +26,16 @@ const kind = (about: string, parameters: FaultKind['parameters'], lasts = true):
 })
 
 export const clockFaults: Readonly<Record<ClockFault['type'], FaultKind>> = {
-  'clock-skew': kind("Offsets the actor's wall clock. Measured durations are unaffected.", {
+  'clock-skew': kind("Offsets the actor's wall clock. Measured durations are unaffected.", 'wall clock read', {
     offsetMs: { type: 'duration', about: 'Offset; a negative value sets the clock back', required: true, min: -yearMs, max: yearMs },
   }),
   'clock-jump': kind(
     "Moves the actor's wall and monotonic clocks forward, as when a machine resumes from sleep.",
+    'clock of a running actor moved',
     { byMs: { type: 'duration', about: 'Size of the jump', required: true, min: 1, max: yearMs } },
     false,
   ),
-  'clock-drift': kind("Runs the actor's clocks and timers too fast or too slow.", {
+  'clock-drift': kind("Runs the actor's clocks and timers too fast or too slow.", 'clock read or timer set', {
     rate: { type: 'number', about: 'Speed factor: 1.05 gains three seconds per minute', required: true, min: 0.01, max: 100 },
   }),
 }

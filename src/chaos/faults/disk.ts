@@ -32,9 +32,10 @@ export type DiskFault = OnReplicas &
 
 const target = { actors: { ...actorsParameter, about: 'Store replicas, by name or role' }, pick: pickParameter }
 const some = { probability: { ...probabilityParameter, about: 'Probability that an append is affected', default: 1 } }
-const kind = (about: string, within: FaultSafety, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+const kind = (about: string, hit: string, within: FaultSafety, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'disk',
   about,
+  hit,
   stages: bothModes,
   within,
   lasts: true,
@@ -42,20 +43,22 @@ const kind = (about: string, within: FaultSafety, parameters: FaultKind['paramet
 })
 
 export const diskFaults: Readonly<Record<DiskFault['type'], FaultKind>> = {
-  'disk-lost-fsync': kind('Makes fsync ineffective, so synced data is lost when the replica crashes.', 'minority'),
+  'disk-lost-fsync': kind('Makes fsync ineffective, so synced data is lost when the replica crashes.', 'append left unsynced', 'minority'),
   'disk-torn-write': kind(
     'Fails an append after a partial write. The replica crashes and truncates the torn record on restart.',
+    'append torn',
     'safe',
     some,
   ),
   'disk-bit-flip': kind(
     'Flips one bit in an append. On its next start the replica detects this, moves its files aside and rejoins as a new member.',
+    'append corrupted',
     'unsafe',
     some,
   ),
-  'disk-misdirected-write': kind('Sends an append to the wrong file.', 'unsafe', some),
-  'disk-full': kind('Fails appends. The replica crashes and cannot write until the fault is healed.', 'safe'),
-  'disk-slow': kind('Delays disk operations.', 'safe', {
+  'disk-misdirected-write': kind('Sends an append to the wrong file.', 'append misdirected', 'unsafe', some),
+  'disk-full': kind('Fails appends. The replica crashes and cannot write until the fault is healed.', 'append refused', 'safe'),
+  'disk-slow': kind('Delays disk operations.', 'operation delayed', 'safe', {
     delayMs: { type: 'duration', about: 'Delay added to each operation', required: true, min: 0, max: 60_000 },
     jitterMs: { type: 'duration', about: 'Maximum random extra delay', default: 0, min: 0, max: 60_000 },
     calls: { type: 'choices', about: 'Operations to delay', choices: ['read', 'write', 'sync'], default: ['read', 'write', 'sync'] },

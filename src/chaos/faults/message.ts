@@ -36,9 +36,10 @@ const way = {
   to: { ...actorsParameter, about: 'Receivers, by name or role' },
 }
 const ms = (about: string, more: Partial<Parameter> = {}): Parameter => ({ type: 'duration', about, ...more })
-const kind = (about: string, parameters: FaultKind['parameters']): FaultKind => ({
+const kind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
   layer: 'message',
   about,
+  hit,
   stages: bothModes,
   within: 'safe',
   lasts: true,
@@ -46,25 +47,32 @@ const kind = (about: string, parameters: FaultKind['parameters']): FaultKind => 
 })
 
 export const messageFaults: Readonly<Record<MessageFault['type'], FaultKind>> = {
-  delay: kind('Delays messages without reordering them.', {
+  delay: kind('Delays messages without reordering them.', 'message delayed', {
     ...way,
     delayMs: ms('Delay added to each message', { required: true, min: 0, max: 60_000 }),
     jitterMs: ms('Maximum random extra delay', { default: 0, min: 0, max: 60_000 }),
     probability: probabilityParameter,
   }),
-  reorder: kind('Reorders one-way messages (casts) by delaying them randomly.', {
+  reorder: kind('Reorders one-way messages (casts) by delaying them randomly.', 'cast delayed', {
     ...way,
     windowMs: ms('Maximum delay', { default: 50, min: 1, max: 60_000 }),
     probability: { ...probabilityParameter, default: 0.5 },
   }),
-  drop: kind('Drops one-way messages (casts).', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
-  duplicate: kind('Delivers one-way messages (casts) twice.', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
-  clog: kind('Holds all messages and delivers them in order when the fault is healed.', way),
-  partition: kind('Separates two groups of actors. One-way messages are dropped; calls and streams block until the fault is healed.', {
-    a: { ...actorsParameter, about: 'First group, by name or role' },
-    b: { ...actorsParameter, about: 'Second group, by name or role' },
-    direction: { type: 'choice', about: 'Direction to block', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
+  drop: kind('Drops one-way messages (casts).', 'cast dropped', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
+  duplicate: kind('Delivers one-way messages (casts) twice.', 'cast duplicated', {
+    ...way,
+    probability: { ...probabilityParameter, default: 0.5 },
   }),
+  clog: kind('Holds all messages and delivers them in order when the fault is healed.', 'message held', way),
+  partition: kind(
+    'Separates two groups of actors. One-way messages are dropped; calls and streams block until the fault is healed.',
+    'message dropped or held',
+    {
+      a: { ...actorsParameter, about: 'First group, by name or role' },
+      b: { ...actorsParameter, about: 'Second group, by name or role' },
+      direction: { type: 'choice', about: 'Direction to block', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
+    },
+  ),
 }
 
 /** Returns commands for the senders, because message faults are applied on send. */

@@ -1,7 +1,9 @@
 /** Applies node faults and measures their effect. */
+
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import { matchesGlob } from '../../kernel/faults.js'
+import { sendCommands } from '../commands.js'
 import type { FaultTarget } from '../fault-target.js'
 import { messageCommands } from '../faults/message.js'
 import type { NodeFault } from '../faults/nodes.js'
@@ -11,6 +13,7 @@ import { sample } from '../pods/selector.js'
 /** A fault in force on one node. */
 interface Applied {
   readonly node: string
+  measure?(): Promise<unknown>
   undo(): Promise<unknown>
 }
 
@@ -28,7 +31,7 @@ export async function injectIntoNodes(
   cluster: FaultTarget,
   fault: NodeFault,
   { id, random, onHit }: Options,
-): Promise<{ actors: string[]; hits(): number; heal(): Promise<number> }> {
+): Promise<{ actors: string[]; hits(): number; measure(): Promise<number>; heal(): Promise<number> }> {
   const matching = nodeNames(cluster.actors()).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
   const chosen = sample(matching, fault, random)
   const counts = new Map<string, number>()
@@ -58,7 +61,8 @@ export async function injectIntoNodes(
       await heal()
       throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${chosen[i]}: ${messageOf(result.reason)}`)
     }
-  return { actors: applied.map(({ node }) => node), hits, heal: () => (healed ??= heal()) }
+  const measure = (): Promise<number> => Promise.all(applied.map((one) => one.measure?.())).then(hits)
+  return { actors: applied.map(({ node }) => node), hits, measure, heal: () => (healed ??= heal()) }
 }
 
 async function stop({ nodes }: FaultTarget, node: string, losesUnsynced: boolean, count: Count): Promise<Applied | undefined> {
@@ -73,17 +77,6 @@ async function partition(cluster: FaultTarget, node: string, id: string, count: 
   const { faults } = cluster
   const sides = { a: [`kubelet-${node}`, `proxy-${node}`], b: ['apiserver'] }
   const commands = messageCommands({ type: 'partition', ...sides, direction: 'both' }, id, cluster.actors())
-  const listening = faults.onFaultHit((hit) => {
-    if (hit.id === id) count(`${node}/${hit.actor}`, hit.count)
-  })
-  const undo = (): Promise<unknown> => {
-    listening.cancel()
-    return Promise.all(commands.map(async ({ actor }) => count(`${node}/${actor}`, await faults.heal(actor, id))))
-  }
-  await Promise.all(commands.map(({ actor, spec }) => faults.fault(actor, spec))).catch(async (error: unknown) => {
-    // Other actors may have accepted the fault.
-    await undo().catch(() => {})
-    throw error
-  })
-  return { node, undo }
+  const { measure, heal } = await sendCommands(faults, id, commands, (hits) => count(node, hits))
+  return { node, measure, undo: heal }
 }

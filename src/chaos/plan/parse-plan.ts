@@ -104,6 +104,7 @@ function parseStep(value: unknown, i: number): Step {
     ...(forMs === undefined ? {} : { forMs }),
     ...(everyMs === undefined ? {} : { everyMs }),
     ...(reader.has('times') ? { times: reader.integer('times', { min: 1, max: 10_000 }) } : {}),
+    ...(reader.boolean('optional', false) ? { optional: true } : {}),
     ...(reader.has('when') ? { when: parseTrigger(reader.object('when')) } : {}),
     ...(reader.has('schedule') ? { schedule: parseStepSchedule(reader.object('schedule')) } : {}),
     ...(reader.has('sample') ? { sample: parseSamples(reader.object('sample'), fault) } : {}),

@@ -55,6 +55,7 @@ export interface StepInput {
   readonly for?: Duration
   readonly every?: Duration
   readonly times?: number
+  readonly optional?: boolean
   readonly schedule?: Written<StepSchedule>
   readonly when?:
     | {

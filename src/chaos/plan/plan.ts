@@ -70,6 +70,8 @@ export interface Step {
   readonly everyMs?: number
   /** The maximum number of injections. Default: unlimited with `everyMs`, and otherwise 1. */
   readonly times?: number
+  /** The run may pass although this step had no effect, provided that another had. */
+  readonly optional?: boolean
   /** Starts the step on an event instead of at a time. */
   readonly when?: Trigger
   readonly schedule?: StepSchedule

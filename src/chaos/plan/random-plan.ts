@@ -71,9 +71,16 @@ const randomLink = ({ random, replicas, roles }: Draw): { from: string[]; to: st
 }
 /** These act only on casts, which the replicas send to each other. */
 const castKinds: readonly SafeKind[] = ['drop', 'duplicate', 'reorder']
+/** A watch gets a bookmark this often. */
+const bookmarkEveryMs = 60_000
 const randomRequests = ({ random, roles }: Draw): object => {
   const clients = ['controller', 'kubelet'].filter((role) => roles.has(role)).map((role) => ({ actor: [role] }))
   return random.pick([{}, { verb: ['write'] }, { verb: ['read'] }, ...clients, { resource: ['pods'] }])
+}
+/** A fault of watches finds nothing among the writes. */
+const randomWatches = (draw: Draw): object => {
+  const requests = randomRequests(draw)
+  return 'verb' in requests ? { verb: ['read'] } : requests
 }
 const randomProbability = (random: Random): number => random.pick([0.05, 0.2, 0.5])
 
@@ -100,9 +107,9 @@ const generators: Readonly<Record<SafeKind, (draw: Draw) => object>> = {
     jitterMs: draw.random.between(0, 500),
   }),
   'api-response-lost': (draw) => ({ requests: randomRequests(draw), probability: randomProbability(draw.random) }),
-  'api-watch-cut': (draw) => ({ requests: randomRequests(draw), afterMs: draw.random.between(50, 2_000) }),
-  'api-bookmark-withheld': (draw) => ({ requests: randomRequests(draw) }),
-  'view-lagging': (draw) => ({ requests: randomRequests(draw), lagMs: draw.random.between(50, 2_000) }),
+  'api-watch-cut': (draw) => ({ requests: randomWatches(draw), afterMs: draw.random.between(50, 2_000) }),
+  'api-bookmark-withheld': (draw) => ({ requests: randomWatches(draw) }),
+  'view-lagging': (draw) => ({ requests: randomWatches(draw), lagMs: draw.random.between(50, 2_000) }),
   'disk-torn-write': (draw) => ({ actors: draw.random.pick(draw.replicas), probability: 0.05 }),
   'disk-slow': (draw) => ({ actors: draw.random.pick(draw.replicas), delayMs: draw.random.between(1, 100) }),
   'clock-skew': (draw) => ({ actors: randomActor(draw), offsetMs: draw.random.between(-3_600_000, 3_600_000) }),
@@ -119,7 +126,9 @@ export function randomPlan(options: RandomPlanOptions): Plan {
   const wanted = safeKinds.filter((kind) => (options.kinds ?? safeKinds).includes(kind) && faultCatalog[kind].stages.includes(stage))
   const effective = wanted.filter((kind) => replicas.length > 1 || !castKinds.includes(kind))
   const allowed = effective.length > 0 ? effective : wanted
-  const kinds = options.everyKind ? allowed : swarm(random, allowed)
+  const drawn = options.everyKind ? allowed : swarm(random, allowed)
+  const hasTime = (kind: SafeKind): boolean => kind !== 'api-bookmark-withheld' || durationMs >= bookmarkEveryMs
+  const kinds = [drawn.filter(hasTime), allowed.filter(hasTime)].find(({ length }) => length > 0) ?? drawn
   const draw: Draw = {
     random,
     replicas,
@@ -138,13 +147,13 @@ export function swarm<Kind>(random: Random, kinds: readonly Kind[]): Kind[] {
   return on.length > 0 ? on : [random.pick(kinds)]
 }
 
-/** Steps for parsePlan(), in the order of their times. */
+/** Steps for parsePlan(), in the order of their times. They are optional, because the user chose none of them. */
 export function randomSteps<Kind extends string, Drawn extends { readonly type: string }>(
   random: Random,
   { durationMs, stepsMax, forMsMin }: { readonly durationMs: number; readonly stepsMax: number; readonly forMsMin: number },
   kinds: readonly Kind[],
   faultOf: (kind: Kind) => Drawn,
-): { name: string; at: number; fault: Drawn; for?: number }[] {
+): { name: string; at: number; fault: Drawn; optional: true; for?: number }[] {
   const steps = Array.from({ length: random.between(1, stepsMax) }, (_, i) => {
     const kind = random.pick(kinds)
     const at = random.below(Math.floor(durationMs * 0.8))
@@ -154,6 +163,7 @@ export function randomSteps<Kind extends string, Drawn extends { readonly type: 
       name: `${i + 1}-${kind}`,
       at,
       fault,
+      optional: true as const,
       ...(lasts ? { for: random.between(forMsMin, Math.max(forMsMin + 1, durationMs - at)) } : {}),
     }
   })

@@ -1,9 +1,9 @@
 /** Generates a plan of pod and network faults for the workloads of one namespace on a live cluster. */
 import type { LabelSelector } from '../../api/meta/object.js'
-import type { Pod } from '../../api/types/core-v1.js'
+import type { Pod, Service } from '../../api/types/core-v1.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
-import { daemonSets, deployments, keyOf, statefulSets } from '../../client/resources.js'
+import { daemonSets, deployments, keyOf, services, statefulSets } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
 import { podsOf } from '../in-cluster.js'
@@ -85,14 +85,19 @@ export async function randomPodPlan(cluster: FaultTarget, base: Plan, namespace:
   const usable = await usableKinds(cluster, base, workloads, skipped)
   if (usable.size === 0) refuse(`no fault can be injected: ${skipped.join('; ')}`)
   const random = createRandom(`pod-plan/${seed}`)
-  const kinds = swarm(random, [...usable.keys()])
   const peers = workloads.filter(({ pods }) => pods.every(({ spec }) => !spec?.hostNetwork))
-  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin }, kinds, (kind) => {
-    const workload = random.pick(usable.get(kind) ?? [])
-    return { ...generators[kind]({ random, workload, peers }), ...onePodOf(workload, random) }
-  })
-  const plan = parsePlan({ ...base, steps })
-  return { plan: { ...plan, steps: tolerable(plan.steps) }, skipped }
+  // Unless the plan makes traffic of its own, only a kill is sure to act.
+  const makesTraffic = Boolean(base.clients) || base.probes.some(({ phases }) => phases.includes('during'))
+  const needsKill = !makesTraffic && killers.some((kind) => usable.has(kind as Kind))
+  for (;;) {
+    const steps = randomSteps(random, { durationMs, stepsMax, forMsMin }, swarm(random, [...usable.keys()]), (kind) => {
+      const workload = random.pick(usable.get(kind) ?? [])
+      return { ...generators[kind]({ random, workload, peers }), ...onePodOf(workload, random) }
+    })
+    if (needsKill && !steps.some(({ fault }) => killers.includes(fault.type))) continue
+    const plan = parsePlan({ ...base, steps })
+    return { plan: { ...plan, steps: tolerable(plan.steps) }, skipped }
+  }
 }
 
 /** A StatefulSet's pod is named, so that a step hits the same member when the other steps are removed. */
@@ -132,20 +137,34 @@ async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload
   const checks = base.probes.flatMap(({ phases, check }) => (phases.includes('during') ? [check] : []))
   const refs = [...(base.clients ?? []), ...checks].flatMap((user) => ('pod' in user ? user.pod : 'from' in user && user.from) || [])
   const needed = new Set((await Promise.all(refs.map((ref) => podsOf(cluster, ref)))).flat().map(keyOf))
+  const { items: exposed } = await clientOf(cluster).list(services, { namespace: workloads[0]?.pods[0]?.metadata.namespace ?? '' })
   const usable = new Map<Kind, Workload[]>()
   const refused = new Map<string, Set<Kind>>()
   for (const kind of Object.keys(generators) as Kind[])
     for (const workload of workloads) {
       const example = generators[kind]({ random: createRandom(0), workload, peers: [] })
+      const isNeeded = workload.pods.some((pod) => needed.has(keyOf(pod)))
+      const isSilent = !killers.includes(kind) && !isNeeded && !workload.pods.some((pod) => mayHaveTraffic(pod, exposed))
+      const silence = isSilent && `${workload.name} has no Service, container port or network probe, so it may have no traffic`
       const refusal =
-        killers.includes(kind) && workload.pods.some((pod) => needed.has(keyOf(pod)))
+        killers.includes(kind) && isNeeded
           ? `${workload.name} runs a client or a probe`
-          : await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }) as PodFault)
+          : ((await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }) as PodFault)) ?? silence)
       if (refusal) refused.set(refusal, (refused.get(refusal) ?? new Set<Kind>()).add(kind))
       else usable.set(kind, [...(usable.get(kind) ?? []), workload])
     }
   for (const [refusal, kinds] of refused) skipped.push(`${[...kinds].join(', ')}: ${refusal}`)
   return usable
+}
+
+function mayHaveTraffic({ metadata: { labels = {} }, spec }: Pod, all: readonly Service[]): boolean {
+  const containers = spec?.containers ?? []
+  const probes = containers.flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
+  return (
+    containers.some(({ ports }) => ports?.length) ||
+    probes.some((probe) => probe && !probe.exec) ||
+    all.some(({ spec: own }) => own?.selector && Object.entries(own.selector).every(([key, value]) => labels[key] === value))
+  )
 }
 
 async function refusalOf(cluster: FaultTarget, fault: PodFault): Promise<string | undefined> {

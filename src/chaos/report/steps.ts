@@ -6,7 +6,7 @@ import type { ChaosResult, StepResult } from '../result.js'
 import { count, rowsShown, table } from './parts.js'
 
 /** Such as `12 × packet dropped`. */
-export const describeHits = (type: Fault['type'], hits: number): string => `${hits} × ${faultCatalog[type].hit ?? 'hit'}`
+export const describeHits = (type: Fault['type'], hits: number): string => `${hits} × ${faultCatalog[type].hit}`
 
 function timeInForce({ inForceMs, plannedMs }: Partial<StepResult>): string {
   if (inForceMs === undefined) return ''

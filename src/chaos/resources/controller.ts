@@ -231,6 +231,7 @@ class Controller {
     this.#runs.set(key, run)
     const running = this.#parts.runs.run(target, plan, {
       checks: object.kind === 'ChaosPlan',
+      outlastsReset: object.kind !== 'ChaosPlan',
       signal: run.abort.signal,
       ...(writes ? {} : { workload: false }),
       onEvent: (event) => {

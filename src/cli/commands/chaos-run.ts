@@ -11,7 +11,7 @@ import { describeFault } from '../../chaos/plan/random-plan.js'
 import { reportHtml } from '../../chaos/report/html.js'
 import { reportJunit } from '../../chaos/report/junit.js'
 import { formatSections, reportText } from '../../chaos/report/text.js'
-import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
+import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -57,7 +57,7 @@ export async function run(options: RunOptions, path: string | undefined): Promis
       process.stdout.write(`${formatPlan(plan)}\n`)
       return exitCodes.ok
     }
-    const result = await firstRun(cluster, plan, Boolean(options.random))
+    const result = await cluster.run(plan, { mayIdle: false, onEvent: printProgress })
     await writeReports(options, result)
     if (!options.json) process.stdout.write(`${reportText(result, options.report)}\n`)
     const shrunk = await shrink(options, cluster, result, interrupt)
@@ -107,15 +107,6 @@ async function generate(cluster: PlanCluster, base: Plan, namespace: string): Pr
   for (const line of skipped) note(`Left out: ${line}`)
   note(formatSections({ Seed: [plan.seed], Steps: plan.steps.map(describeStep) }))
   return plan
-}
-
-/** One step of a generated plan may find its pod gone, but a run in which all did has tested nothing. */
-async function firstRun(cluster: PlanCluster, plan: Plan, mayIdle: boolean): Promise<ChaosResult> {
-  const result = await cluster.run(plan, { mayIdle, onEvent: (event) => event.type === 'ended' || printProgress(event) })
-  const isIdle = mayIdle && result.verdict.outcome === 'passed' && result.steps.every(({ hits }) => hits === 0)
-  const verdict: Verdict = isIdle ? { ...result.verdict, outcome: 'inconclusive', reasons: ['no step took effect'] } : result.verdict
-  printProgress({ type: 'ended', atMs: result.lengthMs, verdict })
-  return { ...result, verdict, events: result.events.map((event) => (event.type === 'ended' ? { ...event, verdict } : event)) }
 }
 
 async function writeReports({ report, junit, histories }: RunOptions, result: ChaosResult): Promise<void> {

@@ -1,6 +1,6 @@
 /** The data behind `troupe ps`: the supervision tree, combined with each actor's health report. */
 import { CodedError } from '../../base/errors.js'
-import type { ChildState, Supervisor, TreeNode } from '../../kernel/supervision/supervisor.js'
+import { type ChildState, isAlive, type Supervisor, type TreeNode } from '../../kernel/supervision/supervisor.js'
 
 export interface ActorInfo {
   readonly name: string
@@ -83,13 +83,6 @@ function dormantDetails({ role, name }: TreeNode): unknown {
 
 function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((total, count) => total + count, 0)
-}
-
-/** Whether a kill would end something: the actor is starting, running or dormant. */
-export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
-  const holds = (node: TreeNode): boolean =>
-    node.type === 'worker' ? node.name === actor && ['starting', 'running', 'stopping'].includes(node.state) : node.children.some(holds)
-  return supervisor !== undefined && (supervisor.incarnation(actor)?.isReady === true || holds(supervisor.tree()))
 }
 
 /** Resolves with false if the actor was not running. Throws 'NoSuchActor'. */

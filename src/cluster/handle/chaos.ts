@@ -6,11 +6,12 @@
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
-import { ActiveRuns } from '../../chaos/active-runs.js'
-import type { Fault } from '../../chaos/catalog.js'
+import type { ActiveRuns } from '../../chaos/active-runs.js'
+import { type Fault, faultCatalog } from '../../chaos/catalog.js'
 import type { ActorEvent, FaultTarget, NodeControl, PodAccess } from '../../chaos/fault-target.js'
+import { Injections } from '../../chaos/injections.js'
 import { type ClusterMonitor, monitorCluster, type StoreReader } from '../../chaos/live-checks.js'
-import { Injections, type RunOptions } from '../../chaos/nemesis.js'
+import type { RunOptions } from '../../chaos/nemesis.js'
 import { checkFault } from '../../chaos/plan/check-plan.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
@@ -25,9 +26,8 @@ import type { TargetActor } from '../../chaos/vocabulary.js'
 import type { Transport } from '../../client/transport.js'
 import type { Context } from '../../kernel/context.js'
 import type { FaultHost } from '../../kernel/host.js'
-import type { SupervisionEvent, Supervisor, TreeNode } from '../../kernel/supervision/supervisor.js'
+import { isAlive, type SupervisionEvent, type Supervisor, type TreeNode } from '../../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../../store/protocol.js'
-import { isAlive } from './actor-info.js'
 import { measureSlowdown } from './drivers/slowdown.js'
 import { createEventStream } from './event-stream.js'
 import { createStoreReader } from './store-reader.js'
@@ -38,6 +38,13 @@ export interface ChaosRun extends AsyncIterable<ChaosEvent> {
   readonly result: Promise<ChaosResult>
 }
 
+export interface InjectedFault {
+  readonly id: string
+  readonly actors: readonly string[]
+  /** Resolves with how often the fault has taken effect so far. For a one-time fault, it waits for the final count. */
+  hits(): Promise<number>
+}
+
 export interface ClusterChaos {
   /**
    * Runs a plan, given as an object or as YAML text. Throws code 'InvalidPlan' if it does not parse. A client writes during the run, unless
@@ -45,12 +52,12 @@ export interface ClusterChaos {
    */
   run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
   /**
-   * Replaces the plan's steps with pod and network faults for the workloads of a namespace, drawn from its seed. Run the result with
-   * `mayIdle`, because a step can find its pod gone. Rejects with code 'InvalidPlan'.
+   * Replaces the plan's steps with pod and network faults for the workloads of a namespace, drawn from its seed. Its steps are
+   * optional, because one can find its pod gone. Rejects with code 'InvalidPlan'.
    */
   randomPlan(plan: PlanInput | string | Unchecked, namespace: string): Promise<GeneratedPlan>
   /** Injects one fault. A lasting fault stays active until heal(). Rejects with code 'InvalidPlan'. */
-  inject(fault: FaultInput | Unchecked): Promise<{ readonly id: string; readonly actors: readonly string[] }>
+  inject(fault: FaultInput | Unchecked): Promise<InjectedFault>
   /** Ends an injected fault, and resolves with how often it took effect. Rejects with code 'NoSuchFault'. */
   heal(id: string): Promise<number>
   /**
@@ -172,10 +179,10 @@ export function createClusterChaos(
   context: () => Context | undefined,
   random: Random,
   healed: HealedRecord,
+  runs: ActiveRuns,
 ): ClusterChaos {
   let injections: Injections | undefined
   let controller: ChaosController | undefined
-  const runs = new ActiveRuns()
   const running = (): ThreadTarget => {
     const found = currentTarget()
     if (!found) throw new CodedError('NotRunning', 'Cannot inject faults: the cluster is not running')
@@ -201,8 +208,12 @@ export function createClusterChaos(
       await checkNodes(running(), fault, 'fault')
       checkFault(fault, 'threads', running().actors())
       injections ??= new Injections(running(), random)
-      const { id, actors } = await injections.add(fault)
-      return { id, actors }
+      const injection = await injections.add(fault)
+      return {
+        id: injection.id,
+        actors: injection.actors,
+        hits: () => (faultCatalog[fault.type].lasts ? injection.measure() : injection.heal()),
+      }
     },
     heal: async (id) => {
       injections ??= new Injections(running(), random)

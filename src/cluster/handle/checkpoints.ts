@@ -94,15 +94,17 @@ export class Checkpoints {
       async (signal) => {
         const saved = checkpoint === undefined ? this.#initial : this.#saved.get(checkpoint)
         if (!saved) throw new CodedError('InvalidOption', "the argument is not a result of this cluster's checkpoint()")
-        await this.#reset({ saved, progress, signal })
+        progress.step = 'healing faults'
+        await this.#faults.healAllBut(saved.faults)
+        progress.step = 'ending chaos plans'
+        await this.#cluster.chaosRuns.aroundReset(() => this.#reset({ saved, progress, signal }))
       },
     )
   }
 
   async #reset(reset: Reset): Promise<void> {
     const { saved, progress, signal } = reset
-    progress.step = 'healing faults'
-    await this.#faults.healAllBut(saved.faults)
+    signal.throwIfAborted()
     progress.step = 'restoring nodes'
     const rebooted = await this.#pool.stopOthers(saved.nodes)
     progress.step = 'writing to the store'

@@ -33,7 +33,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const connection = new Connection(cluster)
   const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
   const pool = new NodePool(cluster)
-  const faults = new InjectedFaults(cluster.chaos)
+  const faults = new InjectedFaults(cluster.chaos, connection.mapper)
   const checkpoints = new Checkpoints(cluster, connection, keyspace, pool, faults)
   const settled = (signal: AbortSignal) => settle(connection, supervisor, keyspace, signal)
   const clock = createClusterClock(connection, cluster.host, settled)

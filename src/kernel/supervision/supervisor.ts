@@ -91,6 +91,13 @@ export function createSupervisor(
   }
 }
 
+/** Whether a kill would end something: the actor is starting, running or dormant. */
+export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
+  const holds = (node: TreeNode): boolean =>
+    node.type === 'worker' ? node.name === actor && ['starting', 'running', 'stopping'].includes(node.state) : node.children.some(holds)
+  return supervisor !== undefined && (supervisor.incarnation(actor)?.isReady === true || holds(supervisor.tree()))
+}
+
 /** Wraps a FaultHost so that injecting a fault into a dormant worker activates it first. */
 export function activatingFaults(faults: FaultHost, supervisor: Supervisor): FaultHost {
   /** Activations in progress. heal() waits for them, so that it cannot overtake its fault. */
@@ -107,6 +114,7 @@ export function activatingFaults(faults: FaultHost, supervisor: Supervisor): Fau
       await activations.get(name)
       return faults.heal(name, id)
     },
+    hitsOf: faults.hitsOf,
     faultsOf: faults.faultsOf,
     onFaultHit: (listener) => faults.onFaultHit(listener),
   }

@@ -23,6 +23,7 @@ export interface Control {
   metrics(): string
   fault(spec: FaultSpec): void
   heal(id: string): number
+  hits(id: string): number
   setClockOffset(offset: ClockOffset): void
 }
 
@@ -37,6 +38,7 @@ export function serveControl(port: MessagePort, control: Control): void {
     metrics: () => control.metrics(),
     fault: (spec: FaultSpec) => control.fault(spec),
     heal: (id: string) => control.heal(id),
+    hits: (id: string) => control.hits(id),
     setClockOffset: (offset: ClockOffset) => control.setClockOffset(offset),
   })
   expose(facade, nodeEndpoint(port))
@@ -51,6 +53,7 @@ export interface ControlClient {
   /** Resolves when the fault is active. Rejects if the thread exits or stops responding first, which a fatal fault may cause. */
   fault(spec: FaultSpec): Promise<void>
   heal(id: string): Promise<number>
+  hits(id: string): Promise<number>
   setClockOffset(offset: ClockOffset): Promise<void>
   release(): void
 }
@@ -87,6 +90,7 @@ export function connectControl(port: MessagePort, name: string, exit: Promise<un
     metrics: () => withDeadline(remote.metrics()),
     fault: (spec) => withDeadline(remote.fault(spec)),
     heal: (id) => withDeadline(remote.heal(id)),
+    hits: (id) => withDeadline(remote.hits(id)),
     setClockOffset: (offset) => withDeadline(remote.setClockOffset(offset)),
     // comlink holds the port until its proxy is collected, and an unanswered call's listener on the port holds the proxy.
     release: () => port.removeAllListeners().close(),

@@ -145,6 +145,7 @@ class WorkerActor {
       metrics: () => this.#actor?.metrics() ?? '',
       fault: (spec) => this.#actor?.fault(spec),
       heal: (id) => this.#actor?.heal(id) ?? 0,
+      hits: (id) => this.#actor?.hits(id) ?? 0,
       setClockOffset: (offset) => {
         this.#clockOffset = offset
         this.#actor?.setClockOffset(offset)

@@ -75,6 +75,7 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
     record: (options) => intake.begin(options),
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
+    hitsOf: faults.hitsOf,
     faultsOf: (name) => faults.of(name),
     onFaultHit: (listener) => faults.onFaultHit(listener),
     ...actorMonitor,

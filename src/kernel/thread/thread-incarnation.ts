@@ -306,6 +306,9 @@ export class ThreadIncarnation implements Incarnation, Member {
     this.#services.intake.fault(this.address, `over: ${id}`)
     return this.#control.heal(id)
   }
+  hits(id: string): Promise<number> {
+    return this.#control.hits(id)
+  }
   setClockOffset(offset: ClockOffset) {
     return this.#control.setClockOffset(offset)
   }

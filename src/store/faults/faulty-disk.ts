@@ -73,7 +73,7 @@ class FaultyDisk implements Disk {
 
   async slow(call: 'read' | 'write' | 'sync'): Promise<void> {
     for (const spec of this.#specs) {
-      if (spec.type !== 'slow' || !spec.calls.includes(call)) continue
+      if (spec.type !== 'slow' || !spec.calls.includes(call) || spec.delayMs + spec.jitterMs === 0) continue
       this.hit(spec)
       await sleep(this.#clock, spec.delayMs + this.#random.float() * spec.jitterMs)
     }
