@@ -45,6 +45,15 @@ t.test('a Paxos that sends no message passes no test', { timeout }, async (t) =>
       )
 })
 
+t.test('quick retries without a result fail long before the deadline', async (t) => {
+  const { counterexample } = await firstFailure(
+    labs[0].tests,
+    solutionOf('exactly-once').replace('every(200', 'every(50').replace('finish(reply.text)', ';'),
+  )
+  t.match(counterexample.verdict.message, 'within 10 virtual seconds and 100 messages')
+  t.ok(counterexample.at < 11_000)
+})
+
 t.test('a student copies, edits and grades', { timeout }, async (t) => {
   const cwd = t.testdir()
   const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))

@@ -13,7 +13,7 @@ let copies = 0
 export async function firstFailure(tests: readonly LabTest[], code: string): Promise<(TestResult & { test: string }) | undefined> {
   const load = () => import(`data:text/javascript,${encodeURIComponent(`${code}\n// ${copies++}`)}`)
   for (const test of tests) {
-    const result = await runTest(test, load, { turn: nextTurn, rejectionScope, shrinks: false })
+    const result = await runTest(test, load, { turn: nextTurn, rejectionScope, shrinkStepsMax: 0 })
     if (result.outcome !== 'passed') return { test: test.name, ...result }
   }
   return undefined

@@ -1,6 +1,7 @@
 /** The grader of docs/study/labs/exactly-once.md. */
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget } from '../../user-actors/types.js'
+import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, castOnly, type Lab, type LabTest, outage, requests } from './lab.js'
 
@@ -10,7 +11,10 @@ const test = (name: string, seeds: number, faults: FaultBudget, work: Readonly<R
   points: 20,
   seeds,
   system: ({ client, server }) => ({
-    root: supervisor({ server: castOnly(server), ...Object.fromEntries(Object.keys(work).map((one) => [one, castOnly(client)])) }),
+    root: supervisor({
+      server: castOnly(server),
+      ...Object.fromEntries(Object.keys(work).map((one) => [one, castOnly(withDeadline(client, 'request'))])),
+    }),
     faults: { ...faults, crashable: ['server'] },
     linearizable: appendOnlyText,
     async scenario(system) {

@@ -68,10 +68,13 @@ export async function systemOf(test: LabTest, load: LoadSolution): Promise<Syste
   return { ...defineSystem({ title: test.name, ...system, faults: { ...faults, optional } }), reload: () => systemOf(test, load) }
 }
 
+/** A longer run retries until its deadline. Shrinking it takes long and removes little. */
+const shrinkStepsMax = 400
+
 /** Code that cannot be replayed, as when actors share a variable, fails the test. */
 export async function runTest(test: LabTest, load: LoadSolution, options: CheckOptions): Promise<TestResult> {
   try {
-    return await checkModel(await systemOf(test, load), { ...options, seeds: test.seeds, runner: test.runner })
+    return await checkModel(await systemOf(test, load), { shrinkStepsMax, ...options, seeds: test.seeds, runner: test.runner })
   } catch (error) {
     if (codeOf(error) !== 'NotDeterministic') throw error
     return { outcome: 'failed', summary: messageOf(error) }

@@ -46,7 +46,7 @@ export function castOnly(actor: Actor<never> | undefined, options: WorkerOptions
   return worker<unknown>((context, config) => (actor as Actor<unknown>)(restrict(context), config), options)
 }
 
-/** Calls a handler of the student's, and names it if it fails. The deadline allows for pauses that double through several faults. */
+/** Calls a handler of the student's, and names it if it fails. */
 export async function ask(system: System, name: string, method: string, message: unknown, timeoutMs = 60_000): Promise<unknown> {
   try {
     return await system.actor(name).call(method, message, { timeoutMs })

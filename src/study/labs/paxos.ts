@@ -1,6 +1,7 @@
 /** The grader of docs/study/labs/paxos.md. */
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, Heal, System } from '../../user-actors/types.js'
+import { withDeadline } from './deadline.js'
 import { ask, castOnly, type Lab, type LabTest } from './lab.js'
 import { acceptors, hostileMs, proposers, runAgainstPaxos } from './paxos-adversary.js'
 
@@ -64,7 +65,14 @@ const test = (
   system: ({ proposer, acceptor }) => ({
     root: supervisor(
       {
-        ...Object.fromEntries(proposers.map((one, i) => [one, castOnly(proposer, { config: { id: i + 1, proposers: 3, acceptors } })])),
+        ...Object.fromEntries(
+          proposers.map((one, i) => [
+            one,
+            castOnly(withDeadline(proposer, 'propose', 10_000 + (faults.longestMs ?? 0)), {
+              config: { id: i + 1, proposers: 3, acceptors },
+            }),
+          ]),
+        ),
         ...Object.fromEntries(acceptors.map((one) => [one, castOnly(acceptor)])),
       },
       { maxRestarts: 10 + (faults.crashes ?? 0) },

@@ -1,6 +1,7 @@
 /** The grader of docs/study/labs/primary-backup.md. Its scenario is the view service. */
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, System } from '../../user-actors/types.js'
+import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, ask, castOnly, type Lab, type LabTest, outage, requests } from './lab.js'
 
@@ -70,7 +71,7 @@ const test = (name: string, seeds: number, faults: FaultBudget, failover: Failov
   system: ({ client, server }) => ({
     root: supervisor({
       ...Object.fromEntries(servers.map((one) => [one, castOnly(server, { restart: 'temporary' })])),
-      ...Object.fromEntries(clients.map((one) => [one, castOnly(client)])),
+      ...Object.fromEntries(clients.map((one) => [one, castOnly(withDeadline(client, 'request'))])),
     }),
     faults,
     linearizable: appendOnlyText,

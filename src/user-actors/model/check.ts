@@ -19,8 +19,8 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
   readonly schedules?: readonly string[] | undefined
   /** Makes the run of one seed, up to its verdict. Default: random choices. */
   readonly runner?: typeof runAtRandom | undefined
-  /** Whether a failing run is shrunk. Default true. */
-  readonly shrinks?: boolean | undefined
+  /** A failing run with more steps is not shrunk. Default: no limit. */
+  readonly shrinkStepsMax?: number | undefined
   /** Called with the number of runs so far. */
   readonly onProgress?: ((runs: number) => void) | undefined
 }
@@ -60,7 +60,14 @@ function failure(summary: string, evidence: Evidence, counterexample: ModelRun):
 }
 
 export async function checkModel(definition: SystemDefinition, options: CheckOptions): Promise<CheckResult> {
-  const { seeds = seedsDefault, schedules = [], runner = runAtRandom, shrinks = true, onProgress, ...environment } = options
+  const {
+    seeds = seedsDefault,
+    schedules = [],
+    runner = runAtRandom,
+    shrinkStepsMax = Number.POSITIVE_INFINITY,
+    onProgress,
+    ...environment
+  } = options
   const [evidence, runOn] = [new Evidence(definition), new RunOn()]
   let [runs, steps, inconclusive, withFaults, reason] = [0, 0, 0, 0, '']
   // The default order comes first, because a failure there is the easiest to understand.
@@ -72,7 +79,7 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
         ? runner(model, start, own.seed)
         : complete(model, await follow(model, start, parseSchedule(schedule), true)))
       const run = await runOn.from(model, end, steps)
-      if (run.verdict?.outcome === 'failed') return shrinks ? (await shrinkRun(model, run)).position : run
+      if (run.verdict?.outcome === 'failed') return run.steps <= shrinkStepsMax ? (await shrinkRun(model, run)).position : run
       if ((runs < isolation.runs && steps < isolation.steps) || runs % isolation.oneIn === 0) await checkIsolation(model, run)
       return run
     })
@@ -80,7 +87,7 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     steps += position.steps
     onProgress?.(runs)
     if (position.verdict?.outcome === 'failed') {
-      const summary = `Run ${runs} failed. ${shrinks ? 'Shrunk, it' : 'It'} has ${describeSize(position)}.`
+      const summary = `Run ${runs} failed. ${position.steps <= shrinkStepsMax ? 'Shrunk, it' : 'It'} has ${describeSize(position)}.`
       return { ...failure(summary, evidence, await confirm(definition, own, idsTo(position))), runs }
     }
     if (position.world.refused) return { ...conclude(`Stopped in run ${runs}.`, evidence, [unmeasured(position.world.refused)]), runs }
