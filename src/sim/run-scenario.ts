@@ -80,9 +80,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   }
   const onResult = (one: ChaosResult): void => {
     chaos = one
-    // The user chose no particular step of a random plan, so it is enough that one took effect.
-    if (one.verdict.outcome === 'inconclusive' && (options?.plan || one.steps.every(({ hits }) => hits === 0)))
-      for (const reason of one.verdict.reasons) onUnchecked(reason)
+    if (one.verdict.outcome === 'inconclusive') for (const reason of one.verdict.reasons) onUnchecked(reason)
     obligations.push(...stepObligations(one, obligations))
     options?.onResult?.(one)
   }
