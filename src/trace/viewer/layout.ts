@@ -39,7 +39,7 @@ export function sequenceLayoutOf(laneCount: number, width: number, nameChars: nu
  */
 export function narrowLayoutOf(names: readonly string[], width: number): Layout | undefined {
   const room = width - gutter
-  const needed = Math.max(28, ...names.slice(0, -1).map((name) => name.length * 7.5 + 8))
+  const needed = Math.max(28, ...names.slice(0, -1).map((name) => name.length * 9 + 8))
   if (room / names.length >= labelledLaneWidthMin || room - needed * names.length < labelsWidth.min) return undefined
   const laneWidth = Math.max(needed, (room - labelsWidth.preferred) / names.length)
   return {
