@@ -80,8 +80,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   }
   const onResult = (one: ChaosResult): void => {
     chaos = one
-    if (one.verdict.outcome === 'inconclusive') for (const reason of one.verdict.reasons) onUnchecked(reason)
-    obligations.push(...stepObligations(one, obligations))
+    obligations.push(...planObligations(one))
     options?.onResult?.(one)
   }
   const onChecked = (operations: number): void => {
@@ -102,15 +101,13 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   return { result, plan, chaos, judged, assessment, refused }
 }
 
-/** Lists what the steps did that are not `listed` yet. The chaos runner has decided which of them had to act. */
-function stepObligations({ steps }: ChaosResult, listed: readonly Obligation[]): Obligation[] {
-  if (steps.length === 0) return [outOfScope('the faults of a plan: it has no steps')]
-  return steps
-    .filter(({ name }) => !listed.some(({ unmet }) => unmet.includes(`step "${name}"`)))
-    .map(({ name, hits }) => ({
-      measured: hits,
-      met: `step "${name}" (hits: ${hits})`,
-      unmet: `step "${name}" never took effect`,
-      optional: true,
-    }))
+/** Takes over the chaos runner's decision, and its lines about steps and probes. The scenario reports its other checks itself. */
+function planObligations({ steps, verdict, checked = [], notChecked = [] }: ChaosResult): Obligation[] {
+  const isOfPlan = (line: string): boolean => /^(step|probe) "/.test(line)
+  return [
+    ...(verdict.outcome === 'inconclusive' ? verdict.reasons.map(unmeasured) : []),
+    ...checked.filter(isOfPlan).map((met) => ({ measured: 1, met, unmet: met })),
+    ...notChecked.filter(isOfPlan).map(outOfScope),
+    ...(steps.length === 0 ? [outOfScope('the faults of a plan: it has no steps')] : []),
+  ]
 }
