@@ -28,7 +28,7 @@ export interface ActorEvent {
   readonly reason?: string
 }
 
-export type Undo = () => Promise<unknown>
+type Undo = () => Promise<unknown>
 
 export interface ProgramOptions {
   /** Kills the program. */

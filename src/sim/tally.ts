@@ -42,7 +42,7 @@ const reasonsMax = 10
 /** Code outside the simulator's control was not tested, and no other run makes up for that. */
 const escapedSimulation = (reason: string): boolean => / started a real timer|a seed cannot replay/.test(reason)
 
-/** Counts the runs of a search. Runs are samples, and a fault need not act in each, so a group needs only one conclusive run. */
+/** Counts the runs of a search. Runs are samples, and a fault need not act in each, so a search needs only one conclusive run. */
 export class Tally {
   readonly groups = new Map<string, Record<Assessment['outcome'] | 'runs', number>>()
   readonly #failures: string[] = []
@@ -68,12 +68,13 @@ export class Tally {
 
   /** `bounds` are the obligations of the search itself. */
   assess(bounds: readonly Obligation[] = []): Assessment {
+    const optional = [...this.groups.values()].some(({ passed, failed }) => passed + failed > 0)
     const always = this.#neverChecked ?? []
     const { reasons: _, ...assessment } = decide(this.#failures, [
       ...[...this.groups].flatMap(([group, { runs, passed, failed, inconclusive }]) => {
         const unmet = `${inconclusive} of ${runs} ${group} were inconclusive`
         const met = `${passed} of ${runs} ${group} passed`
-        return [{ measured: passed + failed, met, unmet }, ...(inconclusive > 0 ? [outOfScope(unmet)] : [])]
+        return [{ measured: passed + failed, met, unmet, optional }, ...(inconclusive > 0 ? [outOfScope(unmet)] : [])]
       }),
       ...bounds,
       ...this.#goals.values(),

@@ -9,13 +9,13 @@ const timeout = 900_000
 t.setTimeout(2 * timeout)
 
 async function spawnCases(t, identity, file, env) {
-  const { args, remove } = isolated(identity, new URL(file, import.meta.url), env)
+  const { args, remove } = isolated(identity, file, env)
   t.teardown(remove)
   await t.spawn('unshare', args, { timeout }, 'cases')
 }
 
 t.test('power loss', { skip: missingForOci() || missingForImages(['postgres']) || noKubectl() || loopObstacle(), timeout }, async (t) =>
-  spawnCases(t, 'root', './power-loss-cases.js', { ARCHIVE: await imageArchive('postgres') }),
+  spawnCases(t, 'root', new URL('./power-loss-cases.js', import.meta.url), { ARCHIVE: await imageArchive('postgres') }),
 )
 
 for (const [runtime, identity] of [
@@ -24,5 +24,8 @@ for (const [runtime, identity] of [
   ['process', 'single-uid'],
 ])
   t.test(`memory: ${runtime}, ${identity}`, { skip: missingForOci() || missingForImages([]), timeout }, async (t) =>
-    spawnCases(t, identity, './node-memory-cases.js', { ARCHIVE: await imageArchive('busybox'), RUNTIME: runtime }),
+    spawnCases(t, identity, new URL('./node-memory-cases.js', import.meta.url), {
+      ARCHIVE: await imageArchive('busybox'),
+      RUNTIME: runtime,
+    }),
   )
