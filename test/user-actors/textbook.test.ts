@@ -1,6 +1,6 @@
 /** The default search finds textbook bugs without a tuned scenario, and passes their fixes. */
 import t from 'tap'
-import { check } from '../../src/entry/actors.js'
+import { check, simulate } from '../../src/entry/actors.js'
 import { protocols } from './textbook/protocols.js'
 import { raft } from './textbook/raft.js'
 
@@ -16,3 +16,10 @@ for (const [name, systemWith] of Object.entries(systems))
     const fixed = await check(systemWith(false), { seeds: Math.max(runs, 100) })
     t.equal(fixed.outcome, 'passed', fixed.counterexample?.verdict.message ?? fixed.summary)
   })
+
+t.test('chained outages find a bug that needs two leader changes in many runs', { timeout }, async (t) => {
+  const system = { ...raft(true), faults: { partitions: 2 } }
+  let failures = 0
+  for (let seed = 1; seed <= 100; seed++) failures += Number(!(await simulate(system, { seed })).ok)
+  t.ok(failures >= 8, `${failures} of 100 runs`)
+})

@@ -1,5 +1,6 @@
 /** Measures a system's run without faults, so that random runs can spread their faults over its whole length. */
 
+import { scenarioName } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 import { isBetweenActors } from './choices.js'
 import { type Model, type Position, pathTo, withModel } from './model.js'
@@ -11,6 +12,10 @@ export interface Pace {
   readonly changes: number
   /** The changes that no other actor caused. */
   readonly origins: number
+  /** The changes that the scenario's messages caused. */
+  readonly requests: number
+  /** Whether timers were left at the end, as with heartbeats. */
+  readonly repeats: boolean
 }
 
 const known = new WeakMap<SystemDefinition, Pace>()
@@ -23,11 +28,20 @@ export const isChange = ({ world, previous }: Position): boolean =>
 export const isOrigin = (position: Position): boolean =>
   position.choice !== undefined && !(position.choice.flight && isBetweenActors(position.choice.flight.message)) && isChange(position)
 
+export const isRequest = (position: Position): boolean => position.choice?.flight?.message.from === scenarioName && isChange(position)
+
 /** The same for every seed. */
 export async function paceOf({ definition, options: { turn, signal, rejectionScope } }: Model): Promise<Pace> {
   const measure = async (model: Model): Promise<Pace> => {
-    const path = pathTo(await complete(model, await model.start()))
-    return { steps: path.length, changes: path.filter(isChange).length, origins: path.filter(isOrigin).length }
+    const end = await complete(model, await model.start())
+    const path = pathTo(end)
+    return {
+      steps: path.length,
+      changes: path.filter(isChange).length,
+      origins: path.filter(isOrigin).length,
+      requests: path.filter(isRequest).length,
+      repeats: end.beyond !== undefined,
+    }
   }
   // An invariant may keep a history, which must not include this run.
   const pace =

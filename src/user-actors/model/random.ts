@@ -5,8 +5,9 @@
 
 import { createRandom, type Random } from '../../base/random.js'
 import { checkSignal } from '../definition.js'
-import { type Choice, isBetweenActors } from './choices.js'
+import type { Choice } from './choices.js'
 import type { Model, Position } from './model.js'
+import { busiest, endsOutage, hitting, isOutage, OutageChain } from './outages.js'
 import { isChange, isOrigin, type Pace, paceOf } from './pace.js'
 import { type Budget, type FaultKind, faultKinds } from './protocol.js'
 
@@ -17,45 +18,54 @@ const fairness = 0.02
 const stepsTypical = 40
 /** At those rates, most runs that are shorter than this would have no fault. */
 const stepsFew = 8
-/** The number of recent messages that show which actor is the busiest. */
-const recentMessages = 12
+/** The share of runs with a chain of outages, in a long system with repeating timers. */
+const chainShare = 0.5
 
 export async function runAtRandom(model: Model, from: Position, seed: string): Promise<Position> {
   const random = createRandom(`model/${seed}`)
   const hasFaults = faultKinds.some((kind) => from.world.budget[kind] > 0)
-  const faults = hasFaults ? new FaultPicker(from.world.budget, await paceOf(model), random) : undefined
-  const isHeld = holds(random)
+  const pace = hasFaults ? await paceOf(model) : undefined
+  const chain = pace && suitsChain(from, pace) && random.fork('chain').chance(chainShare) ? new OutageChain(model, pace, random) : undefined
+  const faults = pace && !chain ? new FaultPicker(from.world.budget, pace, random) : undefined
+  const isHeld = holds(random, chain)
   const restartsAtOnce = random.chance(0.7)
   const priorityOf = priorities(random)
   const choose = (position: Position): Choice => {
     const free = position.choices.filter(({ cost }) => !cost)
     const released = free.filter((choice) => !isHeld(choice, position))
-    const open = released.length > 0 ? released : free
+    const allowed = chain ? released.filter((choice) => !chain.withholds(choice)) : released
+    const open = [allowed, released].find(({ length }) => length > 0) ?? free
     if (restartsAtOnce && open[0]?.type === 'restart') return open[0]
     return faults?.pick(position) ?? (random.chance(fairness) ? random.pick(open) : highest(open, priorityOf))
   }
   let position = from
   while (!position.verdict) {
     checkSignal(model.options.signal)
-    const next = await model.take(position, choose(position))
+    const choice = choose(position)
+    const next = await model.take(position, chain?.insteadOf(choice, position) ?? choice)
     const cuts = !next.verdict && faults?.interrupts(next) ? model.interruptions(next) : []
     position = cuts.length > 0 ? await model.take(position, random.pick(cuts)) : next
+    if (chain?.isDue(position)) position = await chain.strike(position)
   }
   return position
 }
 
+const suitsChain = ({ world: { budget } }: Position, { steps, repeats }: Pace): boolean =>
+  repeats && steps > stepsTypical && budget.crashes + budget.partitions > 0
+
 /** Draws a length for each partition, downtime and late message. Returns whether a choice would end one of them before that. */
-function holds(random: Random): (choice: Choice, position: Position) => boolean {
+function holds(random: Random, chain: OutageChain | undefined): (choice: Choice, position: Position) => boolean {
   const chance = random.pick([0, 0.5, 0.9, 1])
+  const drawShare = (): number => {
+    if (chain) return chain.endsOnProgress ? 1 : Math.sqrt(random.float())
+    return random.chance(chance) ? random.pick([random.float() ** 3, random.float(), random.float(), 1]) : 0
+  }
   const ends = new Map<unknown, number>()
   return ({ type, actor, flight }, { world: { now, partition, slots } }) => {
     const restart = type === 'restart' ? slots.find(({ name }) => name === actor)?.restart : undefined
     const fault = type === 'heal' ? partition : flight?.late ? flight : restart
     if (!fault) return false
-    if (!ends.has(fault)) {
-      const share = random.chance(chance) ? random.pick([random.float() ** 3, random.float(), random.float(), 1]) : 0
-      ends.set(fault, now + share * (fault.by - now))
-    }
+    if (!ends.has(fault)) ends.set(fault, now + drawShare() * (fault.by - now))
     return now < (ends.get(fault) as number)
   }
 }
@@ -91,7 +101,7 @@ class FaultPicker {
   pick(position: Position): Choice | undefined {
     const { choices, choice: last, world } = position
     const random = this.#random
-    const follows = (last?.type === 'heal' || last?.type === 'restart') && random.chance(this.#followUp)
+    const follows = endsOutage(last) && random.chance(this.#followUp)
     // Such a run saves its next outage for the end of this one.
     const saves = this.#followUp === 1 && (world.partition || world.slots.some(({ restart }) => restart))
     const weight = this.#weightOf(position)
@@ -100,27 +110,10 @@ class FaultPicker {
     const kind = random.pick(faultKinds.filter((one) => isDrawn(one) && choices.some(({ cost }) => cost === one)))
     if (!kind) return undefined
     const all = choices.filter(({ cost }) => cost === kind)
-    const hitting = (name: string | undefined) => all.filter(({ actor, side }) => (side ? side.includes(name ?? '') : actor === name))
-    if (isOutage(kind) && random.chance(this.#aim)) return random.pick(hitting(busiest(position))) ?? random.pick(all)
+    if (isOutage(kind) && random.chance(this.#aim)) return random.pick(hitting(all, busiest(position))) ?? random.pick(all)
     // Any other actor could as well have crashed after its own last step.
-    return random.pick(kind === 'crashes' && !follows && random.chance(0.85) ? hitting(last?.actor) : all)
+    return random.pick(kind === 'crashes' && !follows && random.chance(0.85) ? hitting(all, last?.actor) : all)
   }
-}
-
-const isOutage = (kind: FaultKind): boolean => kind === 'partitions' || kind === 'crashes'
-
-/** The actor that has lately sent and received the most messages. */
-function busiest(position: Position): string | undefined {
-  const counts = new Map<string, number>()
-  let seen = 0
-  for (let one: Position | undefined = position; one && seen < recentMessages; one = one.previous)
-    for (const event of one.events) {
-      if (!('message' in event) || !isBetweenActors(event.message)) continue
-      const name = event.type === 'sent' ? event.message.from : event.message.to
-      counts.set(name, (counts.get(name) ?? 0) + 1)
-      seen++
-    }
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0]
 }
 
 /** The chance of each fault at each step. One kind can hide another's bug, so the more kinds there are, the more often each is off. */
