@@ -67,7 +67,7 @@ export interface SweepOptions extends Pick<SimulateOptions, 'strategy' | 'signal
 }
 
 export interface CheckOptions extends Pick<RunOptions, 'signal'> {
-  /** The number of random runs. Default 3000. */
+  /** The number of random runs. Default 3000, or fewer if the runs are long. */
   readonly seeds?: number
   /** Visits every state instead. */
   readonly exhaustive?: boolean

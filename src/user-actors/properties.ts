@@ -5,7 +5,7 @@ import { FieldWatch } from './field-watch.js'
 import { parseStored } from './packing.js'
 import { settleMs } from './scenario.js'
 import type { Properties, States, SystemDefinition } from './types.js'
-import { canonical, define, StateCopier, typeOf } from './values.js'
+import { canonical, define, isUnchanged, StateCopier, typeOf } from './values.js'
 
 /** An actor's state at one moment. It shares nothing with the actor. */
 export interface Snapshot {
@@ -14,18 +14,22 @@ export interface Snapshot {
   readonly text: string
   /** Set if it lacks some object's private fields. */
   readonly isPartial: boolean
+  readonly stored: string | undefined
+  /** A second copy, to detect changes. A property may change `values`, as sort() does. */
+  readonly exposed: unknown
 }
 
 /** Combines the stored values with what the actor exposes. Throws a TypeError if that is not an object of data. */
 export function snapshotOf(stored: string | undefined, read?: () => object, previous?: Snapshot): Snapshot {
   const exposed = read ? read() : {}
   if (typeOf(exposed) !== 'Object') throw new TypeError('The argument of expose() must return an object, as in expose(() => ({ count }))')
+  if (previous && stored === previous.stored && isUnchanged(exposed, previous.exposed)) return previous
   const copier = new StateCopier()
   const values = copier.copy(exposed) as States[string]
   const text = `${stored ?? '{}'}${canonical(values)}`
   if (text === previous?.text) return previous
   for (const [key, value] of Object.entries(parseStored(stored))) if (!Object.hasOwn(values, key)) define(values, key, value)
-  return { text, values, isPartial: copier.isPartial }
+  return { text, values, isPartial: copier.isPartial, stored, exposed: copier.copy(exposed) }
 }
 
 export interface Broken {

@@ -3,7 +3,11 @@
 const depthMax = 100
 
 /** The built-in type, such as 'Set'. Unlike instanceof, it works across a test runner's realms. */
-export const typeOf = (value: object): string => (Array.isArray(value) ? 'Array' : Object.prototype.toString.call(value).slice(8, -1))
+export function typeOf(value: object): string {
+  if (Array.isArray(value)) return 'Array'
+  const tag = Object.prototype.toString.call(value)
+  return tag === '[object Object]' ? 'Object' : tag.slice(8, -1)
+}
 
 /** The prototypes that the user's classes add to a built-in type, innermost first. */
 export function classesOf(value: object): object[] {
@@ -29,22 +33,45 @@ export function checkDepth(depth: number): void {
 
 /** A text that is equal for equal values. With `unordered`, the order within a Set or Map does not count. */
 export function canonical(value: unknown, unordered = false, depth = 0): string {
-  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value === 'string') return quoted(value)
   if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, [])
   if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? `${value}n` : String(value)
   checkDepth(depth)
-  const all = (items: unknown): string[] => Array.from(items as unknown[], (item) => canonical(item, unordered, depth + 1))
   const type = typeOf(value)
-  if (type === 'Array' && Object.keys(value).length === (value as unknown[]).length) return `[${all(value)}]`
+  if (type === 'Array' && Object.keys(value).length === (value as unknown[]).length) return `[${textsOf(value, unordered, depth).join()}]`
   if (type === 'Uint8Array' || type === 'ArrayBuffer') return `bytes[${new Uint8Array(value as ArrayBuffer)}]`
   if (type === 'Date') return `Date(${Number(value)})`
-  const fields: string[] = []
-  for (const [key, field] of Object.entries(value))
-    if (field !== undefined) fields.push(`${JSON.stringify(key)}:${canonical(field, unordered, depth + 1)}`)
-  fields.sort()
-  if (type === 'Set' || type === 'Map') return `${type}[${[...(unordered ? all(value).sort() : all(value)), ...fields]}]`
+  let fields = ''
+  for (const key of Object.keys(value).sort()) {
+    const field = (value as Record<string, unknown>)[key]
+    if (field !== undefined) fields += `${fields && ','}${quoted(key)}:${canonical(field, unordered, depth + 1)}`
+  }
+  if (type === 'Set' || type === 'Map') {
+    const items = textsOf(value, unordered, depth)
+    return `${type}[${(unordered ? items.sort() : items).concat(fields || [])}]`
+  }
   if (type === 'Error' || type === 'RegExp') return `${value}{${fields}}`
   return `${type === 'Array' ? `Array(${(value as unknown[]).length})` : (classesOf(value)[0]?.constructor.name ?? '')}{${fields}}`
+}
+
+const quoted = (text: string): string => (/^\w*$/.test(text) ? `"${text}"` : JSON.stringify(text))
+
+function textsOf(items: object, unordered: boolean, depth: number): string[] {
+  const texts: string[] = []
+  for (const item of items as unknown[]) texts.push(canonical(item, unordered, depth + 1))
+  return texts
+}
+
+/** A quick test that a value still equals its copy. It knows only plain objects, arrays, Sets and Maps, and is false for other objects. */
+export function isUnchanged(value: unknown, copy: unknown): boolean {
+  if (typeof value !== 'object' || value === null || typeof copy !== 'object' || copy === null) return Object.is(value, copy)
+  const prototype = Object.getPrototypeOf(value)
+  if (prototype !== Object.getPrototypeOf(copy)) return false
+  if (prototype === Set.prototype || prototype === Map.prototype) {
+    if (!isUnchanged([...(value as unknown[])], [...(copy as unknown[])])) return false
+  } else if (prototype !== Object.prototype && prototype !== Array.prototype) return false
+  const [keys, before] = [Object.getOwnPropertyNames(value), Object.getOwnPropertyNames(copy)]
+  return keys.length === before.length && keys.every((key, i) => key === before[i] && isUnchanged(value[key as never], copy[key as never]))
 }
 
 /** Copies an actor's state for its properties. An instance keeps its class, and its getters keep the values that they have now. */

@@ -13,7 +13,7 @@ import { complete, follow, parseSchedule } from './runs.js'
 import { faultCount, shrinkRun } from './shrink.js'
 
 export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 'rejectionScope'> {
-  /** The number of random runs. Default 3000. */
+  /** The number of random runs. Default 3000, or fewer if the runs are long. */
   readonly seeds?: number | undefined
   /** Schedules to try first. Their steps that the system does not offer are skipped. */
   readonly schedules?: readonly string[] | undefined
@@ -26,6 +26,8 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
 }
 
 const seedsDefault = 3_000
+/** Without `seeds`, a search also ends when it has reached both of these. */
+const enough = { runs: 500, steps: 1_000_000 }
 /** Checking isolation replays a run three times. It is done for the first runs, up to a number of steps, and then for a sample. */
 const isolation = { runs: 30, steps: 3_000, oneIn: 40 }
 
@@ -92,10 +94,13 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     }
     if (position.world.refused) return { ...conclude(`Stopped in run ${runs}.`, evidence, [unmeasured(position.world.refused)]), runs }
     if (faultCount(position) > 0) withFaults++
-    if (position.verdict?.outcome !== 'inconclusive') continue
-    reason ||= position.verdict.message
-    // Each of these takes as long as hundreds of ordinary runs.
-    if (++inconclusive === runs && runs >= 10) break
+    if (position.verdict?.outcome === 'inconclusive') {
+      inconclusive++
+      reason ||= position.verdict.message
+    }
+    // An inconclusive run can take as long as hundreds of ordinary ones.
+    if (inconclusive === runs && runs >= 10) break
+    if (options.seeds === undefined && runs >= enough.runs && steps >= enough.steps) break
   }
   const sample = `${counted(runs, 'run')} with ${describeBudget(definition.faults)}${faultKinds.some((kind) => definition.faults?.[kind]) ? `; ${withFaults} had a fault` : ''}`
   const obligations = [

@@ -28,7 +28,8 @@ export function createMessage({ type, from, to, method, id, incarnation }: Heade
   const link = `${from}${type === 'monitor' ? '>>' : '>'}${to}`
   const word = /^[\w-]*$/.test(method) ? method : method.replace(/[^\w-]/g, (one) => `%${one.charCodeAt(0).toString(16)}`)
   const label = `${link}:${word}${type === 'result' || type === 'failure' ? '.reply' : ''}`
-  const key = `${label} ${type} ${id} ${incarnation} ${canonical(payloadOf({ frame }))}`
+  // Other values are packed already, so decoding would not change them.
+  const key = `${label} ${type} ${id} ${incarnation} ${canonical(type === 'failure' ? payloadOf({ frame }) : value)}`
   return { type, from, to, method, id, incarnation, frame, key, link, label }
 }
 
