@@ -42,7 +42,11 @@ function wrap(path: string, onUse: (call: string) => void): (() => void) | undef
     },
   })
   Reflect.set(owner, key, wrapper)
+  // This keeps `date.constructor === Date` true.
+  const prototype = original.prototype?.constructor === original ? original.prototype : {}
+  Reflect.set(prototype, 'constructor', wrapper)
   return () => {
+    Reflect.set(prototype, 'constructor', original)
     // A test's fake timers may have replaced it since.
     if (owner[key] !== wrapper) return
     if (isOwn) owner[key] = original

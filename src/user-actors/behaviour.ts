@@ -107,7 +107,8 @@ function createActorContext(
 ): ActorContext {
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
     checkUsage(() => check(`${kind}(): ms`, ms, atLeast(minMs)))
-    return (context.clockFor?.(run) ?? context.clock)[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
+    const own = (context.clockFor?.(run) ?? context.clock)[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
+    return { cancel: () => own.cancel() }
   }
   return {
     ...createEnvironment(context, names),

@@ -9,19 +9,22 @@ type Property = Properties[string]
 /** The language and Node look for these on any object. */
 const probed = new Set(['toJSON', 'then', 'href'])
 
-/** The names in a function's source, outside its quotes. */
-const namesIn = (code: Property): string[] =>
-  String(code)
-    .replace(/'[^'\n]*'|"[^"\n]*"/g, '')
-    .match(/[a-z_$][\w$]*/gi) ?? []
+/** A function's source without its quotes and comments. */
+const codeOf = (property: Property): string => String(property).replace(/'[^'\n]*'|"[^"\n]*"|\/\/.*|\/\*[\s\S]*?\*\//g, '')
+
+const anyName = /[a-z_$][\w$]*/gi
+const afterDot = /(?<=(?<!\.)\.)[a-z_$][\w$]*/gi
+const inPattern = /(?<=[{,]\s*)[a-z_$][\w$]*(?=\s*[,}:=])/gi
 
 const isCollection = (type: string): boolean => type === 'Set' || type === 'Map'
 
 export class FieldWatch {
   /** Each actor's source. Actors with the same source are taken to have the same fields. */
   readonly #sources: ReadonlyMap<string, string>
-  /** The names that the properties spell out. Any other key is computed, as in `votes[name]`, and may well be absent. */
+  /** The names that the properties spell out. */
   readonly #spelled: ReadonlySet<string>
+  /** Those that they use as nested fields. Any other key is computed, as in `votes[name]`, and may well be absent. */
+  readonly #members: ReadonlySet<string>
   readonly #fields = new Map<string, Set<string>>()
   readonly #nested = new Set<string>()
   /** The subject of each missed read, and whether the actor has code to store that field. */
@@ -32,7 +35,9 @@ export class FieldWatch {
 
   constructor(definition: SystemDefinition, properties: readonly Property[]) {
     this.#sources = new Map([...workersOf(definition)].map(([name, { actor }]) => [name, String(actor)]))
-    this.#spelled = new Set(properties.flatMap(namesIn))
+    const matches = (pattern: RegExp): string[] => properties.flatMap((property) => codeOf(property).match(pattern) ?? [])
+    this.#spelled = new Set(matches(anyName))
+    this.#members = new Set([...matches(afterDot), ...matches(inPattern).filter((name) => !this.#sources.has(name))])
   }
 
   /** Records which fields exist. */
@@ -99,14 +104,14 @@ export class FieldWatch {
     if (Array.isArray(value) || isCollection(typeOf(value))) for (const item of value as unknown[]) this.#seeNested(item)
     else
       for (const [key, item] of Object.entries(value)) {
-        if (this.#spelled.has(key)) this.#nested.add(key)
+        if (this.#members.has(key)) this.#nested.add(key)
         this.#seeNested(item)
       }
   }
 
   #miss(key: string, type: string, actor: string | undefined): void {
     if (actor === undefined) {
-      if (this.#spelled.has(key)) this.#missed.set(type === 'Object' ? `the nested field "${key}"` : `${type}.${key}`, false)
+      if (this.#members.has(key)) this.#missed.set(type === 'Object' ? `the nested field "${key}"` : `${type}.${key}`, false)
     } else if (this.#isField(key) && !this.#fields.get(actor)?.has(key)) {
       const subject = this.#subject(key, this.#listsActors ? undefined : actor)
       const isStorable = [`.set('${key}'`, `.set("${key}"`].some((call) => this.#sources.get(actor)?.includes(call))

@@ -25,7 +25,7 @@ export function pack(root: unknown, format: 'msgpack' | 'json'): unknown {
     path.pop()
     return packed
   }
-  const list = (items: unknown): unknown[] => Array.from(items as unknown[], (item, i) => field(String(i), item))
+  const list = (items: unknown): unknown[] => [...(items as unknown[])].map((item, i) => field(String(i), item))
   function packPrimitive(value: unknown): unknown {
     if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, path.slice(1))
     if (typeof value === 'bigint') return { $BigInt: String(value) }
@@ -39,14 +39,18 @@ export function pack(root: unknown, format: 'msgpack' | 'json'): unknown {
     if (type === 'Error') return { $Error: packObject({ ...value, name: (value as Error).name, message: (value as Error).message }) }
     if ('toJSON' in value && typeof value.toJSON === 'function') return field('toJSON()', value.toJSON())
     // A handler such as `() => after(10, run)` returns its timer by accident.
-    if (!isJson && 'cancel' in value && typeof value.cancel === 'function') return {}
+    if (!isJson && 'cancel' in value && typeof value.cancel === 'function' && Object.keys(value).length === 1) return {}
     if (type !== 'Object' && type !== 'Array' && type !== 'Set' && type !== 'Map') throw refusal(`a ${type}`, path.slice(1))
     checkClass(value, path)
     if (type !== 'Object') return type === 'Array' ? list(value) : { [`$${type}`]: list(value) }
-    const entries = Object.entries(value).filter(([, item]) => !isJson || item !== undefined)
-    if (entries.some(([key]) => revivers.has(key) || key === '__proto__')) return { $Object: list(entries) }
+    const keys = Object.keys(value)
+    if (keys.some((key) => revivers.has(key) || key === '__proto__'))
+      return { $Object: list(Object.entries(value).filter(([, item]) => !isJson || item !== undefined)) }
     const packed: Record<string, unknown> = {}
-    for (const [key, item] of entries) packed[key] = field(key, item)
+    for (const key of keys) {
+      const item = value[key as never]
+      if (!isJson || item !== undefined) packed[key] = field(key, item)
+    }
     return packed
   }
   return field('', root)
@@ -61,7 +65,8 @@ export function unpack(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
   if (Array.isArray(value)) return value.map(unpack)
   const unpacked: Record<string, unknown> = {}
-  for (const [key, item] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
+    const item = value[key as never]
     const revive = revivers.get(key)
     if (revive) return revive(unpack(item) as never)
     unpacked[key] = unpack(item)

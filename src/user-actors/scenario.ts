@@ -22,7 +22,12 @@ import type { Environment, System, SystemDefinition } from './types.js'
 /** What the scenario's `system` acts on. */
 export interface SystemHost {
   readonly seed: string
-  readonly supervisor: { kill(name: string, why: string): unknown; restart(name: string): Promise<unknown> }
+  readonly supervisor: {
+    kill(name: string, why: string): unknown
+    restart(name: string): Promise<unknown>
+    /** Absent in the model checker, which measures kills itself. */
+    readonly incarnation?: Supervisor['incarnation']
+  }
   readonly faults: FaultHost
   /** The numbers of the scenario's faults to leave out. The first fault is 1. */
   readonly skip?: readonly number[] | undefined
@@ -88,11 +93,13 @@ export async function runScenario(definition: SystemDefinition, host: ScenarioHo
 
 interface Progress {
   readonly faults: FaultLog
+  /** For each actor that the scenario killed, how often it ended by a kill. */
+  readonly kills: Map<string, number>
   /** The until() calls that have not ended. */
   readonly waits: Set<{ readonly what: string }>
 }
 
-export const createProgress = (): Progress => ({ faults: { injected: new Map(), heals: [] }, waits: new Set() })
+export const createProgress = (): Progress => ({ faults: { injected: new Map(), heals: [] }, kills: new Map(), waits: new Set() })
 
 /** Runs the user's scenario, and checks the operations that it recorded. */
 export async function playScenario(
@@ -117,9 +124,9 @@ async function settle(clock: Clock, { heals }: FaultLog, unmet: () => string | u
   }
 }
 
-function reportUnfinished({ faults, waits }: Progress, host: ScenarioHost): void {
+function reportUnfinished({ faults, kills, waits }: Progress, host: ScenarioHost): void {
   for (const { what } of waits) host.warn(`The scenario returned while it was waiting until ${what}. Is an await missing?`)
-  const hitsOf = new Map<string, number>()
+  const hitsOf = new Map([...kills].map(([name, hits]) => [`kill() of ${name}`, hits]))
   for (const { description, hits } of faults.injected.values()) hitsOf.set(description, (hitsOf.get(description) ?? 0) + hits)
   for (const [description, hits] of hitsOf) host.onMeasured(faultObligation(description, hits))
 }
@@ -138,7 +145,7 @@ function createSystem(
   context: WorkerContext,
   names: readonly string[],
   host: SystemHost,
-  { faults, waits }: Progress,
+  { faults, kills, waits }: Progress,
 ): Omit<System, 'record'> {
   const environment = createEnvironment(context, names)
   return {
@@ -155,7 +162,9 @@ function createSystem(
     async kill(name) {
       checkName(name, names)
       host.recordFault(name, 'killed by the scenario')
+      const victim = host.supervisor.incarnation?.(name)
       await host.supervisor.kill(name, 'killed by the scenario')
+      if (victim) kills.set(name, (kills.get(name) ?? 0) + Number((await victim.exit).type === 'killed'))
     },
     async restart(name) {
       checkName(name, names)

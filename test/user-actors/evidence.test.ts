@@ -1,6 +1,6 @@
 /** A search passes only if each fault acted, each timer had its turn and each property saw what it reads. */
 import t from 'tap'
-import { check, simulate, sweep } from '../../src/entry/actors.js'
+import { check, defineSystem, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { faultKinds } from '../../src/user-actors/model/protocol.js'
 import { steppableModel } from '../../src/user-actors/model/session.js'
@@ -48,8 +48,8 @@ for (const [method, [seen, ...args]] of Object.entries(injected))
     t.has(await exhaust(systemOf(actors, { scenario: scenario(go), sometimes: { felt: ({ rx }) => seen.test(rx.log) } })), {
       outcome: 'passed',
     })
-    // The kernel counts a pause as soon as it is in force.
-    for (const faults of method === 'pause' ? [{}] : [{}, undefined])
+    t.has(await simulate(systemOf(actors, { faults: undefined, scenario: scenario(go) })), { outcome: 'passed' })
+    for (const faults of [{}, undefined])
       t.match(await simulate(systemOf(actors, { faults, scenario: scenario(idle) })), {
         outcome: 'inconclusive',
         notChecked: [/never affected/],
@@ -126,6 +126,25 @@ t.test('a timer that never fired is reported', async (t) => {
   t.has(await exhaust(expiring), { outcome: 'passed' }, 'a late timer does not undo `eventually`')
 })
 
+t.test('a short or cancelled timer is no evidence for a long one that the same code sets', async (t) => {
+  const shared = async ({ sleep }, fail) => {
+    sleep(3_600_000).then(fail)
+    for (;;) await sleep(100)
+  }
+  const renewed = ({ after, every }, fail) => [every(100, () => {}), after(3_600_000, fail).cancel(), after(3_600_000, fail)]
+  for (const start of [shared, renewed])
+    t.match(await simulate(timed(start)), { outcome: 'inconclusive', notChecked: [/longer than a run/] })
+  const watchdog = ({ after, every }, fail, timer) => every(100, () => (timer = timer?.cancel() ?? after(3_600_000, fail)))
+  t.has(await simulate(timed(watchdog)), { outcome: 'passed' })
+})
+
+t.test('killing an actor that is down does not pass', async (t) => {
+  const root = supervisor({ tx: worker(({ stop }) => ({ go: stop }), { restart: 'temporary' }) })
+  const scenario = async (system) => [go(system), await system.sleep(50), await system.kill('tx')]
+  for (const faults of [{}, undefined])
+    t.match(await simulate(defineSystem({ root, scenario, faults })), { outcome: 'inconclusive', notChecked: [/found it down/] })
+})
+
 t.test('every search reports an undeclared crash', async (t) => {
   const actors = { tx: () => ({ go: () => Promise.reject(new Error('two leaders')) }) }
   for (const { notChecked } of await searches(systemOf(actors, { scenario: go }))) t.match(notChecked, [/crash of tx: go: two leaders/])
@@ -151,7 +170,7 @@ t.test('an invariant that reads what never exists does not pass', async (t) => {
   const sound = [
     ({ tx }) => !tx.owner && !tx.alarm && tx.done !== false,
     (all) => Object.values(all).every(({ owner }) => !owner),
-    ({ tx }) => ['ann', 'ben'].every((name) => !tx.byName[name]) && !tx.log[5],
+    ({ tx }) => ['ann', 'tx', 'name'].every((name) => !tx.byName[name]) && !tx.log[5],
     ({ tx }) => JSON.stringify(tx) === JSON.stringify(structuredClone(tx)),
   ]
   for (const [run, faults] of [

@@ -7,7 +7,7 @@ import { until } from '../support/until.js'
 import { systemOf } from './textbook/protocols.js'
 
 t.setTimeout(120_000)
-const globals = () => [Date, Date.now, Math.random, performance.now, setImmediate]
+const globals = () => [Date, Date.prototype.constructor, Date.now, Math.random, performance.now, setImmediate]
 const originals = globals()
 const exhaust = (system) => check(system, { exhaustive: true })
 const go = ({ actor }) => actor('a').cast('go')
@@ -87,6 +87,19 @@ for (const [host, faults] of Object.entries({ model: {}, kernel: undefined })) {
     )
     t.has(await of(({ a }) => a.lock instanceof Lock && !a.lock.isWanted()), { outcome: 'passed' })
     t.match(await of(({ a }) => !a.lock.isHeld()), { ok: false, message: 'Lock.isHeld() uses a private field' })
+  })
+
+  t.test(`${host}: a property that changes its copy hides nothing`, async (t) => {
+    const sorter = ({ expose }, list = [2, 1]) => expose(() => ({ list })) ?? { go: () => list.sort() }
+    const invariants = { unsorted: ({ a }) => a.list[0] === 2, short: ({ a }) => a.list.sort().length === 2 }
+    t.has(await run(sorter, { invariants }), { message: 'Invariant "unsorted" does not hold' })
+  })
+
+  t.test(`${host}: replies can be timers, and dates keep their constructor`, async (t) => {
+    const reply = (make) => run((context) => ({ go: () => make(context) }), { scenario: ({ actor }) => actor('a').call('go') })
+    t.has(await reply(({ after, monitor }) => [after(1, () => {}), monitor('a', () => {})]), { outcome: 'passed' })
+    t.match(await reply(() => ({ id: 1, cancel() {} })), { ok: false, message: 'function in "cancel"' })
+    t.has(await reply(() => new Date(0).constructor === Date), { value: true })
   })
 
   t.test(`${host}: real time and randomness are named`, async (t) => {

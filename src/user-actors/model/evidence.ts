@@ -22,6 +22,12 @@ const effects: Readonly<Record<FaultKind, { readonly met: string; readonly unmet
 
 const crashesListedMax = 10
 
+/** A timer is 'abandoned' if a run waited for it up to the limit of steps. */
+type TimerEvent = 'set' | 'fired' | 'cancelled' | 'abandoned'
+
+/** One site, such as a helper function, can set both a heartbeat and an expiry. A timer stands for those up to this many times as long. */
+const similarLength = 10
+
 export class Evidence {
   readonly properties: PropertyWatch
   /** The kinds of fault that had their effect. */
@@ -34,7 +40,7 @@ export class Evidence {
   histories = 0
   readonly #definition: SystemDefinition
   readonly #injected = new Map<string, number>()
-  readonly #timers = new Map<string, Record<'set' | 'fired' | 'cancelled', number>>()
+  readonly #timers = new Map<string, Record<TimerEvent, number> & { readonly longestMs: Partial<Record<TimerEvent, number>> }>()
 
   constructor(definition: SystemDefinition) {
     this.#definition = definition
@@ -46,9 +52,10 @@ export class Evidence {
     this.#injected.set(description, (this.#injected.get(description) ?? 0) + hits)
   }
 
-  timer(site: string, event: 'set' | 'fired' | 'cancelled'): void {
-    const counts = this.#timers.get(site) ?? { set: 0, fired: 0, cancelled: 0 }
+  timer(site: string, event: TimerEvent, ms = 0): void {
+    const counts = this.#timers.get(site) ?? { set: 0, fired: 0, cancelled: 0, abandoned: 0, longestMs: {} }
     counts[event]++
+    counts.longestMs[event] = Math.max(ms, counts.longestMs[event] ?? 0)
     this.#timers.set(site, counts)
   }
 
@@ -84,10 +91,13 @@ export class Evidence {
 
   /** A timeout that is always cancelled in time is listed, but a correct system can have one. */
   #timerObligations(optional: boolean): Obligation[] {
-    return [...this.#timers].flatMap(([site, { fired, cancelled }]) => {
+    return [...this.#timers].flatMap(([site, { fired, cancelled, longestMs }]) => {
       const timer = `Timer ${shorten(site.replace(/\s+/g, ' '), 100)}`
+      const advice = "Shorten it, or add 'timers' to faults.optional"
+      const isTooLong = fired + cancelled > 0 && (longestMs.abandoned ?? 0) > similarLength * (longestMs.fired ?? 0)
       return [
-        { measured: fired + cancelled, unmet: `${timer} was still pending when every run ended`, optional },
+        { measured: fired + cancelled, unmet: `${timer} was still pending when every run ended. ${advice}`, optional },
+        ...(isTooLong ? [{ measured: 0, unmet: `${timer} was once set for longer than a run can last. ${advice}`, optional }] : []),
         ...(fired + cancelled > 0 ? [{ measured: fired, met: `${timer} fired`, unmet: `${timer} never fired`, optional: true }] : []),
       ]
     })

@@ -7,6 +7,7 @@ import { checkSignal } from '../definition.js'
 import { settleMs } from '../scenario.js'
 import type { Choice } from './choices.js'
 import { type Model, type Position, stepsMax } from './model.js'
+import type { Slot } from './world.js'
 
 /** Slow timers get this many steps, however much time that takes. */
 const stepsMin = 100
@@ -14,6 +15,8 @@ const stepsMin = 100
 const allowance = { first: 30_000, share: 0.25 }
 
 export const timersLeft = outOfScope('Timers that keep repeating after the faults end: they ran for a limited time, in one order')
+
+const timersOf = ({ world }: Position): Slot['timers'] => world.slots.flatMap(({ timers }) => timers)
 
 export class RunOn {
   /** Whether some run still had a timer when it was stopped. */
@@ -32,7 +35,7 @@ export class RunOn {
   async from(model: Model, end: Position, searched: number): Promise<Position> {
     if (!end.beyond) return end
     const isAffordable = this.#spent < this.#allowance + searched * allowance.share
-    const until = Math.max(end.world.now + settleMs, ...end.world.slots.flatMap(({ timers }) => timers.map(({ due }) => due)))
+    const until = Math.max(end.world.now + settleMs, ...timersOf(end).map(({ due }) => due))
     const isEnough = ({ steps, world }: Position): boolean =>
       (!isAffordable || (world.now > until && steps >= end.steps + stepsMin)) &&
       (this.#hasGivenUp || !world.slots.some(({ timers }) => timers.some(({ site }) => model.evidence.awaits(site))))
@@ -42,7 +45,11 @@ export class RunOn {
       position = await model.take(position, position.beyond ?? (position.choices[0] as Choice))
       this.#spent++
     }
-    this.#hasGivenUp ||= position.steps >= stepsMax - 1
+    if (position.steps >= stepsMax - 1) {
+      this.#hasGivenUp = true
+      const awaited = new Set(timersOf(end))
+      for (const timer of timersOf(position)) if (awaited.has(timer)) model.evidence.timer(timer.site, 'abandoned', timer.ms)
+    }
     this.leftTimers ||= position.beyond !== undefined || !position.verdict
     return position.verdict && position.verdict.outcome !== 'passed' ? position : end
   }

@@ -183,9 +183,9 @@ export class Transition {
 
   async #fire(name: string, cut: number | undefined): Promise<void> {
     const [timer, ...timers] = this.#slot(name).timers
-    const { id, site } = timer as Slot['timers'][number]
+    const { id, site, ms } = timer as Slot['timers'][number]
     this.#update(name, { timers })
-    this.#rules.evidence.timer(site, 'fired')
+    this.#rules.evidence.timer(site, 'fired', ms)
     if (!hasFired(this.#world, name, site)) this.#world.fired = [...this.#world.fired, { name, site }]
     this.events.push({ type: 'note', actor: name, detail: 'timer fires' })
     await this.#run(name, { type: 'timer', id }, cut)
@@ -214,7 +214,9 @@ export class Transition {
       case 'timer':
         evidence.timer(effect.site, 'set')
         return this.#update(name, {
-          timers: [...timers, { id: effect.id, site: effect.site, due: world.now + effect.ms }].sort((a, b) => a.due - b.due),
+          timers: [...timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms }].sort(
+            (a, b) => a.due - b.due,
+          ),
         })
       case 'cancel':
         for (const { id, site } of timers) if (id === effect.id) evidence.timer(site, 'cancelled')

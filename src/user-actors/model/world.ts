@@ -31,7 +31,7 @@ export interface Slot {
   readonly stored: string | undefined
   readonly snapshot: Snapshot
   /** Earliest first. */
-  readonly timers: readonly { readonly id: number; readonly due: number; readonly site: string }[]
+  readonly timers: readonly { readonly id: number; readonly due: number; readonly ms: number; readonly site: string }[]
   /** The calls that it has received and not answered. */
   readonly serving: readonly Message[]
   readonly monitors: readonly { readonly name: string; readonly id: number }[]
