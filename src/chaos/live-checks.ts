@@ -50,6 +50,8 @@ export interface ClusterMonitor {
   awaitProbation(signal?: AbortSignal): Promise<Violation[]>
   /** Puts `Pod default/web-0`, or the pods of `Node node-1`, on probation after a fault whose effect their status may not show yet. */
   disturb(object: string, killsContainers: boolean): void
+  /** Counts the node's pods as down in `logs`, which their status does not show. */
+  nodeStopped?(node: string): void
   summary(): MonitorSummary
   /** The invariants that have been violated so far. */
   violations(): Violation[]
@@ -162,6 +164,10 @@ class LiveMonitor implements ClusterMonitor {
   disturb(object: string, killsContainers: boolean): void {
     this.#health.disturb(object, killsContainers)
     this.#aftermath.disturb(object)
+  }
+
+  nodeStopped(node: string): void {
+    this.#podLog.nodeStopped(node)
   }
 
   summary(): MonitorSummary {

@@ -6,6 +6,7 @@ import { outOfScope, unmeasured } from '../base/obligations.js'
 import { type Fault, faultCatalog } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
 import type { FaultTarget } from './fault-target.js'
+import { stopsNode } from './faults/nodes.js'
 import type { Findings } from './findings.js'
 import { describeViolation, type Violation } from './invariants/violation.js'
 import type { ClusterMonitor, MonitorSummary } from './live-checks.js'
@@ -70,6 +71,7 @@ export class RecoveryCheck {
   }
 
   observe(event: ChaosEvent): void {
+    if (event.type === 'injected' && stopsNode(event.fault.type)) for (const node of event.actors) this.#monitor?.nodeStopped?.(node)
     if (event.type === 'injected') {
       for (const actor of event.actors) this.#faulted.add(actor)
       this.#injected.set(event.id, event)

@@ -1,6 +1,7 @@
 /** Records a step's injections, hits and time in force, and reports where they fall short of the plan. */
 import { type Obligation, outOfScope } from '../base/obligations.js'
 import { faultCatalog } from './catalog.js'
+import { stopsNode } from './faults/nodes.js'
 import type { Injection } from './injection.js'
 import { formatDuration } from './plan/duration.js'
 import type { Step } from './plan/plan.js'
@@ -27,8 +28,6 @@ interface Round {
 }
 
 const negligibleMs = 1_000
-/** A node has lost its containers however soon it is back. */
-const completeAtOnce: readonly string[] = ['node-stop', 'power-loss']
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
@@ -49,7 +48,8 @@ export class StepRecord {
       targets && activeMs - sum(lapses.map(({ atMs }) => Math.max(0, activeMs - Math.max(0, atMs - injectedAtMs)))) / targets
     const early = injection.lapses().filter(({ isComplete }) => !isComplete)
     const missingMs = plannedMs - timeDespite(early)
-    const isCutShort = lasts && !completeAtOnce.includes(type) && missingMs > Math.max(plannedMs / 2, negligibleMs)
+    // A node has lost its containers however soon it is back.
+    const isCutShort = lasts && !stopsNode(type) && missingMs > Math.max(plannedMs / 2, negligibleMs)
     const inForceMs = Math.round(timeDespite(injection.lapses()))
     this.#rounds.push({ hits, plannedMs, inForceMs, isCutShort, lapses: early.map(({ target, reason }) => `${target}: ${reason}`) })
     return lasts ? { inForceMs } : {}

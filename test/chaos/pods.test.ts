@@ -133,3 +133,14 @@ test('node faults', async (t) => {
   t.ok((await chaos.heal(partition.id)) > 0)
   await waitFor('pod/cut', 'Ready')
 })
+
+t.test('a pod is down for as long as its node is stopped, whatever its status says', async (t) => {
+  await cluster.apply([pod('stranded', {}, { nodeName: 'node-2' }), pod('spared', {}, { nodeName: 'node-1' })])
+  for (const name of ['stranded', 'spared']) await waitFor(`pod/${name}`, 'Ready')
+  const plan = { name: 'p', duration: '4s', stableFor: 0, steps: [{ fault: { type: 'node-stop', nodes: 'node-2' } }] }
+  const { application, steps } = await chaos.run(plan, { workload: false }).result
+  const outagesOf = (name) => application.workloads.find(({ workload }) => workload === `Pod default/${name}`)?.outages
+  const [{ fromMs, toMs, ongoing }] = outagesOf('stranded')
+  t.ok(toMs - fromMs >= steps[0].inForceMs, `${toMs - fromMs} ms`)
+  t.same([ongoing, outagesOf('spared')], [undefined, undefined])
+})

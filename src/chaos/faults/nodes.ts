@@ -9,6 +9,8 @@ export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
     | { readonly type: 'node-partition' }
   )
 
+export const stopsNode = (type: string): boolean => type === 'node-stop' || type === 'power-loss'
+
 const common: Omit<FaultKind, 'about' | 'hit'> = {
   layer: 'node',
   stages: ['threads'],

@@ -1,7 +1,7 @@
 /** Records what happens to each workload's pods in a run, for the reports. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { isActive } from './kubernetes/pods.js'
-import { containersOf, hasCompleted, isUp } from './pod-health.js'
+import { containersOf, hasCompleted, isUp, restartsOf } from './pod-health.js'
 
 export interface PodIncident {
   /** A pod is 'lost' once it is deleted or has failed, and 'replaced' if its workload got another. */
@@ -20,7 +20,7 @@ export interface WorkloadLog {
 
 interface Entry {
   readonly log: WorkloadLog
-  readonly ready: Set<string>
+  readonly ready: Map<string, Pod>
   /** New pods that have replaced none yet. A rollout creates a pod before it deletes one. */
   readonly spare: Set<string>
   /** When each container that has not restarted yet was first seen to have exited. */
@@ -29,6 +29,8 @@ interface Entry {
 
 export class PodLog {
   readonly #entries = new Map<string, Entry>()
+  /** The restart counts, by uid, of pods that stopped with their node and whose status still shows them ready. */
+  readonly #stale = new Map<string, number>()
   readonly #now: () => number
 
   constructor(now: () => number) {
@@ -44,10 +46,22 @@ export class PodLog {
     return [...this.#entries.values()].map(({ log }) => log)
   }
 
+  /** A stopped kubelet reports nothing, so its pods count as down until their status shows what happened. */
+  nodeStopped(node: string): void {
+    for (const { log, ready, exitedAt } of this.#entries.values())
+      for (const [uid, pod] of ready) {
+        if (pod.spec?.nodeName !== node) continue
+        this.#stale.set(uid, restartsOf(pod))
+        for (const { name, state } of containersOf(pod)) if (state?.running) exitedAt.set(`${uid}/${name}`, this.#now())
+        ready.delete(uid)
+        if (ready.size === 0) log.outages.push({ fromMs: this.#now() })
+      }
+  }
+
   observe(workload: string, pod: Pod, previous: Pod | undefined, isDeleted: boolean): void {
     const entry: Entry = this.#entries.get(workload) ?? {
       log: { workload, incidents: [], outages: [] },
-      ready: new Set(),
+      ready: new Map(),
       spare: new Set(),
       exitedAt: new Map(),
     }
@@ -55,7 +69,8 @@ export class PodLog {
     const { log, ready, spare } = entry
     const { uid = '', name } = pod.metadata
     const [atMs, outage] = [this.#now(), log.outages.at(-1)]
-    if (!isDeleted && isUp(pod)) ready.add(uid)
+    if (!isUp(pod) || restartsOf(pod) !== this.#stale.get(uid)) this.#stale.delete(uid)
+    if (!isDeleted && isUp(pod) && !this.#stale.has(uid)) ready.set(uid, pod)
     else if (ready.delete(uid) && ready.size === 0 && !hasCompleted(pod)) log.outages.push({ fromMs: atMs })
     if (outage && (ready.size > 0 || hasCompleted(pod))) outage.toMs ??= atMs
     if (!previous) {
@@ -83,7 +98,7 @@ export class PodLog {
         log.incidents.push({ type: 'restarted', atMs: exitedAt.get(id) ?? this.#now(), what })
         exitedAt.delete(id)
       }
-      if (before?.state?.running && !state?.running && isActive(pod)) exitedAt.set(id, this.#now())
+      if (before?.state?.running && !state?.running && isActive(pod) && !exitedAt.has(id)) exitedAt.set(id, this.#now())
     }
   }
 }
