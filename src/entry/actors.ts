@@ -79,7 +79,7 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
   readonly trace?: string
 }
 
-export interface Outcome extends Assessment {
+export interface Outcome extends Partial<Assessment> {
   readonly seed: string
   readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
@@ -99,7 +99,7 @@ export interface SimulatedOutcome extends Outcome {
   readonly hash: string
 }
 
-export interface SweepOutcome extends Assessment {
+export interface SweepOutcome extends Partial<Assessment> {
   readonly runs: number
   readonly failed: readonly SimulatedOutcome[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -146,7 +146,7 @@ async function openTrace(file: string | undefined) {
 }
 
 /** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `ok: false`. */
-export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome> {
+export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome & Assessment> {
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
   const [file, seed, epochMs] = [pathOf(module), String(options.seed ?? 1), Date.now()]
@@ -160,12 +160,19 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
 }
 
 /** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `ok: false`. */
-export async function simulate(system: SystemDefinition | string | URL, options: SimulateOptions = {}): Promise<SimulatedOutcome> {
+export async function simulate(
+  system: SystemDefinition | string | URL,
+  options: SimulateOptions = {},
+): Promise<SimulatedOutcome & Assessment> {
   checkOptions('simulate()', options, { ...runSchemas, strategy: string, schedule: string })
   return simulateOnce(system, options)
 }
 
-async function simulateOnce(system: SystemDefinition | string | URL, options: SimulateOptions, tally?: Tally): Promise<SimulatedOutcome> {
+async function simulateOnce(
+  system: SystemDefinition | string | URL,
+  options: SimulateOptions,
+  tally?: Tally,
+): Promise<SimulatedOutcome & Assessment> {
   const { strategy, schedule, signal, onLog = () => {} } = options
   const seed = String(options.seed ?? 1)
   const definition = isSystem(system) ? system : await loadSystem(pathOf(system))
@@ -206,7 +213,7 @@ export async function check(system: SystemDefinition | string | URL, options: Ch
 }
 
 /** Simulates many seeds, one after another, and returns the runs that failed. */
-export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
+export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome & Assessment> {
   checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
   const { seeds, ...common } = options
   checkValue('sweep(): seeds', seeds, positiveInteger)

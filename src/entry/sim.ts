@@ -87,7 +87,7 @@ export interface SimRun extends RunResult {
   readonly replay: SimOptions
 }
 
-export interface SimRuns extends Assessment {
+export interface SimRuns extends Partial<Assessment> {
   readonly runs: number
   readonly failed: readonly SimRun[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
@@ -126,7 +126,7 @@ export async function simulate(
 }
 
 /** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
-export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
+export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns & Assessment> {
   checkCall('sweep()', given, { ...manyOptions, seeds: positiveInteger })
   const { seeds, ...options } = given
   check('sweep(): seeds', seeds, positiveInteger)
@@ -148,7 +148,7 @@ export async function sweep(scenario: AnyScenario, given: ManyOptions & { readon
 export async function directed(
   scenario: AnyScenario,
   given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
-): Promise<SimRuns> {
+): Promise<SimRuns & Assessment> {
   const { strategy: _, plan: __, ...known } = manyOptions
   checkCall('directed()', given, { ...known, points: positiveInteger })
   const { points: most, ...options } = given
@@ -170,7 +170,7 @@ export async function directed(
 export async function exhaustive(
   scenario: AnyScenario,
   options: Abortable & { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
-): Promise<Exhausted> {
+): Promise<Exhausted & Assessment> {
   checkCall('exhaustive()', options, { ...seeded, depth: positiveInteger, ordersMax: positiveInteger })
   const { seed = '1', signal, ...bounds } = options
   quiet()
@@ -221,7 +221,7 @@ async function many(
   all: readonly Partial<SimOptions>[],
   options: ManyOptions,
   points?: readonly { readonly pattern: string }[],
-): Promise<SimRuns> {
+): Promise<SimRuns & Assessment> {
   const { untilFail = false, onRun, signal, ...common } = options
   const threads = availableParallelism()
   // Each pool thread can load a module, but a scenario object cannot leave this thread.

@@ -31,7 +31,7 @@ interface OrderRun {
   readonly schedule: string
 }
 
-export interface Exhausted extends Assessment {
+export interface Exhausted extends Partial<Assessment> {
   readonly orders: number
   /** Whether every interleaving of the first `depth` decisions was run. */
   readonly complete: boolean
@@ -55,7 +55,7 @@ export function planWithoutFaults(seed: string): Plan {
 }
 
 /** Runs the interleavings. Throws 'InvalidOption' if the scenario does not mark where exploration starts. */
-export async function exhaust(options: ExhaustOptions, environment: RunEnvironment): Promise<Exhausted> {
+export async function exhaust(options: ExhaustOptions, environment: RunEnvironment): Promise<Exhausted & Assessment> {
   const { scenario, seed, mutants, depth = 12, ordersMax = 1_000, onRun } = options
   if (!scenario.exhaustible)
     throw new CodedError(

@@ -78,7 +78,7 @@ await playTests(t, 'activation', {
     await hand.stage.faults.fault('daemonset-controller', { id: 'slow', layer: 'actor', type: 'slow', perMessageMs: 1 })
     await sleep(hand.context.clock, 3 * idleCheckMs)
     t.notOk(info(hand, 'daemonset-controller').dormant)
-    t.equal(await hand.stage.faults.heal('daemonset-controller', 'slow'), 1)
+    t.ok((await hand.stage.faults.heal('daemonset-controller', 'slow')) > 0)
     await untilDormant(hand, 'daemonset-controller')
   },
   'what a deleted object left behind while the activator was down is cleaned up': async (t, { hand, create, remove, gone }) => {

@@ -116,11 +116,11 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
   const tally = new Tally()
   const add = (group, measured) => tally.add(group, { ok: true, ...assessRun({ ok: true }, [{ measured, unmet: 'idle' }]) })
   t.equal(tally.assess().outcome, 'inconclusive')
-  add('crashes', 1)
   add('crashes', 0)
-  t.has(tally.assess(), { outcome: 'passed', notChecked: ['1 of 2 crashes were inconclusive'] })
   add('stale views', 0)
-  t.has(tally.assess(), { outcome: 'inconclusive', notChecked: ['1 of 1 stale views were inconclusive'] })
+  t.equal(tally.assess().outcome, 'inconclusive')
+  add('crashes', 1)
+  t.has(tally.assess(), { outcome: 'passed', notChecked: ['1 of 2 crashes were inconclusive', '1 of 1 stale views were inconclusive'] })
 })
 
 t.test('a built-in scenario passes on a seed whose random steps have no effect', { timeout }, async (t) => {
