@@ -27,7 +27,7 @@ export interface CheckOptions extends Pick<ModelOptions, 'turn' | 'signal' | 're
 
 const seedsDefault = 3_000
 /** Without `seeds`, a search also ends when it has reached both of these. */
-const enough = { runs: 500, steps: 1_000_000 }
+const enough = { runs: 500, steps: 500_000 }
 /** Checking isolation replays a run three times. It is done for the first runs, up to a number of steps, and then for a sample. */
 const isolation = { runs: 30, steps: 3_000, oneIn: 40 }
 

@@ -53,6 +53,7 @@ export class OutageChain {
   #left = { requests: 0, timers: 0 }
 
   constructor(model: Model, { steps, origins, requests }: Pace, random: Random) {
+    // Requests have twice the weight.
     const triggers = [
       { count: steps, test: () => true },
       { count: origins, test: isOrigin },
