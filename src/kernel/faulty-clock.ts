@@ -27,6 +27,8 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
   faults.onChange(() => {
     const active = faults.of('clock')
     if (active.length === 0 && !wasFaulted) return
+    // Another run of the same plan uses the same ids.
+    for (const id of jumped) if (!active.some((fault) => fault.id === id)) jumped.delete(id)
     const now = monotonic()
     let jumpMs = 0
     let rate = 1

@@ -48,7 +48,10 @@ t.test('a run that disturbs no pod does not wait', async (t) => {
   const result = await stageWith([pod('a')]).run({})
   t.match(result, { verdict: { outcome: 'passed' }, lengthMs: 5_000 })
   t.same(result.worse, [])
-  t.match(reportText(result), /^Checked +18 Kubernetes invariants.*\n.*1 workload\nNot checked whether .*\n +your applications' data/m)
+  t.match(
+    reportText(result),
+    /^Checked +step .*\n +18 Kubernetes invariants.*\n.*1 workload\nNot checked whether .*\n +your applications' data/m,
+  )
 })
 
 t.test('a restarted container is watched for a bounded time, whatever settle is', async (t) => {

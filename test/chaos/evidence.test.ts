@@ -34,6 +34,7 @@ t.test('optional steps, faults of no size, and probes that miss the faults', asy
   const idle = { name: 'idle', fault: { type: 'api-error', code: 500, requests: mine } }
   const kill = { name: 'kill', at: 500, fault: { type: 'kill', actors: 'scheduler' } }
   const pause = { name: 'pause', at: 500, for: 700, fault: { type: 'pause', actors: 'store-1' } }
+  const jump = { fault: { type: 'clock-jump', actors: 'scheduler', byMs: 1 } }
   const probes = (every) => [{ name: 'up', phases: 'during', every, check: { type: 'actor', actors: 'apiserver' } }]
   const unseen = (step) => [`probe "up" made no check while these steps were active: "${step}"`]
   const sizeless = [
@@ -44,7 +45,9 @@ t.test('optional steps, faults of no size, and probes that miss the faults', asy
     { type: 'api-latency', requests: {}, delayMs: 0 },
   ]
   const cases = [
-    [{ steps: [kill, { ...idle, optional: true }] }, []],
+    // The second run has the same fault id.
+    [{ steps: [jump, { ...idle, optional: true }] }, []],
+    [{ steps: [jump] }, []],
     [{ steps: [kill, idle] }, ['step "idle" never took effect']],
     [{ steps: [{ ...idle, optional: true }] }, ['no step took effect']],
     [{ steps: [pause], probes: probes('1s') }, []],

@@ -11,7 +11,7 @@ const test = (name, body) => t.test(name, { timeout }, body)
 const cluster = await startCluster(t, { nodes: 1, replicas: 1, runtime: 'sim' })
 const { client } = cluster
 const plan = (fault, more = {}) => ({ name: 'p', duration: '3s', steps: [{ fault }], ...more })
-const harmless = { type: 'slow', actors: 'scheduler', perMessageMs: 1 }
+const harmless = { type: 'clock-jump', actors: 'scheduler', byMs: 1 }
 const run = (given) => cluster.chaos.run(given, { workload: false }).result
 const wait = { timeoutMs: timeout }
 
@@ -43,7 +43,7 @@ test('a lost write fails the run', async (t) => {
 })
 
 test('a step that acts fewer times than asked is reported', async (t) => {
-  const result = await run({ name: '<a\x01>', duration: 300, steps: [{ name: 's', fault: harmless, for: 10, every: '1m', times: 3 }] })
+  const result = await run({ name: '<a\x01>', duration: 300, steps: [{ name: 's', fault: harmless, every: '1m', times: 3 }] })
   t.same(result.warnings, ['step "s" took effect 1 of 3 times'])
   t.match(reportJunit(result), /<testsuite name="&#60;a\ufffd&#62;" tests="2" failures="0"[\s\S]*1 of 3 times/)
 })

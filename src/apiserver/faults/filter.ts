@@ -30,7 +30,10 @@ export function createApiFaults(context: Context, registry: Registry, revision: 
   const views = createViews({ context, faults, turns, registry, revision })
   const counts = new Map<string, number>()
   const active = (): readonly ApiSpec[] => apiSpecs(faults.of('api'))
-  faults.onChange(() => turns.keep(active()))
+  faults.onChange(() => {
+    turns.keep(active())
+    for (const id of counts.keys()) if (!active().some((spec) => spec.id === id)) counts.delete(id)
+  })
 
   /** Counts a request for an `observe` fault, and delays it if the fault's count is reached. */
   async function observe(spec: ApiSpec & { type: 'observe' }, signal: AbortSignal): Promise<void> {

@@ -54,6 +54,8 @@ export class WatchView extends Feed<Batch> {
   changed(): void {
     const before = this.#specs.length
     this.#specs = this.#options.specs()
+    // Another run of the same plan uses the same ids.
+    for (const id of this.#cuts.keys()) if (!this.#specs.some((spec) => spec.id === id)) this.#cuts.delete(id)
     if (before > 0 || this.#specs.length > 0) this.#wake()
   }
 
