@@ -148,7 +148,12 @@ t.test('killing an actor that is down does not pass', async (t) => {
 t.test('every search reports an undeclared crash', async (t) => {
   const actors = { tx: () => ({ go: () => Promise.reject(new Error('two leaders')) }) }
   for (const { notChecked } of await searches(systemOf(actors, { scenario: go }))) t.match(notChecked, [/crash of tx: go: two leaders/])
-  t.same((await exhaust(systemOf(actors, { scenario: go, expectedCrashes: [{ actor: 'tx' }] }))).notChecked, [])
+  t.same(
+    (await exhaust(systemOf(actors, { scenario: go, expectedCrashes: [{ actor: 'tx' }] }))).notChecked.filter((line) =>
+      line.includes('crash'),
+    ),
+    [],
+  )
 })
 
 t.test('an invariant that reads what never exists does not pass', async (t) => {

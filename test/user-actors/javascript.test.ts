@@ -147,4 +147,5 @@ t.test('shared variables are refused', async (t) => {
       await t.rejects(search(`${directory}/${name}.mjs`), { code: 'NotDeterministic', message: /share state/ }, name)
     t.has(await search(`${directory}/cache.mjs`), { outcome: 'passed' })
   }
+  t.match((await exhaust(`${directory}/cache.mjs`)).notChecked.at(-1), /written only once, if declared outside/, 'a pass states the limit')
 })

@@ -3,7 +3,7 @@ import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obli
 import type { SystemDefinition } from '../types.js'
 import { Evidence } from './evidence.js'
 import { type ExploreOptions, explore } from './explore.js'
-import { checkIsolation } from './isolation.js'
+import { checkIsolation, isolationLimit } from './isolation.js'
 import { idsTo, type ModelOptions, type Position, withModel } from './model.js'
 import { confirm } from './play.js'
 import { type Budget, type CheckResult, type Covered, faultKinds, type ModelRun } from './protocol.js'
@@ -108,6 +108,7 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     ...evidence.obligations(),
     ...(runOn.leftTimers ? [timersLeft] : []),
     outOfScope('The runs outside the random sample'),
+    isolationLimit(definition),
   ]
   return { ...conclude(`No failure in ${sample}. Random runs are a sample, not a proof.`, evidence, obligations), runs }
 }
@@ -162,6 +163,7 @@ export async function exhaustModel(
     ...evidence.obligations(),
     ...(limit ? [outOfScope(`The steps after the first ${depth}`)] : []),
     ...(leftTimers ? [timersLeft] : []),
+    isolationLimit(definition),
   ]
   return { ...conclude(notes.join(' '), evidence, obligations), runs, covered }
 }

@@ -2,6 +2,7 @@
  * Checks that actors share no state. On threads each has its own variables, but here all run in one module. An actor that depends only on
  * its inputs repeats its steps when it runs alone, whatever the others did before.
  */
+import { type Obligation, outOfScope } from '../../base/obligations.js'
 import type { SystemDefinition } from '../types.js'
 import { type Local, Locals } from './local.js'
 import { type Model, type Position, pathTo } from './model.js'
@@ -22,6 +23,12 @@ function incarnationsOf(end: Position): Local[] {
   for (const { world } of pathTo(end))
     for (const { name, incarnation, local } of world.slots) if (local) last.set(`${name} ${incarnation}`, local)
   return [...last.values()].reverse()
+}
+
+/** The sharing that checkIsolation() cannot see. */
+export function isolationLimit({ reload }: SystemDefinition): Obligation {
+  const where = reload ? ", if declared outside the system's file" : ". Give check() the system's file to find those in it"
+  return outOfScope(`Shared variables that are written only once${where}`)
 }
 
 /** Throws 'NotDeterministic'. */
