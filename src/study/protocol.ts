@@ -16,7 +16,7 @@ export interface RunChoice {
 }
 
 export type StudyCommand =
-  /** Runs to the first fault or violation. */
+  /** Runs to the first fault or violation. A lesson runs past its faults. */
   | ({ readonly type: 'open' } & RunChoice)
   /** 'step', 'back' and 'restart' stop only at events that the reader can see. */
   | ({ readonly type: 'step' | 'back' | 'restart' | 'incident' | 'end' } & Visibility)

@@ -65,6 +65,8 @@ async function choose(stepper: Stepper, number: number): Promise<void> {
 async function move(stepper: Stepper, command: StudyCommand): Promise<unknown> {
   switch (command.type) {
     case 'open':
+      // A lesson's faults only lead up to its bug.
+      return forward(stepper, command.lesson === undefined ? isIncident : ({ kind }) => kind === 'violation')
     case 'incident':
       return forward(stepper, isIncident)
     case 'end':
