@@ -31,6 +31,11 @@ async function opened(
   return { stepper, say: execute }
 }
 
+t.test('the end of a stepped run is never called a pass', async (t) => {
+  const textOf = (message) => formatResult({ type: 'list', candidates: [], over: { ok: true, message } })
+  t.same(['', 'a real timer'].map(textOf), ['the run ended without a failure', 'the run was inconclusive: a real timer'])
+})
+
 t.test('a stepped run equals the same run without the stepper', async (t) => {
   const { stepper } = await opened(t)
   const { place, happened } = await stepper.step(100)

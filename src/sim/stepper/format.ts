@@ -62,8 +62,10 @@ function moved({ happened, records, place, found }: Move): string {
   ].join('\n')
 }
 
+/** The stepper weighs no evidence, so it does not report a pass. */
 function verdictOf({ ok, message }: NonNullable<Position['over']>): string {
-  return ok ? 'the run passed' : `the run failed: ${message}`
+  if (!ok) return `the run failed: ${message}`
+  return message ? `the run was inconclusive: ${message}` : 'the run ended without a failure'
 }
 
 function head({ branch, events, at }: Position): string {
