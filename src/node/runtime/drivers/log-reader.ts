@@ -1,6 +1,7 @@
 /** Reads CRI log files, across rotations. */
-import type { Stats } from 'node:fs'
-import { type FileHandle, open, stat } from 'node:fs/promises'
+import { closeSync, fstatSync, openSync, read, type Stats } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { promisify } from 'node:util'
 import type { Runtime } from '../runtime.js'
 import { filesMax, rotatedFiles } from './log-file.js'
 
@@ -11,8 +12,10 @@ const pollMsMax = 500
 /** A file's modification time can be this much earlier than the timestamp of its last line. */
 const mtimeSlackMs = 2_000
 
+const readAt = promisify(read)
+
 interface OpenLog {
-  readonly handle: FileHandle
+  readonly fd: number
   readonly stats: Stats
   position: number
 }
@@ -20,10 +23,10 @@ interface OpenLog {
 /** See Runtime.readLog. A follower waits for a file that does not exist yet; for other readers it is empty. */
 export const readLogFile: Runtime['readLog'] = async function* (path, { follow, tailLines, since, finished, signal }) {
   const from = since === undefined || tailLines !== undefined ? Number.POSITIVE_INFINITY : since - mtimeSlackMs
-  const files = await openNewest(path, ({ mtimeMs }, isRotated) => !isRotated || mtimeMs >= from)
+  const files = openNewest(path, ({ mtimeMs }, isRotated) => !isRotated || mtimeMs >= from)
   try {
     const [first] = files
-    if (first && tailLines !== undefined) first.position = await startOfTail(first.handle, first.stats.size, tailLines)
+    if (first && tailLines !== undefined) first.position = await startOfTail(first.fd, first.stats.size, tailLines)
     const buffer = Buffer.alloc(chunkBytes)
     let pollMs = pollMsMin
     while (!signal.aborted) {
@@ -33,12 +36,12 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
       const [file] = files
       // Without `follow`, lines written during the read are left out: a tail of one line is one line.
       const left = file && !follow ? file.stats.size - file.position : chunkBytes
-      const read = (await file?.handle.read(buffer, 0, Math.min(chunkBytes, left), file.position))?.bytesRead
-      if (file && read) {
-        file.position += read
+      const bytes = file && (await readAt(file.fd, buffer, 0, Math.min(chunkBytes, left), file.position)).bytesRead
+      if (file && bytes) {
+        file.position += bytes
         pollMs = pollMsMin
-        yield new Uint8Array(buffer.subarray(0, read))
-      } else if (files.length > 1) await files.shift()?.handle.close()
+        yield new Uint8Array(buffer.subarray(0, bytes))
+      } else if (files.length > 1) closeAll(files.splice(0, 1))
       else if (isOver) return
       else {
         await new Promise((resolve) => setTimeout(resolve, pollMs))
@@ -46,7 +49,20 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
       }
     }
   } finally {
-    for (const { handle } of files) await handle.close()
+    closeAll(files)
+  }
+}
+
+function closeAll(files: readonly OpenLog[]): void {
+  for (const { fd } of files) closeSync(fd)
+}
+
+/** Synchronous, because Node leaks the descriptor of an open that is in progress when its thread is killed. */
+function tryOpen(path: string): number | undefined {
+  try {
+    return openSync(path, 'r')
+  } catch {
+    return undefined
   }
 }
 
@@ -56,33 +72,33 @@ async function openNewer(path: string, known: OpenLog | undefined): Promise<Open
 }
 
 /** Opens the log and its rotated files, back to the first that is not wanted. Returns them oldest first. */
-async function openNewest(path: string, isWanted: (stats: Stats, isRotated: boolean) => boolean): Promise<OpenLog[]> {
+function openNewest(path: string, isWanted: (stats: Stats, isRotated: boolean) => boolean): OpenLog[] {
   const files: OpenLog[] = []
   /** Returns whether older files are of interest. */
-  const add = async (name: string): Promise<boolean> => {
-    const handle = await open(name, 'r').catch(() => undefined)
-    if (!handle) return true
-    const stats = await handle.stat()
+  const add = (name: string): boolean => {
+    const fd = tryOpen(name)
+    if (fd === undefined) return true
+    const stats = fstatSync(fd)
     const wanted = isWanted(stats, name !== path)
     // The log has been rotated since it was opened. The files after it are left for the next call.
     const isRepeated = stats.ino === files.at(-1)?.stats.ino
-    if (isRepeated) for (const newer of files.splice(0, files.length - 1)) await newer.handle.close()
-    if (wanted && !isRepeated) files.unshift({ handle, stats, position: 0 })
-    else await handle.close()
+    if (isRepeated) closeAll(files.splice(0, files.length - 1))
+    if (wanted && !isRepeated) files.unshift({ fd, stats, position: 0 })
+    else closeSync(fd)
     return wanted
   }
-  if (await add(path)) for (const name of rotatedFiles(path)) if (!(await add(name))) break
+  if (add(path)) for (const name of rotatedFiles(path)) if (!add(name)) break
   return files
 }
 
 /** The position of the first of the last `lines` lines. */
-async function startOfTail(file: FileHandle, size: number, lines: number): Promise<number> {
+async function startOfTail(fd: number, size: number, lines: number): Promise<number> {
   if (lines <= 0) return size
   const buffer = Buffer.alloc(chunkBytes)
   let found = 0
   for (let end = size; end > 0; ) {
     const start = Math.max(0, end - chunkBytes)
-    const { bytesRead } = await file.read(buffer, 0, end - start, start)
+    const { bytesRead } = await readAt(fd, buffer, 0, end - start, start)
     for (let i = bytesRead - 1; i >= 0; i--) {
       // The newline that ends the last line begins no line.
       if (buffer[i] === 10 && start + i !== size - 1 && ++found === lines) return start + i + 1
