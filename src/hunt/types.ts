@@ -20,6 +20,7 @@ export const huntFaults = [
   'restart',
   'hand-over',
   'deposed-leader',
+  'slow-response',
 ] as const
 export type HuntFault = (typeof huntFaults)[number]
 export const errorCodes = [500, 503, 429] as const
@@ -120,7 +121,7 @@ export interface HuntProgress {
 }
 
 /** A fault and the moment at which it happens. `change` counts the workload's changes from 1; 0 is the operator's start. */
-export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint
+export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint | SlowPoint
 
 /** One request of the operator. */
 export interface Place {
@@ -152,11 +153,19 @@ export interface EarlyPoint extends Place {
   readonly fault: 'early-change'
 }
 
+export interface SlowPoint extends Place {
+  readonly fault: 'slow-response'
+}
+
 export interface StalePoint {
   readonly fault: 'stale-view'
   readonly change: number
   /** Watch caches lag independently. With 'changed', only the resource types of the change are stale. */
   readonly resources: 'all' | 'changed'
+  /** The state shown: at rest 'before' the change, or right 'after' it, when the operator has not reacted yet. Default 'after'. */
+  readonly view?: 'before' | 'after'
+  /** The operator restarts at rest after this change. Default: after the workload. */
+  readonly through?: number
 }
 
 export interface MissedPoint {

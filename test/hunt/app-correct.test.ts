@@ -29,7 +29,10 @@ for (let run = 1; run <= runs; run++) {
     const command = ['env', `CLOUD=${cloud}`, ...app()]
     const result = await hunt({ ...base, command, workload, jobs: 2, check: ['ls', cloud], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] })
     t.equal(result.verdict, 'passed', textReport(result))
-    t.same(new Set(result.points.map(({ fault }) => fault)), new Set(huntFaults.filter((fault) => !needsReplicas.includes(fault))))
+    t.same(
+      new Set(result.points.map(({ fault }) => fault)),
+      new Set(huntFaults.filter((fault) => !needsReplicas.includes(fault) && fault !== 'slow-response')),
+    )
     for (const point of revealingPoints) t.match(result.points.map(({ description }) => description).join('\n'), point)
     const isAtStart = result.points.map(({ description }) => description.includes('(at start'))
     t.same([isAtStart, isAtStart.at(-1)], [isAtStart.toSorted(), true], "the points of the operator's start come last")

@@ -28,6 +28,7 @@ const rows = {
   'crash-after': [create, /creating(?!.*created).*leading with secret 1/s, { change: 1 }],
   'crash-before': [create, /creating.*leading with secret None/s, { change: 1 }],
   'lost-response': [create, /creating(?!.*creating).*reconcile failed: (?!POST)/s, { change: 1 }],
+  'slow-response': [create, /creating.*ADDED secrets.*created/s, { change: 1 }],
   conflict: [update, /reconcile failed: PUT 409/, { change: 2, request: 'patch secrets' }],
   'stale-view': [{ change: 2, resources: 'changed' }, /leading with secret 2.*listed configmaps 1/s, { change: 3 }],
   'missed-event': [{ change: 2, through: 2 }, /^(?!.*ADDED configmaps).*410.*listed configmaps 1/s, { change: 1, through: 1 }],

@@ -9,6 +9,7 @@ import type { Candidate, Fault, Hooks, Learned, RunControl } from './fault.js'
 import { laggingCache } from './lagging-cache.js'
 import { deposedLeader, handOver } from './leader.js'
 import { missedEvent } from './missed-event.js'
+import { slowResponse } from './slow-response.js'
 import { staleView } from './stale-view.js'
 import { earlyChange, restart, unreadyPods } from './timing.js'
 import { writeFault } from './writes.js'
@@ -28,6 +29,7 @@ export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
   restart,
   'hand-over': handOver,
   'deposed-leader': deposedLeader,
+  'slow-response': slowResponse,
 }
 
 export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.morePoints ?? [])]

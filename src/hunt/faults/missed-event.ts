@@ -1,7 +1,12 @@
 /** Watches stall and then end with 410 Gone, as after a network outage, so the operator must list again. */
 
-import { eventsOf } from '../recording.js'
+import type { ApiRequest } from '../../apiserver/protocol.js'
+import type { FieldReader } from '../fields.js'
+import type { StoredEvent } from '../observer.js'
+import { eventsOf, type Recording } from '../recording.js'
+import type { ClientRequest } from '../requests.js'
 import type { MissedPoint } from '../types.js'
+import { editedPaths, isDeletion, nextChangeOf, targetsOf } from './changes.js'
 import {
   type Candidate,
   describeChange,
@@ -18,58 +23,131 @@ export const missedEvent: Fault<MissedPoint> = {
   fields: { change: isAtLeast(1), through: (value, { change }) => isAtLeast(Number(change))(value) },
   effect: 'events withheld',
   points,
-  inject,
+  inject: (point, run) => new Outage(point, run),
 }
 
-function points({ runs: [run], note }: Learned): Candidate<MissedPoint>[] {
+function points({ runs: [run], testbed, note }: Learned): Candidate<MissedPoint>[] {
   const watches = allWatches(run)
   if (watches.length === 0) {
     note('No missed-event points: the operator opened no watch.')
     return []
   }
   const fault = 'missed-event'
-  return run.changes.flatMap(({ names }, i): Candidate<MissedPoint>[] => {
+  return run.changes.flatMap((_, i): Candidate<MissedPoint>[] => {
     const change = i + 1
     if (countVisible(eventsOf(run, change), watches) === 0) return []
     const what = describeChange(run, change)
-    const through = 1 + run.changes.findIndex((later, j) => j > i && later.names.some((name) => names.includes(name)))
-    const one = { description: `Missed events of ${what}`, point: { fault, change, through: change } } as const
-    return through > 0
-      ? [one, { description: `Missed events from ${what} through change ${through}`, point: { fault, change, through } }]
-      : [one]
+    return [change, ...spanEnds(run, change, testbed.read)].map((through) => ({
+      description: through === change ? `Missed events of ${what}` : `Missed events from ${what} through change ${through}`,
+      point: { fault, change, through },
+    }))
   })
 }
 
-function inject({ change, through }: MissedPoint, run: RunControl): Injector {
-  const { operator, settings } = run.testbed
-  let unfreeze: (() => Promise<number>) | undefined
-  let withheld = 0
-  let resumed: Promise<void> | undefined
-  async function expireWatches(): Promise<void> {
+/** The next change of the same object, and the next change of the same field. */
+function spanEnds(run: Recording, change: number, read: FieldReader): number[] {
+  const sharesField = (later: StoredEvent, earlier: StoredEvent): boolean =>
+    editedPaths(later, read).some((path) => editedPaths(earlier, read).includes(path))
+  const ends = new Set([nextChangeOf(run, change, read), nextChangeOf(run, change, read, sharesField)])
+  return [...ends].flatMap((through) => (through && !needsOperator(run, { change, through }, read) ? [through] : []))
+}
+
+/** Whether the workload cannot make these changes unless the operator sees them: it must create an object, or remove a finalizer. */
+function needsOperator(run: Recording, { change, through }: Omit<MissedPoint, 'fault'>, read: FieldReader): boolean {
+  const events = run.writes.filter((write) => write.change >= change && write.change < through).map(({ event }) => event)
+  const targets = Array.from({ length: Math.min(through, run.changes.length) - change + 1 }, (_, i) => targetsOf(run, change + i, read))
+  const isNeeded = ({ type, key, object }: StoredEvent, target: StoredEvent): boolean =>
+    key === target.key
+      ? type === 'ADDED' || (type === 'DELETED' && isDeletion(target))
+      : type === 'ADDED' && object.kind === 'Namespace' && object.metadata.name === target.object.metadata.namespace
+  return targets.flat().some((target) => events.some((event) => isNeeded(event, target)))
+}
+
+class Outage implements Injector {
+  readonly #point: MissedPoint
+  readonly #run: RunControl
+  #unfreeze: (() => Promise<number>) | undefined
+  #ended: Promise<void> | undefined
+  #withheld = 0
+  /** The last change whose step has returned. */
+  #made = 0
+
+  constructor(point: MissedPoint, run: RunControl) {
+    this.#point = point
+    this.#run = run
+  }
+
+  measure(): number {
+    return this.#withheld
+  }
+
+  isActive(): boolean {
+    return this.#unfreeze !== undefined && !this.#ended
+  }
+
+  /** A watch that reopens before the view is healed would start in the past, and get the events after all. */
+  rewrite({ verb, allowsStale }: ClientRequest, raw: ApiRequest): ApiRequest | undefined {
+    if (!this.#ended || !this.#unfreeze || verb !== 'watch' || !allowsStale) return undefined
+    return { ...raw, path: raw.path.replace(/([?&]resourceVersion=)0/, '$1') }
+  }
+
+  async beforeChange(): Promise<void> {
+    const run = this.#run
+    if (run.changes.length + 1 !== this.#point.change) return
+    this.#unfreeze = await freezeWatches(run, { verb: ['watch'] })
+    run.acted("The operator's watches stopped delivering events")
+    run.track(this.#keepWorkloadGoing())
+  }
+
+  afterStep(): void {
+    this.#made = this.#run.changes.length
+  }
+
+  async afterChange(): Promise<void> {
+    if (this.isActive() && this.#run.changes.length >= this.#point.through) {
+      await untilStaleWorkIsDone(this.#run, this.#run.testbed.settings.settleMs / 2)
+      await this.#end()
+    }
+    await this.#ended
+  }
+
+  afterWorkload(): Promise<void> {
+    return this.#end()
+  }
+
+  /** Cuts short the wait steps that the idle cluster does not meet. A blocked deletion or command can only end the outage. */
+  async #keepWorkloadGoing(): Promise<void> {
+    const run = this.#run
+    const { settings, workload, read } = run.testbed
+    const isCommand = 'command' in workload
+    const maySkip = !run.references.some((reference) => needsOperator(reference, this.#point, read))
+    while (this.isActive()) {
+      const change = Math.max(run.changes.length, this.#point.change)
+      await untilStaleWorkIsDone(run, settings.settleMs * (isCommand ? 2 : 1))
+      const isMade = this.#made === change
+      if (run.changes.length !== change || !(isCommand || isMade || targetsOf(run, change, read).some(isDeletion))) continue
+      if (isMade && maySkip && change < this.#point.through) await run.hurry()
+      if (run.changes.length === change) await this.#end()
+    }
+  }
+
+  async #end(): Promise<void> {
+    if (this.#unfreeze) this.#ended ??= this.#expireWatches(this.#unfreeze)
+    await this.#ended
+  }
+
+  async #expireWatches(unfreeze: () => Promise<number>): Promise<void> {
+    const run = this.#run
+    const { operator } = run.testbed
+    const { through } = this.#point
+    const isWhole = run.changes.length >= through
     operator.awaitWatches(operator.watches())
     const heal = await run.inject({ type: 'view-past' }, { verb: ['watch'] })
-    const ended = await heal()
-    const events = (await unfreeze?.()) ?? 0
+    const expired = await heal()
+    const events = await unfreeze()
+    this.#unfreeze = undefined
     // A watch that stayed open gets its events after all.
-    if (ended > 0) withheld = events
-    run.acted("The operator's watches ended with 410 Gone")
-  }
-  async function resume(idleMs: number): Promise<void> {
-    if (unfreeze && !resumed) await untilStaleWorkIsDone(run, idleMs)
-    if (unfreeze) resumed ??= expireWatches()
-    await resumed
-  }
-  return {
-    measure: () => withheld,
-    isActive: () => unfreeze !== undefined && !resumed,
-    async beforeChange() {
-      if (run.changes.length + 1 !== change) return
-      unfreeze = await freezeWatches(run, { verb: ['watch'] })
-      run.acted("The operator's watches stopped delivering events")
-      // The workload may be waiting for the operator.
-      run.track(resume(2 * settings.settleMs))
-    },
-    afterChange: async () => (run.changes.length >= through ? resume(settings.settleMs / 2) : resumed),
-    afterWorkload: () => resume(0),
+    if (expired > 0 && isWhole) this.#withheld = events
+    run.acted(`The operator's watches ended with 410 Gone${isWhole ? '' : `, before the workload could make change ${through}`}`)
   }
 }

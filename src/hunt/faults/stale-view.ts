@@ -1,10 +1,11 @@
-/** After the workload, the operator restarts against a lagging API server, which then catches up. */
+/** The idle operator restarts against a lagging API server, which then catches up. */
 import type { ApiRequest } from '../../apiserver/protocol.js'
 import { isOfResource } from '../observer.js'
-import { eventsOf, type Recording } from '../recording.js'
+import type { Recording } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
 import type { Testbed } from '../testbed.js'
 import type { StalePoint } from '../types.js'
+import { isDeletion, nextChangeOf, targetsOf } from './changes.js'
 import {
   type Candidate,
   describeChange,
@@ -18,7 +19,12 @@ import {
 import { countVisible } from './withheld.js'
 
 export const staleView: Fault<StalePoint> = {
-  fields: { change: isAtLeast(1), resources: (value) => value === 'all' || value === 'changed' },
+  fields: {
+    change: isAtLeast(1),
+    resources: (value) => value === 'all' || value === 'changed',
+    view: (value = 'after') => value === 'before' || value === 'after',
+    through: (value, { change }) => value === undefined || isAtLeast(Number(change))(value),
+  },
   effect: 'events hidden by stale reads',
   points,
   inject,
@@ -42,12 +48,27 @@ function points({ runs: [run], testbed, note }: Learned): Candidate<StalePoint>[
   // With a single cache, both kinds of stale view are the same.
   const kinds = (['all', 'changed'] as const).slice(0, caches)
   return run.changes
-    .flatMap((_, i) => kinds.map((resources): StalePoint => ({ fault: 'stale-view', change: i + 1, resources })))
+    .flatMap((_, i) => spansOf(run, i + 1, testbed))
+    .flatMap((span) => kinds.map((resources): StalePoint => ({ fault: 'stale-view', change: span.change, resources, ...span.options })))
     .filter((point) => viewOf(point, run, testbed)?.hidden)
-    .map((point) => ({
-      description: `Restart with ${point.resources === 'all' ? 'a stale view' : 'one stale cache'} from ${describeChange(run, point.change)}`,
-      point,
-    }))
+    .map((point) => ({ description: describe(point, run), point }))
+}
+
+/** A view does harm once it is outdated and there is something to damage: after the next change that leaves the object in existence. */
+function spansOf(
+  run: Recording,
+  change: number,
+  { read }: Testbed,
+): { readonly change: number; readonly options: Pick<StalePoint, 'view' | 'through'> }[] {
+  const next = nextChangeOf(run, change, read, (later) => !isDeletion(later))
+  const through = targetsOf(run, change, read).some(isDeletion) ? next : change
+  const after = { change, options: next ? { through: next } : {} }
+  return through ? [{ change, options: { view: 'before', through } }, after] : [after]
+}
+
+function describe({ change, resources, view, through }: StalePoint, run: Recording): string {
+  const what = resources === 'all' ? 'a stale view' : 'one stale cache'
+  return `Restart${through ? ` after change ${through}` : ''} with ${what} from ${view === 'before' ? 'before ' : ''}${describeChange(run, change)}`
 }
 
 /** Undefined if the point's change wrote nothing, or nothing that the operator reads from a cache. `hidden` counts later events. */
@@ -56,23 +77,43 @@ function viewOf(
   run: Recording,
   { read }: Testbed,
 ): { readonly revision: number; readonly resource: readonly string[]; readonly hidden: number } | undefined {
-  const events = eventsOf(run, point.change).filter(({ object }) => read(object))
-  const names = run.changes[point.change - 1]?.names ?? []
-  const firsts = names.flatMap((name) => events.find(({ object }) => !name || object.metadata.name === name) ?? [])
-  const changed = cacheReads(run).reads.filter((request) => firsts.some((event) => isOfResource(request, event)))
+  const targets = targetsOf(run, point.change, read)
+  const { reads } = cacheReads(run)
+  const changed = reads.filter((request) => targets.some((event) => isOfResource(request, event)))
   const resource = point.resources === 'all' ? ['*'] : [...new Set(changed.map((request) => request.resource))]
-  if (firsts.length === 0 || resource.length === 0) return undefined
-  const revision = Math.max(...firsts.map(({ object }) => Number(object.metadata.resourceVersion)))
-  const later = run.events.slice(1 + run.events.findLastIndex((event) => firsts.includes(event)))
-  return { revision, resource, hidden: countVisible(later, point.resources === 'all' ? cacheReads(run).reads : changed) }
+  if (targets.length === 0 || resource.length === 0) return undefined
+  const lastShown = (positions: readonly number[]): number =>
+    point.view === 'before' ? Math.min(...positions) - 1 : Math.max(...positions)
+  const revision = lastShown(targets.map(({ object }) => Number(object.metadata.resourceVersion)))
+  const end = run.changes[point.through ?? run.changes.length]?.offset
+  const later = run.events.slice(1 + lastShown(targets.map((event) => run.events.indexOf(event))), end)
+  return { revision, resource, hidden: countVisible(later, point.resources === 'all' ? reads : changed) }
 }
 
 function inject(point: StalePoint, run: RunControl): Injector {
-  const { operator, settings } = run.testbed
   let isStale = false
+  let hasBegun = false
   let hidden = 0
   /** The watches that the restarted operator has yet to open. The reads before them fill its caches. */
   let unfilled = new Set<string>()
+  async function restart(): Promise<boolean> {
+    const view = hasBegun ? undefined : viewOf(point, run, run.testbed)
+    hasBegun = true
+    if (!view) return false
+    const { revision, resource } = view
+    const { reads, isConsistent } = cacheReads(run)
+    const heal = await run.inject({ type: 'view-frozen', revision }, { verb: ['read'], resource })
+    const which = point.resources === 'all' ? '' : ` of ${resource.join(', ')}`
+    run.acted(`Killed the operator. Its cached reads${which} now show the state right ${point.view ?? 'after'} change ${point.change}`)
+    if (isConsistent) unfilled = new Set(reads.map(({ collection }) => collection))
+    isStale = true
+    await run.testbed.operator.crash('killed to restart with a stale view')
+    await untilReconciled(run)
+    if ((await heal()) > 0) hidden = view.hidden
+    isStale = false
+    run.acted('The view caught up')
+    return true
+  }
   return {
     measure: () => hidden,
     isActive: () => isStale,
@@ -81,22 +122,21 @@ function inject(point: StalePoint, run: RunControl): Injector {
       if (request.verb === 'watch') unfilled.delete(request.collection)
       return allowingStale(raw)
     },
+    atRest: async () => point.through !== undefined && run.changes.length >= point.through && restart(),
     async afterWorkload() {
-      const view = viewOf(point, run, run.testbed)
-      if (!view) return
-      const { revision, resource } = view
-      const { reads, isConsistent } = cacheReads(run)
-      const heal = await run.inject({ type: 'view-frozen', revision }, { verb: ['read'], resource })
-      const which = point.resources === 'all' ? '' : ` of ${resource.join(', ')}`
-      run.acted(`Killed the operator. Its cached reads${which} now show the state right after change ${point.change}`)
-      if (isConsistent) unfilled = new Set(reads.map(({ collection }) => collection))
-      isStale = true
-      await operator.crash('killed to restart with a stale view')
-      await untilStaleWorkIsDone(run, settings.settleMs)
-      if ((await heal()) > 0) hidden = view.hidden
-      isStale = false
-      run.acted('The view caught up')
+      if (point.through === undefined) await restart()
     },
+  }
+}
+
+/** A client may start a cache only at its first read, and sleep until it is filled. Several such pauses look like an idle operator. */
+async function untilReconciled(run: RunControl): Promise<void> {
+  const { operator, settings } = run.testbed
+  const watched = new Set<string>()
+  for (let known = -1; known < watched.size; ) {
+    known = watched.size
+    await untilStaleWorkIsDone(run, settings.settleMs)
+    for (const label of operator.watches()) watched.add(label)
   }
 }
 

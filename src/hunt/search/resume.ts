@@ -1,6 +1,6 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
 import { CodedError } from '../../base/errors.js'
-import { isRecord, type Settings } from '../options.js'
+import { isRecord, namedFaults, type Settings } from '../options.js'
 import type { HuntResult, ReportedResult } from '../types.js'
 import { digestOf } from './plans.js'
 
@@ -13,7 +13,9 @@ const free: readonly (keyof Settings)[] = [
 /** `inputs` is the content of the files that the options name. The operator's program is not part of it. */
 export function fingerprintOf(settings: Settings, inputs: unknown): string {
   const { name: _, startTimeoutMs: __, ...cluster } = settings.cluster ?? {}
-  const options = Object.entries({ ...settings, cluster }).filter(([name]) => !free.some((one) => one === name))
+  // Results that were saved before slow-response became a default can still be resumed.
+  const faults = namedFaults(settings).length > 0 ? settings.faults : settings.faults.filter((fault) => fault !== 'slow-response')
+  const options = Object.entries({ ...settings, faults, cluster }).filter(([name]) => !free.some((one) => one === name))
   return digestOf([options.sort(([a], [b]) => a.localeCompare(b, 'en')), inputs])
 }
 
