@@ -21,9 +21,10 @@ type SameName =
   | 'allowDrift'
   | 'seed'
   | 'shrink'
+  | 'wholeRuns'
   | 'jobs'
   | 'shard'
-type Duration = 'budget' | 'settle' | 'recovery' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
+type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
 
 export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial<Record<Duration, number>>> {
   readonly workload?: string
@@ -48,7 +49,7 @@ const inShell = (command: string | undefined): string[] | undefined => (command 
 
 export function optionsOf(flags: HuntFlags, command: readonly string[], name: string, resultFile: string): HuntOptions {
   const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, json, quiet, name: _, ...rest } = flags
-  const { budget, settle, recovery, timeout, startTimeout, resetTimeout, installTimeout, ...same } = rest
+  const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, ...same } = rest
   const workload = workloadCommand ? { command: inShell(workloadCommand) } : flags.workload
   if (!workload && !flags.sample)
     throw new CodedError('InvalidOption', 'Cannot start the hunt: --sample, --workload or --workload-command is required')
@@ -64,6 +65,7 @@ export function optionsOf(flags: HuntFlags, command: readonly string[], name: st
     budgetMs: budget,
     settleMs: settle,
     recoveryMs: recovery,
+    repairTimeoutMs: repairTimeout,
     timeoutMs: timeout,
     resetTimeoutMs: resetTimeout,
     installTimeoutMs: installTimeout,

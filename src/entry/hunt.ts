@@ -7,7 +7,9 @@ import { openTestbed } from '../hunt/drivers/testbed.js'
 import { readSample, type Sample, sampleWorkload } from '../hunt/explore/sample.js'
 import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
+import { Baseline } from '../hunt/search/baseline.js'
 import { Job } from '../hunt/search/job.js'
+import { JobPool } from '../hunt/search/job-pool.js'
 import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
 import { Search } from '../hunt/search/search.js'
@@ -59,8 +61,9 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   let search: Search | undefined
   try {
     const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), inputs, clock, opened)]
-    for (let job = 2; job <= (settings.jobs ?? 1); job++) jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened))
-    search = new Search(jobs, { settings, clock, began, fingerprint, only: inputs.only, earlier })
+    for (let job = 2; job <= (settings.jobs ?? 1); job++)
+      jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened, jobs[0]))
+    search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier })
     return await search.run()
   } catch (error) {
     if (!signal?.aborted) throw error
@@ -81,10 +84,10 @@ async function readInputs({ workload, sample, plan }: Settings): Promise<Inputs>
   }
 }
 
-async function openJob(settings: Settings, { workload, sample, only }: Inputs, clock: Clock, opened: object[]): Promise<Job> {
-  const testbed = await openTestbed(settings, clock)
+async function openJob(settings: Settings, { workload, sample, only }: Inputs, clock: Clock, opened: object[], first?: Job): Promise<Job> {
+  const testbed = await openTestbed(settings, clock, first?.runner.testbed.observer.secrets)
   opened.push(testbed)
   const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster) : { steps: [] })
   const omitted = only && 'point' in only && !isExplorePlan(only) ? only.omitChanges : undefined
-  return new Job({ ...testbed, workload: withoutChanges(whole, omitted ?? []) }, sample)
+  return new Job({ ...testbed, workload: withoutChanges(whole, omitted ?? []) }, first?.runner.baseline ?? new Baseline(testbed), sample)
 }

@@ -8,7 +8,7 @@ import { replicaNames } from '../cluster/topology/topology.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { FieldReader, Fields } from './fields.js'
 import type { ClientRequest } from './requests.js'
-import { SecretValues } from './secrets.js'
+import type { SecretValues } from './secrets.js'
 
 export interface StoredEvent extends ObjectEvent {
   readonly key: string
@@ -20,8 +20,8 @@ export class Observer {
   events: StoredEvent[] = []
   /** The last event that changed a compared field. */
   lastChange: (StoredEvent & { readonly path: string | undefined }) | undefined
-  /** The values of all Secrets that have existed. */
-  readonly secrets = new SecretValues()
+  /** The values of all Secrets that have existed, in any cluster of the hunt. */
+  readonly secrets: SecretValues
   readonly #objects = new Map<string, StoredEvent>()
   readonly #store: StoreClient
   readonly #clock: Clock
@@ -29,7 +29,8 @@ export class Observer {
   #revision = 0
   #error: unknown
 
-  constructor({ context, settings, signal }: Started, clock: Clock, read: FieldReader) {
+  constructor({ context, settings, signal }: Started, clock: Clock, read: FieldReader, secrets: SecretValues) {
+    this.secrets = secrets
     this.#store = createStoreClient(context, replicaNames(settings.replicas))
     this.#clock = clock
     this.#signal = signal
@@ -62,8 +63,8 @@ export class Observer {
     return [...this.#objects.values()].map(({ object }) => object)
   }
 
-  clear(): void {
-    this.events = []
+  clear(earlier: readonly StoredEvent[] = []): void {
+    this.events = [...earlier]
   }
 
   /** Resolves with the store's revision, once all writes up to it have been observed. */

@@ -92,6 +92,12 @@ export class Operator {
     return this.replicas.every(({ isConnected }) => isConnected)
   }
 
+  /** Takes over what the same operator has shown on another cluster. */
+  learnFrom(other: Operator): void {
+    this.startupWatches ??= other.startupWatches
+    for (const label of other.standbyWrites) this.standbyWrites.add(label)
+  }
+
   /** Creates its identity and its endpoint. */
   async install(): Promise<void> {
     await this.#cluster.apply(adminBinding(userOfActor('external', operatorName).name))

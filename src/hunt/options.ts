@@ -90,6 +90,8 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   budgetMs: duration,
   settleMs: duration,
   recoveryMs: duration,
+  repairTimeoutMs: duration,
+  wholeRuns: boolean,
   timeoutMs: duration,
   cluster: where(anyObject, 'cluster options other than manifests, signal, dataDir and store', (cluster) =>
     ['manifests', 'signal', 'dataDir', 'store'].every((name) => cluster[name] === undefined),

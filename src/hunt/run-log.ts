@@ -32,11 +32,19 @@ export class RunLog implements Recording {
     this.#signal = signal
   }
 
-  begin(): void {
+  /** A run that starts from a checkpoint continues the `earlier` recording. */
+  begin(earlier?: Recording): void {
     const { observer, clock } = this.#testbed
-    observer.clear()
+    observer.clear(earlier?.events)
+    this.requests.push(...(earlier?.requests ?? []))
+    this.writes.push(...(earlier?.writes ?? []))
+    this.changes.push(...(earlier?.changes ?? []))
     this.events = observer.events
     this.began = clock.monotonic()
+  }
+
+  snapshot(): Recording {
+    return { requests: [...this.requests], writes: [...this.writes], changes: [...this.changes], events: [...this.events] }
   }
 
   /** The observer goes on to see the next reset. */

@@ -11,6 +11,7 @@ import { createMonitor } from '../chaos/invariants/monitor.js'
 import type { Violation } from '../chaos/invariants/violation.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { explainRun } from './causes.js'
+import type { RunCheckpoint, RunCheckpoints } from './checkpoints.js'
 import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
 import type { RunControl } from './faults/fault.js'
 import { Hurry } from './hurry.js'
@@ -23,9 +24,11 @@ import type { Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
 import { referenceRunError, symptomCodes } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
+import { repairTimeoutOf } from './search/repair-timer.js'
+import { isRepairable, symptomsOf } from './symptoms.js'
 import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
 import type { Difference, Effect, Failure, HuntPlan, Point } from './types.js'
-import type { Step } from './workload.js'
+import { type Step, stepsFrom } from './workload.js'
 import { runWorkloadCommand } from './workload-command.js'
 
 /** A moment in a run: the number of states checked before it, and the time since the last change. */
@@ -41,6 +44,8 @@ export interface RunOptions {
   readonly settleMs: number
   /** A run without faults records its failures instead of throwing them, and the operator may exit in it. */
   readonly isTolerant?: boolean
+  /** Until its fault acts, the run adds the checkpoints that are lacking. */
+  readonly checkpoints?: RunCheckpoints | undefined
   /** Absent in a fault-free run. */
   readonly test?: {
     readonly plan: HuntPlan | Plan
@@ -53,6 +58,12 @@ export interface RunOptions {
     readonly stepMs: number
     /** How long the run goes on after the workload, before its last check. */
     readonly watchMs: number
+    /** The run ends at the first right state after its fault. */
+    readonly isShort: boolean
+    readonly start: RunCheckpoint | undefined
+    settleMsAt(stage: number): number
+    /** How much longer than `recoveryMs` to wait for a timer to repair these symptoms. */
+    repairMs(symptoms: readonly string[]): number
   }
 }
 
@@ -64,7 +75,7 @@ export const invariantsOf = ({ ignore }: Settings): Invariant[] => kubernetesInv
 export class Run extends RunLog implements RunControl, OperatorListener {
   readonly testbed: Testbed
   readonly signal: AbortSignal
-  readonly settleMs: number
+  readonly start: RunCheckpoint | undefined
   readonly references: readonly Recording[]
   readonly hasSeveralFaults: boolean
   readonly states: State[] = []
@@ -74,7 +85,12 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   causes = new Map<string, Explanation>()
   /** The last state that was compared. */
   compared: (Moment & { readonly state: State }) | undefined
-  longestPauseMs = 0
+  /** By stage, the longest pause between changes to objects. */
+  readonly pausesMs = new Map<number, number>()
+  /** Set if a wrong state was repaired only this long after the recovery time. */
+  lateRepairMs: number | undefined
+  /** Whether it left out earlier or later changes. */
+  isShortened: boolean
   longestStepMs = 0
   /** False if a wrong state or a failure stopped it before its last check. */
   isComplete = false
@@ -104,10 +120,12 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const ended = new AbortController()
     const signal = AbortSignal.any([testbed.system.signal, ended.signal])
     super(testbed, signal)
-    const { test, settleMs } = options
+    const { test } = options
     this.testbed = testbed
     this.signal = signal
-    this.settleMs = settleMs
+    this.start = test?.start
+    this.isShortened = this.start !== undefined
+    this.states.push(...(this.start?.states ?? []))
     this.references = test?.references ?? []
     this.#ended = ended
     this.#options = options
@@ -120,7 +138,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   async execute(): Promise<this> {
     const { cluster, observer, operator } = this.testbed
     await this.#reset()
-    this.begin()
+    this.begin(this.start?.recording)
     const initial = observer.objects()
     this.#changedAt = this.began
     try {
@@ -144,6 +162,10 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     return this
   }
 
+  get settleMs(): number {
+    return this.#options.test?.settleMsAt(this.states.length) ?? this.#options.settleMs
+  }
+
   get effects(): Effect[] {
     return this.#injector.effects()
   }
@@ -151,7 +173,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   async #reset(): Promise<void> {
     const { cluster, checkpoint, observer, settings } = this.testbed
     try {
-      await cluster.reset(checkpoint, { timeoutMs: settings.resetTimeoutMs })
+      await cluster.reset(this.start?.cluster ?? checkpoint, { timeoutMs: settings.resetTimeoutMs })
       await resetOutsideState(this.testbed, this.signal)
       await observer.catchUp()
     } catch (error) {
@@ -180,11 +202,13 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   /** Stops at the first wrong state, because a later step could hide it. */
   async #runWorkload(): Promise<void> {
     const { workload, operator } = this.testbed
-    if (!(await this.#checkStage())) return
+    // At a checkpoint, the first step checks the state, once the new process has reconciled what it finds.
+    if (this.start) this.#isRecovering = true
+    else if (!(await this.#checkStage())) return
     operator.startupWatches ??= operator.watches()
     this.#injector.afterStart?.()
     if ('command' in workload) await runWorkloadCommand(this.testbed, workload.command, this.#beforeCommandWrite.bind(this), this.signal)
-    else for (const step of workload.steps) if (!(await this.#takeStep(step))) return
+    else for (const step of stepsFrom(workload.steps, this.start?.change)) if (!(await this.#takeStep(step))) return
     // The expected state can be a passing one, so the end is checked only when the operator is idle.
     this.#isRecovering = true
     this.#hurry.end()
@@ -204,7 +228,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.isComplete = true
   }
 
-  /** False if the state before the step is wrong. */
+  /** False if the run ends before the step: the state is wrong, or a short run has converged. */
   async #takeStep(step: Step): Promise<boolean> {
     if (!step.names) {
       await this.#hurry.unlessWanted(this.signal, (signal) => {
@@ -214,6 +238,11 @@ export class Run extends RunLog implements RunControl, OperatorListener {
       return true
     }
     if (this.changes.length > 0 && !(await this.#checkStage())) return false
+    if (this.#hasConverged()) {
+      this.isShortened = true
+      return false
+    }
+    if (this.#needsCheckpoint()) await this.#saveCheckpoint()
     await this.#beginChange(step.description, step.names)
     const release = this.#hurry.beginChange()
     // A deletion may wait for the operator, whose write is held until the deletion is stored.
@@ -222,6 +251,26 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     release?.()
     this.#injector.afterStep?.()
     return true
+  }
+
+  /** The fault has had its effect and is over, and since then the idle operator's state was compared and right. */
+  #hasConverged(): boolean {
+    if (!this.#options.test?.isShort || this.#isRecovering || this.compared?.stage !== this.states.length - 1) return false
+    return !this.#injector.isActive?.() && this.effects.every(({ measured }) => measured > 0)
+  }
+
+  #needsCheckpoint(): boolean {
+    return this.faultOffset === undefined && this.#options.checkpoints?.lacks(this.changes.length + 1) === true
+  }
+
+  async #saveCheckpoint(): Promise<void> {
+    const { observer, settings } = this.testbed
+    const { lastChange } = observer
+    const cluster = await this.testbed.cluster.checkpoint({ timeoutMs: settings.resetTimeoutMs, signal: this.signal })
+    await observer.catchUp()
+    if (observer.lastChange !== lastChange || this.faultOffset !== undefined) return
+    const states = this.states.slice(0, -1)
+    this.#options.checkpoints?.add({ change: this.changes.length + 1, cluster, recording: this.snapshot(), states })
   }
 
   /** A command need not make the same writes in every run, so the states between them are not compared. */
@@ -244,17 +293,27 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   /** With a fault, a step fails as soon as the operator has had its time to recover, which is long before the step's timeout. */
   async #runStep(step: Step, stopped: AbortSignal): Promise<void> {
     const { cluster, clock, settings, operator } = this.testbed
-    const { test, settleMs } = this.#options
+    const { test } = this.#options
     const began = clock.monotonic()
-    const options = { ...step.options, timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs + (test?.recoveryMs ?? 0) }
+    const options = {
+      ...step.options,
+      timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs + (test ? test.recoveryMs + repairTimeoutOf(settings) : 0),
+    }
     const over = new AbortController()
     const signal = AbortSignal.any([stopped, over.signal])
-    if (test && 'point' in test.plan)
-      this.track(this.#untilIdle(() => test.recoveryMs + test.stepMs + 2 * settleMs, signal).then(() => over.abort()))
+    let overdueAt: number | undefined
+    const giveUp = async (idleMs: number): Promise<void> => {
+      await this.#untilIdle(() => idleMs, signal)
+      overdueAt = clock.monotonic()
+      await sleep(clock, test?.repairMs([...symptomsOf(this.#compare()), 'WorkloadFailed']) ?? 0, signal)
+      over.abort()
+    }
+    if (test && 'point' in test.plan) this.track(giveUp(test.recoveryMs + test.stepMs + 2 * this.settleMs))
     try {
       const take = (): Promise<unknown> => step.run(cluster, { ...options, signal })
       await (step.names ? operator.withWebhooks(take, signal) : take())
       this.longestStepMs = Math.max(this.longestStepMs, clock.monotonic() - began)
+      if (overdueAt !== undefined) this.#noteLateRepair(overdueAt)
     } catch (error) {
       const isIdle = over.signal.aborted
       const problem = isIdle ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
@@ -288,20 +347,49 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   /** True if the state was compared, and is right. */
   async #checkState(signal: AbortSignal): Promise<boolean> {
-    const wasActive = this.#injector.isActive?.()
+    const wasActive = this.#injector.isActive?.() === true
+    await this.#untilRest(wasActive, signal)
+    if (wasActive) return false
+    if (await this.#awaitRepair(signal)) await this.#untilRest(false, signal)
+    this.#isRecovering = false
+    this.#recordDifferences()
+    return !this.#isWrong
+  }
+
+  async #untilRest(wasActive: boolean, signal: AbortSignal): Promise<void> {
+    const stage = this.states.length
     const deadline = this.testbed.clock.monotonic() + this.testbed.settings.timeoutMs
     this.#outside = undefined
-    do this.longestPauseMs = Math.max(this.longestPauseMs, await this.#untilIdle(() => this.#idleMsNeeded(), signal))
+    do this.pausesMs.set(stage, Math.max(this.pausesMs.get(stage) ?? 0, await this.#untilIdle(() => this.#idleMsNeeded(), signal)))
     while (
       (await this.#outliveLastExit()) ||
       (await untilPodsRest(this.testbed, deadline, signal)) ||
       (!wasActive && (await untilKubernetesRests(this.testbed, deadline, signal)))
     )
-    if (wasActive) return false
-    await this.#readOutside(signal)
-    this.#isRecovering = false
-    this.#recordDifferences()
-    return !this.#isWrong
+    if (!wasActive) await this.#readOutside(signal)
+  }
+
+  /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */
+  async #awaitRepair(signal: AbortSignal): Promise<boolean> {
+    const { clock, observer, settings } = this.testbed
+    const differences = this.#compare()
+    if (differences.length === 0 || this.faultOffset === undefined || !differences.every(isRepairable)) return false
+    const [symptoms, began, lastChange] = [symptomsOf(differences), clock.monotonic(), observer.lastChange]
+    const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
+    for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
+      await sleep(clock, settings.settleMs, signal)
+      if (settings.check) this.#outside = await readOutsideState(this.testbed, settings.check, signal)
+      else if (seen === observer.lastChange) continue
+      if (symptomsOf(this.#compare()).some((symptom) => symptoms.includes(symptom))) continue
+      this.#noteLateRepair(began)
+      return true
+    }
+    return lastChange !== observer.lastChange
+  }
+
+  #noteLateRepair(overdueAt: number): void {
+    this.lateRepairMs = Math.max(this.lateRepairMs ?? 0, this.testbed.clock.monotonic() - overdueAt)
+    this.#isRecovering = true
   }
 
   /** Work outside the API cannot be observed, so a wrong result is read again until the recovery time is over. */
@@ -335,13 +423,17 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   /** This is what makes a point cheap: a run moves on as soon as it has the expected state, except around its fault. */
   #idleMsNeeded(): number {
-    const { test, settleMs } = this.#options
+    const { test } = this.#options
+    const { settleMs } = this
     if (!test) return settleMs
     if (this.#injector.isActive?.()) return this.testbed.settings.settleMs / 2
-    if (this.#compare().length > 0) return settleMs + test.recoveryMs
+    const differences = this.#compare()
+    if (differences.length > 0) return settleMs + (differences.some(isRepairable) ? test.recoveryMs : 0)
     const points = this.#points.filter(({ change }) => change === this.changes.length)
     if (this.faultOffset === undefined && points.some((point) => 'request' in point)) return test.dueMs
-    return this.#isRecovering || (points.length > 0 && (this.hasSeveralFaults || this.faultOffset === undefined)) ? settleMs : 0
+    return this.#isRecovering || this.#needsCheckpoint() || (points.length > 0 && (this.hasSeveralFaults || this.faultOffset === undefined))
+      ? settleMs
+      : 0
   }
 
   #recordDifferences(): void {
@@ -363,7 +455,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
     for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.began, isInitial: true })
     // Hunt itself releases the leases of a killed operator.
-    const events = this.events.filter(({ object }) => object.kind !== 'Lease')
+    const events = this.events.slice(this.start?.recording.events.length).filter(({ object }) => object.kind !== 'Lease')
     const violations = [...events.flatMap((event) => monitor.observe(event)), ...monitor.finish()]
     for (const { invariant, objects, message } of violations) this.fail(invariant, `${objects.join(', ')}: ${message}`)
     return violations

@@ -96,8 +96,12 @@ export interface HuntOptions {
   readonly budgetMs?: number
   /** Idle time after which the operator counts as finished. Default 500. */
   readonly settleMs?: number
-  /** Idle time allowed for repairing a wrong state. The confirming run allows three times as much. Default 5,000. */
+  /** Idle time allowed for repairing a wrong state. Default 5,000. */
   readonly recoveryMs?: number
+  /** Further time in which a timer of the operator may repair a wrong state. Default 75,000, within 2 to 30 times `recoveryMs`. */
+  readonly repairTimeoutMs?: number
+  /** Runs the whole workload for every point, instead of only the faulted change. */
+  readonly wholeRuns?: boolean
   /** Limit for starting, for one step and for settling. Default 60,000. */
   readonly timeoutMs?: number
   /** Limit for resetting the cluster, and for the `reset` command. Default 60,000. */
@@ -117,6 +121,8 @@ export interface HuntProgress {
   readonly done: number
   readonly of: number
   readonly findings: number
+  /** An estimate of the time until the last point, or the rest of the budget. Absent while neither is known. */
+  readonly remainingMs?: number
   readonly description: string
 }
 
@@ -259,6 +265,8 @@ export interface PointResult {
   readonly finding?: number
   /** In a point that passed, one for each of its faults. */
   readonly effects?: readonly Effect[]
+  /** It passed in a run that left out earlier or later changes. */
+  readonly isShort?: boolean
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]
 }

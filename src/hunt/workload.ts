@@ -26,6 +26,12 @@ const stepsMax = 1_000
 const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot read ${origin}: ${problem}`)
 const isRef = (value: unknown): value is string => typeof value === 'string' && /^\w[\w.-]*\/[^/\s]+$/.test(value)
 
+/** The steps from this change on, or all. */
+export function stepsFrom(steps: readonly Step[], change: number | undefined): readonly Step[] {
+  const positions = steps.flatMap(({ names }, i) => (names ? [i] : []))
+  return change === undefined ? steps : steps.slice(positions[change - 1])
+}
+
 export async function readWorkload(given: HuntOptions['workload'], files: Files): Promise<Workload> {
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`

@@ -5,9 +5,11 @@ import { openTestbed } from '../../src/hunt/drivers/testbed.js'
 import { faults } from '../../src/hunt/faults/catalog.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 import { textReport } from '../../src/hunt/report-text.js'
+import { Baseline } from '../../src/hunt/search/baseline.js'
 import { Job } from '../../src/hunt/search/job.js'
+import { JobPool } from '../../src/hunt/search/job-pool.js'
 import { Search } from '../../src/hunt/search/search.js'
-import { attempt, outcomeByEffects } from '../../src/hunt/search/tester.js'
+import { outcomeByEffects } from '../../src/hunt/search/tester.js'
 import { readWorkload } from '../../src/hunt/workload.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
@@ -59,9 +61,13 @@ t.test('on one testbed', { ...needsPython }, async (t) => {
   const clock = createSystemClock()
   const testbed = await openTestbed(settings, clock)
   t.teardown(() => testbed.cluster.stop().finally(() => testbed.operator.stop()))
-  const job = new Job({ ...testbed, workload: await readWorkload(steps, { readManifests: (objects) => objects }) }, undefined)
+  const job = new Job(
+    { ...testbed, workload: await readWorkload(steps, { readManifests: (objects) => objects }) },
+    new Baseline(testbed),
+    undefined,
+  )
 
-  const result = await new Search([job], { settings, clock, began: clock.monotonic() }).run()
+  const result = await new Search(new JobPool([job]), { settings, clock, began: clock.monotonic() }).run()
   t.same(
     result.points.map(({ outcome }) => outcome),
     ['passed', 'passed', 'passed'],
@@ -71,8 +77,8 @@ t.test('on one testbed', { ...needsPython }, async (t) => {
   t.match(result, { outcome: 'inconclusive', verdict: 'inconclusive', notChecked: [/^The fault drift has nothing to act on/] })
 
   async function check(title, plan, seen, expected) {
-    const run = await attempt(job.baseline, plan, { isPatient: expected === 'passed' })
-    const found = [job.baseline.symptoms(run), outcomeByEffects(run).outcome, seen.test(run.output.join('\n'))]
+    const run = await job.runner.attempt(plan, { isPatient: expected === 'passed' })
+    const found = [job.runner.baseline.symptoms(run), outcomeByEffects(run).outcome, seen.test(run.output.join('\n'))]
     t.same(found, [[], expected, expected === 'passed'], title, { output: run.output })
   }
   for (const [fault, [point, seen, idle]] of Object.entries(rows)) {

@@ -27,7 +27,14 @@ export function nodeOperator(): string[] {
 
 export const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' } }
 export const workload = [{ apply: widget }, { wait: 'widget/demo', for: 'Ready' }, { delete: 'widget/demo' }, { apply: widget }]
-export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300, shrink: false }
+export const base = {
+  manifests: join(operators, 'crd.yaml'),
+  workload,
+  settleMs: 160,
+  recoveryMs: 300,
+  repairTimeoutMs: 600,
+  shrink: false,
+}
 /** The Widget operators watch only Widgets, so they are right only under these. */
 export const widgetFaults = ['crash-after', 'crash-before', 'lost-response', 'conflict', 'stale-view', 'missed-event']
 

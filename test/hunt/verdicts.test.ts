@@ -13,7 +13,15 @@ function test(title, behaviour, check, options = {}, needs = {}) {
   t.test(title, { ...needsPython, ...needs }, async (t) => {
     const command = [interpreter, '-S', join(operators, 'mirror.py'), behaviour, t.testdir()]
     const plan = { kind: 'HuntPlan', point }
-    const result = await hunt({ command, workload: [{ apply: source }], plan, settleMs: 160, recoveryMs: 200, ...options })
+    const result = await hunt({
+      command,
+      workload: [{ apply: source }],
+      plan,
+      settleMs: 160,
+      recoveryMs: 200,
+      repairTimeoutMs: 400,
+      ...options,
+    })
     check(t, textReport(result), result)
   })
 }

@@ -14,6 +14,7 @@ import { isOfInstallation } from '../operator/release.js'
 import { Operator } from '../operator.js'
 import type { Settings } from '../options.js'
 import type { Launcher } from '../ports.js'
+import { SecretValues } from '../secrets.js'
 import type { Testbed } from '../testbed.js'
 import { openGateway } from './gateway.js'
 import { findContainer } from './operator/container.js'
@@ -21,13 +22,13 @@ import { inCluster } from './operator/in-cluster.js'
 import { addNodes, importImages, podClusterOptions, readRelease } from './operator/pod-cluster.js'
 import { startProcess } from './process.js'
 
-type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'>
+type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'read'>
 
 const launcher: Launcher = { openGateway, startProcess }
 
 /** Stopping its cluster releases everything. Several testbeds can be open at once. */
-export async function openTestbed(settings: Settings, clock: Clock): Promise<Omit<Testbed, 'workload'>> {
+export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Omit<Testbed, 'workload'>> {
   const { manifests = [], signal } = settings
   checkOperatorOptions(settings)
   await importImages(settings)
@@ -46,7 +47,7 @@ export async function openTestbed(settings: Settings, clock: Clock): Promise<Omi
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
-    const base = { settings, cluster, system, clock, launcher }
+    const base = { settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     return { ...base, ...installed, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
   } catch (error) {
@@ -57,7 +58,7 @@ export async function openTestbed(settings: Settings, clock: Clock): Promise<Omi
 
 async function installCommand(base: Base): Promise<Installed> {
   const { settings, cluster, system, clock } = base
-  const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }))
+  const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }), base.secrets)
   const operator = new Operator(cluster, system, settings, observer, new CommandHost({ ...base, inCluster }))
   await settings.setup?.(cluster)
   await operator.install()
@@ -72,7 +73,7 @@ async function installPods(base: Base, port: number): Promise<Installed> {
     (read: FieldReader): FieldReader =>
     (object) =>
       isOfInstallation(release, object) ? undefined : read(object)
-  const observer = new Observer(system, clock, withoutInstallation(createFieldReader(settings.ignore, { exact: true })))
+  const observer = new Observer(system, clock, withoutInstallation(createFieldReader(settings.ignore, { exact: true })), base.secrets)
   const parts = { ...base, observer, release, port, findContainer }
   const host = new PodHost(parts)
   const operator = new Operator(cluster, system, settings, observer, host)

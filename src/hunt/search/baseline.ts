@@ -1,88 +1,76 @@
-/** The fault-free runs of one workload on one cluster, and what they show to be a symptom in another run. */
-import { codeOf, messageOf } from '../../base/errors.js'
+/** The fault-free runs of one workload, on any of the clusters, and what they show to be a symptom in another run. */
 import { Oracle } from '../oracle.js'
-import { type Moment, Run } from '../run.js'
-import { operatorError, symptomCodes } from '../run-errors.js'
+import type { Moment, Run } from '../run.js'
+import { symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Difference, Evidence, Failure } from '../types.js'
+import { RepairTimer } from './repair-timer.js'
 
-/** The first run waits longer, to discover an operator that pauses between its writes. */
+/** The first runs wait longer, to discover an operator that pauses between its writes. */
 const firstRunFactor = 4
-const resetAttemptsMax = 3
+const pauseMargin = 1.5
+/** Each failure adds a reference until there are this many, since a few runs can agree on a random choice. */
+const referencesEnough = 6
+
+type Config = Pick<Testbed, 'settings' | 'read'>
 
 export class Baseline {
-  readonly testbed: Testbed
   readonly references: Run[] = []
   /** What fails without any fault, such as an invariant, to a description. */
   readonly broken = new Map<string, string>()
+  /** The changes before which a run must not start, because the operator then acts differently. */
+  readonly unusableCheckpoints = new Set<number>()
+  readonly timer: RepairTimer
   oracle: Oracle
-  settleMs: number
+  readonly #config: Config
   /** What varies although the references may agree on it, such as a list whose order one fault changed in some runs only. */
   readonly #varying: Set<string>
   /** By stage, the longest time for which a reference has stayed there. */
   readonly #lingeredMs = new Map<number, number>()
-  #isSettleKnown: boolean
+  /** By stage, the longest pause between changes to objects. */
+  readonly #pausesMs: Map<number, number>
 
   /** `related` has learned a longer form of the workload. */
-  constructor(testbed: Testbed, related?: Baseline) {
-    this.testbed = testbed
-    this.oracle = new Oracle([], testbed.read)
-    this.settleMs = related?.settleMs ?? testbed.settings.settleMs
+  constructor(config: Config, related?: Baseline) {
+    this.#config = config
+    this.oracle = new Oracle([], config.read)
+    this.timer = related?.timer ?? new RepairTimer(config.settings)
     this.#varying = new Set(related?.oracle.varying)
-    this.#isSettleKnown = related !== undefined
+    this.#pausesMs = new Map(related ? related.#pausesMs : [])
   }
 
-  async learn(lingerUntil?: Moment): Promise<void> {
-    const run = await this.#execute(this.settleMs * (this.#isSettleKnown ? 1 : firstRunFactor), lingerUntil)
-    if (!run.writes.some(({ change }) => change > 0 || run.changes.length === 0))
-      throw operatorError(
-        this.testbed,
-        'NoWrites',
-        'The operator changed no object in response to the workload. Check its namespace and permissions, or add a wait step if it is slow.',
-      )
-    this.#isSettleKnown = true
-    this.settleMs = Math.max(this.settleMs, 1.5 * run.longestPauseMs)
+  /** The idle time that ends a stage in a run which does not know the state to expect. */
+  get settleMs(): number {
+    if (this.#pausesMs.size === 0) return firstRunFactor * this.#config.settings.settleMs
+    return Math.max(...[...this.#pausesMs.keys()].map((stage) => this.settleMsAt(stage)))
+  }
+
+  settleMsAt(stage: number): number {
+    return Math.max(this.#config.settings.settleMs, pauseMargin * (this.#pausesMs.get(stage) ?? 0))
+  }
+
+  get hasEnoughReferences(): boolean {
+    return this.references.length >= referencesEnough
+  }
+
+  hasLingered({ stage, afterMs }: Moment): boolean {
+    return afterMs <= (this.#lingeredMs.get(stage) ?? 0)
+  }
+
+  add(run: Run, lingered?: Moment): void {
+    // After a long stay, a pause is more likely a timer's than part of the work.
+    for (const [stage, ms] of lingered ? [] : run.pausesMs) this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
+    if (lingered && !this.hasLingered(lingered)) this.#lingeredMs.set(lingered.stage, lingered.afterMs)
     this.references.push(run)
     this.addVarying([])
     for (const { check, message } of run.failures)
       this.broken.set(check, `${check} is violated even without faults, so it was not checked (--ignore ${check} accepts that): ${message}`)
   }
 
-  async #execute(settleMs: number, lingerUntil: Moment | undefined): Promise<Run> {
-    for (let attempt = 1; ; attempt++)
-      try {
-        return await new Run(this.testbed, { settleMs, lingerUntil }).execute()
-      } catch (error) {
-        if (codeOf(error) !== 'ResetFailed' || attempt === resetAttemptsMax) throw error
-      }
-  }
-
-  /** False if the run failed. That must not end the hunt, which may have findings by now. */
-  async learnAgain(lingerUntil?: Moment): Promise<boolean> {
-    try {
-      await this.learn(lingerUntil)
-      return true
-    } catch (error) {
-      if (![...symptomCodes, 'NoWrites', 'CheckFailed'].includes(codeOf(error) ?? '')) throw error
-      this.broken.set('control', `A later run without faults failed: ${messageOf(error)}`)
-      return false
-    }
-  }
-
-  /** Adds a reference. It stays at this stage for as long, unless an earlier one has. False if it failed. */
-  async control(moment: Moment | undefined): Promise<boolean> {
-    if (moment && moment.afterMs <= (this.#lingeredMs.get(moment.stage) ?? 0)) return this.learnAgain()
-    // With some slack, the next finding of this stage seldom needs a long run.
-    const longer = moment && { ...moment, afterMs: 1.1 * moment.afterMs }
-    const hasPassed = await this.learnAgain(longer)
-    if (hasPassed && longer) this.#lingeredMs.set(longer.stage, longer.afterMs)
-    return hasPassed
-  }
-
   addVarying(values: readonly string[]): void {
     for (const value of values) this.#varying.add(value)
     const states = this.references.map((run) => run.states)
-    this.oracle = new Oracle(states, this.testbed.read, this.#varying)
+    this.oracle = new Oracle(states, this.#config.read, this.#varying)
   }
 
   failures(run: Run): Failure[] {
@@ -95,10 +83,7 @@ export class Baseline {
   }
 
   symptoms(run: Run): string[] {
-    const differences = this.#differences(run).flatMap(({ object, type, fields }) =>
-      type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`,
-    )
-    return [...new Set([...differences, ...this.failures(run).map(({ check }) => check)])]
+    return [...new Set([...symptomsOf(this.#differences(run)), ...this.failures(run).map(({ check }) => check)])]
   }
 
   evidence(run: Run): Evidence {

@@ -1,40 +1,41 @@
-/** One cluster of a hunt. Each learns its own baseline, because clusters differ in their certificates and addresses. */
+/** One cluster of a hunt. */
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { Explorer } from '../explore/explorer.js'
 import type { Sample } from '../explore/sample.js'
 import { candidatesOf } from '../faults/catalog.js'
 import type { Testbed } from '../testbed.js'
 import type { PointKind } from '../types.js'
-import { Baseline } from './baseline.js'
+import type { Baseline } from './baseline.js'
 import { type AnyPlan, isExplorePlan } from './plans.js'
 import { planOfAll, randomPlans } from './random.js'
+import { Runner } from './runner.js'
 import { type TestContext, type Tested, Tester } from './tester.js'
 
-export const referenceRuns = 3
 /** With these, a run says nothing about the operator. */
 const obstacles = ['ResetFailed', 'CheckFailed', 'InjectionFailed', 'DeadlineExceeded']
 
 export class Job {
-  readonly baseline: Baseline
+  readonly runner: Runner
   /** The kind of each point that plans() derived, before any were combined or sharded. */
   derived: readonly PointKind[] = []
   readonly #sample: Sample | undefined
   #explorer: Explorer | undefined
 
-  constructor(testbed: Testbed, sample: Sample | undefined) {
-    this.baseline = new Baseline(testbed)
+  constructor(testbed: Testbed, baseline: Baseline, sample: Sample | undefined) {
+    this.runner = new Runner(testbed, baseline)
     this.#sample = sample
   }
 
   get #explore(): Explorer {
     if (!this.#sample) throw new CodedError('InvalidOption', 'Cannot start the hunt: a plan from --explore needs the same --sample')
-    this.#explorer ??= new Explorer(this.baseline.testbed, this.#sample, this.baseline.settleMs)
+    this.#explorer ??= new Explorer(this.runner.testbed, this.#sample, this.runner.baseline.settleMs)
     return this.#explorer
   }
 
   /** Explored changes and faults take turns, so that a short budget covers both. */
   async plans(note: (text: string) => void): Promise<AnyPlan[]> {
-    const { testbed, references, oracle } = this.baseline
+    const { testbed, baseline } = this.runner
+    const { references, oracle } = baseline
     const { faults, random, seed, explore } = testbed.settings
     const [first, ...others] = references
     const candidates = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: oracle.varying, note }) : []
@@ -49,9 +50,9 @@ export class Job {
 
   /** An obstacle costs only this point. */
   async test(plan: AnyPlan, context: TestContext): Promise<Tested> {
-    const { secrets } = this.baseline.testbed.observer
+    const { secrets } = this.runner.testbed.observer
     try {
-      const tested = await (isExplorePlan(plan) ? this.#explore.test(plan.point) : new Tester(this.baseline, plan, context).test())
+      const tested = await (isExplorePlan(plan) ? this.#explore.test(plan.point) : new Tester(this.runner, plan, context).test())
       return { ...tested, ...(tested.evidence && { evidence: secrets.maskEvidence(tested.evidence) }) }
     } catch (error) {
       if (!isObstacle(error)) throw error

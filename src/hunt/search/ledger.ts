@@ -42,11 +42,18 @@ export class Ledger {
     this.idle.push({ ...title, outcome, symptoms })
   }
 
-  add(plan: AnyPlan, { outcome, symptoms, effects, evidence, notes = [] }: Tested): void {
+  add(plan: AnyPlan, { outcome, symptoms, effects, isShort, evidence, notes = [] }: Tested): void {
     const { id, ...title } = titleOf(plan)
     for (const note of notes) this.notes.add(note)
     if (outcome !== 'failed')
-      return void this.#points.set(id, { id, ...title, outcome, ...(symptoms && { symptoms }), ...(effects && { effects }) })
+      return void this.#points.set(id, {
+        id,
+        ...title,
+        outcome,
+        ...(symptoms && { symptoms }),
+        ...(effects && { effects }),
+        ...(isShort && { isShort }),
+      })
     if (evidence && !this.findingOf(symptoms ?? [])) this.findings.push({ ...title, ...evidence, symptoms: symptoms ?? [], plan })
     this.#points.set(id, { id, ...title, outcome, finding: this.findingOf(symptoms ?? []) })
   }

@@ -6,7 +6,7 @@ import { digestOf } from './plans.js'
 
 /** The options that change only how long a hunt takes, or how it reports. */
 const free: readonly (keyof Settings)[] = [
-  ...(['budgetMs', 'settleMs', 'recoveryMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
+  ...(['budgetMs', 'settleMs', 'recoveryMs', 'repairTimeoutMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
   ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onProgress', 'onResult'] as const),
 ]
 

@@ -2,10 +2,13 @@
 import type { Clock } from '../../base/clock.js'
 import type { Settings } from '../options.js'
 import type { Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
-import { isObstacle, type Job, referenceRuns } from './job.js'
+import { isObstacle, type Job } from './job.js'
+import { type JobPool, referenceRuns } from './job-pool.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
+import { Suspects, type Waiting } from './suspects.js'
+import type { Tested } from './tester.js'
 import { assessHunt, timerAdvice } from './verdict.js'
 
 export interface SearchOptions {
@@ -20,7 +23,9 @@ export interface SearchOptions {
 
 export class Search {
   readonly #options: SearchOptions
-  readonly #jobs: readonly [Job, ...Job[]]
+  readonly #pool: JobPool
+  readonly #suspects = new Suspects()
+  readonly #running = new Set<Promise<void>>()
   readonly #ledger: Ledger
   readonly #begun = new Set<PointKind>()
   #queue: AnyPlan[] = []
@@ -31,17 +36,16 @@ export class Search {
   #testingEnded: number | undefined
   #saved: Promise<unknown> = Promise.resolve()
 
-  constructor(jobs: readonly [Job, ...Job[]], options: SearchOptions) {
-    this.#jobs = jobs
+  constructor(pool: JobPool, options: SearchOptions) {
+    this.#pool = pool
     this.#options = options
     this.#ledger = new Ledger(options.earlier)
   }
 
-  /** Rejects at the first error. The other jobs go on until their clusters are stopped. */
   async run(): Promise<HuntResult> {
     const { settings, clock, only } = this.#options
-    await Promise.all(this.#jobs.map((job) => this.#learn(job)))
-    const all = only ? [only] : await this.#jobs[0].plans((text) => this.#ledger.notes.add(text))
+    await this.#pool.learn((done) => this.#progress('learning', 'Run without faults', done, referenceRuns))
+    const all = only ? [only] : await this.#pool.jobs[0].plans((text) => this.#ledger.notes.add(text))
     const plans = all.filter((plan) => !settings.shard || isInShard(plan, settings.shard))
     if (settings.shard) this.#ledger.notes.add(`Shard ${settings.shard} has ${plans.length} of ${all.length} points.`)
     this.#inOtherShards = all.length - plans.length
@@ -49,10 +53,10 @@ export class Search {
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
     await this.#save()
-    await Promise.all(this.#jobs.map((job) => this.#testPoints(job)))
+    await this.#pool.each((job) => this.#testPoints(job))
     this.#testingEnded = clock.monotonic()
     const unshrunk = settings.shrink && !only ? this.#ledger.findings.filter(({ isShrunk }) => !isShrunk) : []
-    await Promise.all(this.#jobs.map((job) => this.#shrinkFindings(job, unshrunk)))
+    await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
     return this.result()
   }
 
@@ -64,20 +68,17 @@ export class Search {
   result(): HuntResult {
     const { settings, clock, began, fingerprint } = this.#options
     const { points, findings, notes, idle } = this.#ledger
-    const baselines = this.#jobs.map(({ baseline }) => baseline)
-    const { testbed, oracle } = this.#jobs[0].baseline
-    const crashes = baselines.flatMap(({ testbed }) => testbed.cluster.crashes())
-    const varying = [...new Set(baselines.flatMap(({ oracle }) => [...oracle.varying]))].sort()
-    const broken = new Map(
-      baselines.flatMap(({ broken, testbed }) => [...broken].map(([check, text]) => [check, testbed.observer.secrets.mask(text)])),
-    )
+    const { testbed, baseline } = this.#pool.jobs[0].runner
+    const { oracle, broken, timer } = baseline
+    const crashes = this.#pool.jobs.flatMap(({ runner }) => runner.testbed.cluster.crashes())
+    const varying = [...oracle.varying].sort()
     const { reasons, ...assessment } = assessHunt(testbed, {
       points,
       idle,
-      derived: this.#jobs[0].derived,
+      derived: this.#pool.jobs[0].derived,
       inOtherShards: this.#inOtherShards,
       isOutOfTime: this.#isOver(),
-      broken: [...broken.values()],
+      broken: [...broken.values()].map((text) => testbed.observer.secrets.mask(text)),
       kinds: oracle.kinds(),
       varying: varying.length,
     })
@@ -94,6 +95,7 @@ export class Search {
       notes: [
         ...testbed.operator.notes,
         ...notes,
+        ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
         ...timerAdvice(findings, settings),
         ...reasons,
@@ -109,42 +111,62 @@ export class Search {
     return clock.monotonic() - began >= settings.budgetMs
   }
 
-  async #learn(job: Job): Promise<void> {
-    for (let done = 0; done < referenceRuns; done++) {
-      if (job === this.#jobs[0]) this.#progress('learning', 'Run without faults', done, referenceRuns)
-      await job.baseline.learn()
-    }
-  }
-
+  /** A job stays while others work, because the points that wait for those may return to the queue. */
   async #testPoints(job: Job): Promise<void> {
-    for (let plan = this.#queue.shift(); plan && !this.#isOver(); plan = this.#queue.shift()) {
-      const { description } = titleOf(plan)
-      const position = this.#total - this.#queue.length - 1
-      this.#progress('testing', description, position, this.#total)
-      const tested = await job.test(plan, {
-        begun: this.#begun,
-        isKnown: (symptoms) => this.#ledger.findingOf(symptoms) > 0,
-        onConfirming: () => this.#progress('confirming', description, position, this.#total),
-      })
-      // Stopping the cluster can look like any outcome.
-      job.baseline.testbed.system.signal.throwIfAborted()
-      if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
-      else this.#ledger.add(plan, tested)
-      this.#tested++
-      await this.#save()
+    while (!this.#isOver() && this.#queue.length + this.#running.size > 0) {
+      const plan = this.#queue.shift()
+      if (!plan) {
+        await Promise.race(this.#running)
+        continue
+      }
+      const running: Promise<void> = this.#testPoint(job, plan).finally(() => this.#running.delete(running))
+      this.#running.add(running)
+      await running
     }
   }
 
-  async #shrinkFindings({ baseline }: Job, queue: Finding[]): Promise<void> {
+  async #testPoint(job: Job, plan: AnyPlan): Promise<void> {
+    const { description } = titleOf(plan)
+    const position = this.#total - this.#queue.length - 1
+    this.#progress('testing', description, position, this.#total)
+    const tested = await job.test(plan, {
+      begun: this.#begun,
+      isKnown: (symptoms) => this.#ledger.findingOf(symptoms) > 0,
+      claim: (symptoms) => this.#suspects.claim(plan, symptoms),
+      onConfirming: () => this.#progress('confirming', description, position, this.#total),
+    })
+    // Stopping the cluster can look like any outcome.
+    job.runner.testbed.system.signal.throwIfAborted()
+    this.#record(plan, tested)
+    const waiting = { plan, symptoms: tested.symptoms ?? [] }
+    if (tested.isWaiting && !this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)
+    for (const other of this.#suspects.release(plan)) this.#joinOrRequeue(other)
+    await this.#save()
+  }
+
+  #joinOrRequeue({ plan, symptoms }: Waiting): void {
+    if (this.#ledger.findingOf(symptoms) > 0) this.#record(plan, { outcome: 'failed', symptoms })
+    else this.#queue.unshift(plan)
+  }
+
+  /** A point that waits stays listed as skipped. */
+  #record(plan: AnyPlan, tested: Tested): void {
+    if (tested.isWaiting) return
+    if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
+    else this.#ledger.add(plan, tested)
+    this.#tested++
+  }
+
+  async #shrinkFindings({ runner }: Job, queue: Finding[]): Promise<void> {
     const { findings } = this.#ledger
     for (let finding = queue.shift(); finding && !this.#isOver(); finding = queue.shift()) {
       const [plan, index] = [finding.plan as AnyPlan, findings.indexOf(finding)]
       if (isExplorePlan(plan) || !('point' in plan)) continue
       this.#progress('shrinking', finding.description, index, findings.length)
       try {
-        const shrunk = await shrinkFinding(baseline, plan, finding.symptoms ?? [], () => this.#isOver())
+        const shrunk = await shrinkFinding(runner, plan, finding.symptoms ?? [], () => this.#isOver())
         const { fault, description } = titleOf(shrunk?.plan ?? plan)
-        const evidence = shrunk && baseline.testbed.observer.secrets.maskEvidence(shrunk.evidence)
+        const evidence = shrunk && runner.testbed.observer.secrets.maskEvidence(shrunk.evidence)
         findings[index] = { ...finding, ...evidence, fault, description, plan: shrunk?.plan ?? plan, isShrunk: !this.#isOver() }
       } catch (error) {
         if (!isObstacle(error)) throw error
@@ -161,6 +183,17 @@ export class Search {
   }
 
   #progress(phase: HuntProgress['phase'], description: string, done: number, of: number): void {
-    this.#options.settings.onProgress?.({ phase, done, of, findings: this.#ledger.findings.length, description })
+    const remainingMs = this.#remainingMs()
+    const findings = this.#ledger.findings.length
+    this.#options.settings.onProgress?.({ phase, done, of, findings, description, ...(Number.isFinite(remainingMs) && { remainingMs }) })
+  }
+
+  /** By the budget, or by the rate so far if that ends sooner. Infinite if neither is known. */
+  #remainingMs(): number {
+    const { clock, began, settings } = this.#options
+    const now = clock.monotonic()
+    const hasRate = this.#tested > 0 && this.#testingEnded === undefined
+    const byRate = hasRate ? ((now - (this.#testingBegan ?? now)) / this.#tested) * (this.#total - this.#tested) : Number.POSITIVE_INFINITY
+    return Math.max(0, Math.round(Math.min(byRate, began + settings.budgetMs - now)))
   }
 }

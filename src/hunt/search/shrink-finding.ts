@@ -1,14 +1,12 @@
 /** Reduces a finding to the fewest faults, and then the fewest changes, that still show one of its symptoms. */
-import { codeOf } from '../../base/errors.js'
 import { shrink } from '../../base/shrink.js'
 import { pointsOf } from '../faults/catalog.js'
 import type { Candidate } from '../faults/fault.js'
-import { symptomCodes } from '../run-errors.js'
 import type { Evidence, HuntPlan } from '../types.js'
 import { Baseline } from './baseline.js'
 import { withoutChanges } from './plans.js'
 import { planOfAll, separator } from './random.js'
-import { attempt } from './tester.js'
+import { isReferenceFailure, Runner } from './runner.js'
 
 const trialsMax = 12
 
@@ -19,33 +17,33 @@ export interface Shrunk {
 
 /** Undefined if nothing could be left out. No trial begins once `isOver()`. */
 export async function shrinkFinding(
-  baseline: Baseline,
+  runner: Runner,
   plan: HuntPlan,
   symptoms: readonly string[],
   isOver: () => boolean,
 ): Promise<Shrunk | undefined> {
   let smallest: Shrunk | undefined
-  async function stillFails(against: Baseline, candidate: HuntPlan): Promise<boolean> {
-    const run = await attempt(against, candidate, { isPatient: true })
-    if (run.faultOffset === undefined || run.doubt || !against.symptoms(run).some((one) => symptoms.includes(one))) return false
-    smallest = { plan: candidate, evidence: against.evidence(run) }
+  async function stillFails(against: Runner, candidate: HuntPlan): Promise<boolean> {
+    const run = await against.attempt(candidate, { isPatient: true })
+    if (run.faultOffset === undefined || run.doubt || !against.baseline.symptoms(run).some((one) => symptoms.includes(one))) return false
+    smallest = { plan: candidate, evidence: against.baseline.evidence(run) }
     return true
   }
 
   const descriptions = plan.description.split(separator)
   const all = pointsOf(plan).map((point, i): Candidate => ({ point, description: descriptions[i] ?? point.fault }))
-  await shrink(all, async ([first, ...more]) => first !== undefined && !isOver() && stillFails(baseline, planOfAll([first, ...more])), {
+  await shrink(all, async ([first, ...more]) => first !== undefined && !isOver() && stillFails(runner, planOfAll([first, ...more])), {
     trialsMax,
   })
 
   const fewest = smallest?.plan ?? plan
-  const { workload } = baseline.testbed
+  const { workload } = runner.testbed
   const count = 'steps' in workload ? workload.steps.filter(({ names }) => names).length : 0
   const needed = pointsOf(fewest).flatMap((point) => [point.change, ...('through' in point ? [point.through] : [])])
   const optional = Array.from({ length: count }, (_, i) => i + 1).filter((change) => !needed.includes(change))
   async function failsWith(kept: readonly number[]): Promise<boolean> {
     const omitChanges = optional.filter((change) => !kept.includes(change))
-    const shorter = isOver() ? undefined : await learnWithout(baseline, omitChanges)
+    const shorter = isOver() ? undefined : await learnWithout(runner, omitChanges)
     return shorter !== undefined && stillFails(shorter, { ...fewest, omitChanges })
   }
   await shrink(optional, failsWith, { trialsMax })
@@ -53,8 +51,7 @@ export async function shrinkFinding(
 }
 
 /** Undefined if the remaining changes do not work. Two runs tell generated names from fixed ones. */
-async function learnWithout(baseline: Baseline, omitted: readonly number[]): Promise<Baseline | undefined> {
-  const { testbed } = baseline
+async function learnWithout({ testbed, baseline }: Runner, omitted: readonly number[]): Promise<Runner | undefined> {
   // A wait that depended on an omitted change would last for the whole timeout.
   const longestMs = Math.max(...baseline.references.map(({ longestStepMs }) => longestStepMs))
   const workload = withoutChanges(testbed.workload, omitted)
@@ -63,13 +60,13 @@ async function learnWithout(baseline: Baseline, omitted: readonly number[]): Pro
     'steps' in workload
       ? { ...workload, steps: workload.steps.map((step) => ({ ...step, options: { ...step.options, timeoutMs } })) }
       : workload
-  const shorter = new Baseline({ ...testbed, workload: hasty }, baseline)
+  const shorter = new Runner({ ...testbed, workload: hasty }, new Baseline(testbed, baseline))
   try {
-    await shorter.learn()
-    await shorter.learn()
+    shorter.baseline.add(await shorter.record())
+    shorter.baseline.add(await shorter.record())
     return shorter
   } catch (error) {
-    if ([...symptomCodes, 'NoWrites', 'CheckFailed'].includes(codeOf(error) ?? '')) return undefined
+    if (isReferenceFailure(error)) return undefined
     throw error
   }
 }

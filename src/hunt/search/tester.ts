@@ -3,12 +3,11 @@
 import { decide } from '../../base/obligations.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
-import { Run } from '../run.js'
+import type { Run } from '../run.js'
 import type { Effect, Evidence, PointKind, PointResult } from '../types.js'
-import type { Baseline } from './baseline.js'
 import { type FaultPlan, titleOf } from './plans.js'
+import type { AttemptOptions, Runner } from './runner.js'
 
-const confirmationFactor = 3
 const attemptsMax = 3
 const randomRounds = 5
 
@@ -22,6 +21,10 @@ export interface Tested {
   readonly effects?: readonly Effect[]
   /** In a point that is not reached: each attempt injected the fault at its place, and it had nothing to act on. */
   readonly isIdle?: boolean
+  /** In a point that passed in a short run. */
+  readonly isShort?: boolean
+  /** In an unconfirmed point: another point is confirming the same symptoms. */
+  readonly isWaiting?: boolean
   readonly notes?: readonly string[]
 }
 
@@ -29,57 +32,57 @@ export interface TestContext {
   /** The faults that have had a point. Shared by all jobs. */
   readonly begun: Set<PointKind>
   isKnown(symptoms: readonly string[]): boolean
+  /** See Suspects.claim(). */
+  claim(symptoms: readonly string[]): boolean
   onConfirming(): void
 }
 
-/** A run with the plan's faults. `factor` multiplies the recovery time. */
-export function attempt(baseline: Baseline, plan: FaultPlan, { factor = 1, watchMs = 0, isPatient = false } = {}): Promise<Run> {
-  const { testbed, references, oracle, settleMs } = baseline
-  const stepMs = Math.max(...references.map(({ longestStepMs }) => longestStepMs))
-  const { recoveryMs } = testbed.settings
-  const dueMs = settleMs + (isPatient ? recoveryMs : 0)
-  const test = { plan, oracle, references, recoveryMs: factor * recoveryMs, stepMs, watchMs, dueMs }
-  return new Run(testbed, { settleMs, test }).execute()
-}
-
 /** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
-export function outcomeByEffects({ effects, testbed }: Run): Tested {
+export function outcomeByEffects({ effects, testbed, isShortened }: Run): Tested {
   const optional = testbed.settings.random !== undefined
   const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
   const { outcome, reasons } = decide([], obligations)
-  return outcome === 'passed' ? { outcome, effects } : { outcome: 'not-reached', symptoms: reasons }
+  return outcome === 'passed' ? { outcome, effects, isShort: isShortened } : { outcome: 'not-reached', symptoms: reasons }
 }
 
 export class Tester {
-  readonly #baseline: Baseline
+  readonly #runner: Runner
   readonly #plan: FaultPlan
   readonly #context: TestContext
   readonly #watchMs: number
+  readonly #notes: string[] = []
+  /** Whether the latest wrong state was given the whole repair timeout. */
+  #hasAwaitedRepair = false
 
-  constructor(baseline: Baseline, plan: FaultPlan, context: TestContext) {
+  constructor(runner: Runner, plan: FaultPlan, context: TestContext) {
     const { fault } = titleOf(plan)
-    this.#baseline = baseline
+    this.#runner = runner
     this.#plan = plan
     this.#context = context
     // Slow crash loops and late damage seldom depend on the point, so only the first point of each fault waits for them.
-    this.#watchMs = context.begun.has(fault) ? 0 : baseline.testbed.settings.recoveryMs
+    this.#watchMs = context.begun.has(fault) ? 0 : runner.testbed.settings.recoveryMs
     context.begun.add(fault)
   }
 
-  /** Tries again if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
   async test(): Promise<Tested> {
+    return { ...(await this.#test()), notes: this.#notes }
+  }
+
+  /** Tries again, in whole runs, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
+  async #test(): Promise<Tested> {
     let tested: Tested = { outcome: 'not-reached' }
     let idleRuns = 0
     for (let round = 0; round < attemptsMax; round++) {
-      const first = await this.#attempt(1, round > 0)
-      const symptoms = this.#baseline.symptoms(first)
+      const first = await this.#firstRun(round)
+      const symptoms = this.#runner.baseline.symptoms(first)
       if (!this.#hasActed(first)) {
-        if (tested.outcome === 'not-reached' && symptoms.length > 0) tested = { outcome: 'not-reached', symptoms }
-        if (symptoms.length > 0) await this.#baseline.learnAgain(first.compared)
+        if (symptoms.length === 0) continue
+        if (tested.outcome === 'not-reached') tested = { outcome: 'not-reached', symptoms }
+        if (first.start) this.#distrust(first.start.change)
+        else await this.#runner.learnAgain(first.compared)
         continue
       }
-      if (symptoms.length > 0 && this.#context.isKnown(symptoms) && !first.doubt) return { outcome: 'failed', symptoms }
-      const result = symptoms.length === 0 ? outcomeByEffects(first) : await this.#confirm(first)
+      const result = symptoms.length === 0 ? outcomeByEffects(first) : (this.#join(first, symptoms) ?? (await this.#confirm(first)))
       if (!result) tested = { outcome: 'unconfirmed', symptoms }
       else if (result.outcome !== 'not-reached') return result
       else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
@@ -87,20 +90,62 @@ export class Tester {
     return tested
   }
 
-  /** Undefined if the symptoms are explained, but the point still has to be run to its end. */
+  #firstRun(round: number): Promise<Run> {
+    const watchMs = this.#watchMs
+    const isNew = (symptoms: readonly string[]): boolean => {
+      this.#hasAwaitedRepair = !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
+      return this.#hasAwaitedRepair
+    }
+    this.#hasAwaitedRepair = false
+    return this.#runner.attempt(this.#plan, { mayBeShort: round === 0 && watchMs === 0, isPatient: round > 0, watchMs, isNew })
+  }
+
+  /** Undefined unless another point has confirmed these symptoms, or is doing so. */
+  #join(run: Run, symptoms: readonly string[]): Tested | undefined {
+    if (run.doubt) return undefined
+    if (this.#context.isKnown(symptoms)) return { outcome: 'failed', symptoms }
+    return this.#context.claim(symptoms) ? undefined : { outcome: 'unconfirmed', symptoms, isWaiting: true }
+  }
+
+  /** Repeats the failure in a whole run. Undefined if the symptoms are explained, but the point still has to be run to its end. */
   async #confirm(first: Run): Promise<Tested | undefined> {
-    const baseline = this.#baseline
+    const { baseline } = this.#runner
     this.#context.onConfirming()
-    const second = await this.#attempt(confirmationFactor, true)
-    // A run with a fault takes longer. An equally long run without one rules out what time alone changes, such as a pod's readiness.
-    const hasControl = await baseline.control(second.compared ?? first.compared)
-    if (hasControl) await this.#learnRandomValues(first, second)
-    const [symptoms, repeated] = [baseline.symptoms(first), baseline.symptoms(second)]
-    if (symptoms.length === 0) return first.isComplete && repeated.length === 0 ? outcomeByEffects(first) : undefined
+    const second = await this.#repeat({ isNew: () => !this.#hasAwaitedRepair })
+    const hasSecondPassed = (): boolean => second.isComplete && baseline.symptoms(second).length === 0
+    if (!this.#hasAwaitedRepair && second.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
+    const hasControl = await this.#control(first, second)
+    const symptoms = baseline.symptoms(first)
+    if (symptoms.length === 0) return hasSecondPassed() ? outcomeByEffects(second) : undefined
     const doubt = first.doubt ?? second.doubt
-    if (doubt || !hasControl || !this.#hasActed(second) || !repeated.some((symptom) => symptoms.includes(symptom)))
-      return { outcome: 'unconfirmed', symptoms, notes: doubt ? [doubt] : [] }
-    return { outcome: 'failed', symptoms, evidence: baseline.evidence(second) }
+    if (doubt) this.#notes.push(doubt)
+    if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
+    if (this.#isRepeated(first, second))
+      return { outcome: 'failed', symptoms: baseline.symptoms(second), evidence: baseline.evidence(second) }
+    if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
+    this.#distrust(first.start.change)
+    return undefined
+  }
+
+  /** A run with a fault takes longer. An equally long run without one rules out what time alone changes. False if that run failed. */
+  async #control(first: Run, second: Run): Promise<boolean> {
+    const runner = this.#runner
+    const shorter = (first.compared?.afterMs ?? 0) < (second.compared?.afterMs ?? 0) ? first : second
+    if (this.#isRepeated(first, second) && !(await runner.control(shorter.compared))) return false
+    const isOnlyInFirst = !this.#isRepeated(first, second) && runner.baseline.symptoms(first).length > 0
+    if (isOnlyInFirst && !(await runner.control(first.compared))) return false
+    await this.#learnRandomValues(first, second)
+    return true
+  }
+
+  #isRepeated(first: Run, other: Run): boolean {
+    const symptoms = this.#runner.baseline.symptoms(first)
+    return this.#hasActed(other) && this.#runner.baseline.symptoms(other).some((symptom) => symptoms.includes(symptom))
+  }
+
+  #distrust(change: number): void {
+    this.#runner.baseline.unusableCheckpoints.add(change)
+    this.#notes.push(`The operator acted differently when it was started just before change ${change}, so later runs started earlier.`)
   }
 
   /**
@@ -108,23 +153,23 @@ export class Tester {
    * fault changes it in several more runs, while it stays the same in as many runs without faults.
    */
   async #learnRandomValues(first: Run, second: Run): Promise<void> {
-    const baseline = this.#baseline
+    const { baseline } = this.#runner
     // Any other symptom that both runs share is a finding already.
     if (baseline.symptoms(first).some((symptom) => !mayBeRandom(symptom) && baseline.symptoms(second).includes(symptom))) return
     const suspects = (): string[] => baseline.symptoms(first).filter(mayBeRandom)
     for (let round = 0; round < randomRounds && suspects().length > 0; round++) {
-      const again = baseline.symptoms(round === 0 ? second : await this.#attempt(1, true))
+      const again = baseline.symptoms(round === 0 ? second : await this.#repeat())
       baseline.addVarying(suspects().filter((symptom) => !again.includes(symptom)))
-      if (round > 0 && suspects().length > 0) await baseline.learnAgain()
+      if (round > 0 && suspects().length > 0) await this.#runner.learnAgain()
     }
   }
 
   /** A chaos plan counts as having acted only at its end, which a failed run may not reach. */
   #hasActed(run: Run): boolean {
-    return run.faultOffset !== undefined || (!('point' in this.#plan) && this.#baseline.failures(run).length > 0)
+    return run.faultOffset !== undefined || (!('point' in this.#plan) && this.#runner.baseline.failures(run).length > 0)
   }
 
-  #attempt(factor: number, isPatient: boolean): Promise<Run> {
-    return attempt(this.#baseline, this.#plan, { factor, isPatient, watchMs: this.#watchMs })
+  #repeat(options: AttemptOptions = {}): Promise<Run> {
+    return this.#runner.attempt(this.#plan, { isPatient: true, watchMs: this.#watchMs, ...options })
   }
 }

@@ -5,9 +5,11 @@ import { formatDuration } from '../../chaos/plan/duration.js'
 import { effectName } from '../faults/catalog.js'
 import { namedFaults, type Settings } from '../options.js'
 import { invariantsOf } from '../run.js'
+import { isRepairable } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Finding, PointKind, PointResult } from '../types.js'
 import { isSettled } from './ledger.js'
+import { repairTimeoutOf } from './repair-timer.js'
 
 export interface HuntFacts {
   readonly points: readonly PointResult[]
@@ -52,7 +54,7 @@ function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts): Obligation
       (share) => `${isOutOfTime ? 'The time budget ran out' : 'The hunt stopped'} with ${share} untested. Continue with --resume.`,
     ),
     ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
-    ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. If the operator only recovers slowly, raise --recovery.`),
+    ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. It may depend on a race. --resume tests them again.`),
   ]
 }
 
@@ -103,7 +105,11 @@ function ofEffects(settings: Settings, { points, derived }: HuntFacts): Obligati
 
 function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying }: HuntFacts): string[] {
   const inherited = points.filter(({ outcome, fault, effects }) => outcome === 'passed' && fault !== 'explore' && !effects).length
+  const short = points.filter(({ isShort }) => isShort).length
   return [
+    ...(short > 0
+      ? [`later changes, and what the operator remembers of earlier ones, at the points with short runs (${short}; see --whole-runs)`]
+      : []),
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
     ...(inOtherShards > 0 ? [`the points of other shards (${inOtherShards})`] : []),
@@ -116,9 +122,11 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
 }
 
 /** A state that is only late looks like a bug. */
-export function timerAdvice(findings: readonly Finding[], { recoveryMs }: Settings): string[] {
-  const mayHeal = findings.some(({ differences }) => differences.some(({ type }) => ['missing', 'extra', 'changed'].includes(type)))
+export function timerAdvice(findings: readonly Finding[], settings: Settings): string[] {
+  const mayHeal = findings.some(({ differences }) => differences.length > 0 && differences.every(isRepairable))
   return mayHeal
-    ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(recoveryMs)}, raise --recovery above it.`]
+    ? [
+        `If the operator retries or repairs on a timer that is longer than ${formatDuration(repairTimeoutOf(settings))}, raise --repair-timeout above it.`,
+      ]
     : []
 }

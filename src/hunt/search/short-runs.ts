@@ -1,0 +1,23 @@
+/** Decides which points get a short run: from a checkpoint before the faulted change, until that change has converged. */
+import type { Recording } from '../recording.js'
+import type { Testbed } from '../testbed.js'
+import type { HuntFault } from '../types.js'
+import type { FaultPlan } from './plans.js'
+
+/** These test what the operator keeps in memory from one change to the next. */
+const memoryFaults: readonly HuntFault[] = ['restart', 'hand-over', 'deposed-leader']
+
+/** A checkpoint holds only API objects: no outside state, no data of real pods, and no position in a command. */
+export function allowsShortRuns({ settings, workload, cluster }: Testbed): boolean {
+  const { wholeRuns, check, reset, plan, random } = settings
+  return !wholeRuns && !check && !reset && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
+}
+
+export function needsWholeRun(plan: FaultPlan, references: readonly Recording[]): boolean {
+  if (!('point' in plan)) return true
+  const { point } = plan
+  if (point.change === 0 || memoryFaults.includes(point.fault)) return true
+  // A cache that never recovers from an error shows only at a later change.
+  const watch = 'request' in point && point.request.replace(/^list /, 'watch ')
+  return references.some(({ requests }) => requests.some(({ request }) => request.verb === 'watch' && request.label === watch))
+}
