@@ -4,7 +4,8 @@ import { CodedError } from '../base/errors.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readDocument, readJson } from '../hunt/drivers/files.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
-import { readSample, type Sample, sampleWorkload } from '../hunt/explore/sample.js'
+import { readSample, type Sample } from '../hunt/explore/sample.js'
+import { sampleWorkload } from '../hunt/explore/sample-workload.js'
 import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
 import { Baseline } from '../hunt/search/baseline.js'
@@ -31,6 +32,7 @@ export type {
   HuntProgress,
   HuntResult,
   PointResult,
+  SampleChange,
   TimelineEntry,
   WorkloadStep,
 } from '../hunt/types.js'
@@ -41,6 +43,7 @@ interface Inputs {
   readonly workload: Workload | undefined
   readonly sample: Sample | undefined
   readonly only: AnyPlan | undefined
+  readonly earlier?: HuntResult | undefined
 }
 
 /**
@@ -60,9 +63,9 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const opened: Omit<Testbed, 'workload'>[] = []
   let search: Search | undefined
   try {
-    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), inputs, clock, opened)]
+    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier }, clock, opened)]
     for (let job = 2; job <= (settings.jobs ?? 1); job++)
-      jobs.push(await openJob(settingsOfJob(settings, job), inputs, clock, opened, jobs[0]))
+      jobs.push(await openJob(settingsOfJob(settings, job), { ...inputs, earlier }, clock, opened, jobs[0]))
     search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier })
     return await search.run()
   } catch (error) {
@@ -84,10 +87,22 @@ async function readInputs({ workload, sample, plan }: Settings): Promise<Inputs>
   }
 }
 
-async function openJob(settings: Settings, { workload, sample, only }: Inputs, clock: Clock, opened: object[], first?: Job): Promise<Job> {
+async function openJob(
+  settings: Settings,
+  { workload, sample, only, earlier }: Inputs,
+  clock: Clock,
+  opened: object[],
+  first?: Job,
+): Promise<Job> {
+  const plan = only && 'point' in only && !isExplorePlan(only) ? only : undefined
+  if (workload && plan?.sampleChanges)
+    throw new CodedError('InvalidPlan', 'Cannot read the plan: it has sampleChanges, so it needs --sample and no workload')
   const testbed = await openTestbed(settings, clock, first?.runner.testbed.observer.secrets)
   opened.push(testbed)
-  const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster) : { steps: [] })
-  const omitted = only && 'point' in only && !isExplorePlan(only) ? only.omitChanges : undefined
-  return new Job({ ...testbed, workload: withoutChanges(whole, omitted ?? []) }, first?.runner.baseline ?? new Baseline(testbed), sample)
+  const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster, settings.ignore, plan ?? earlier) : { steps: [] })
+  return new Job(
+    { ...testbed, workload: withoutChanges(whole, plan?.omitChanges ?? []) },
+    first?.runner.baseline ?? new Baseline(testbed),
+    sample,
+  )
 }

@@ -194,6 +194,12 @@ export interface ChangePoint {
   readonly change: number
 }
 
+/** Sets a field such as ['spec', 'replicas']. Without a value, it removes the field. */
+export interface SampleChange {
+  readonly path: readonly (string | number)[]
+  readonly value?: unknown
+}
+
 export interface HuntPlan {
   readonly kind: 'HuntPlan'
   readonly description: string
@@ -202,6 +208,8 @@ export interface HuntPlan {
   readonly morePoints?: readonly Point[]
   /** The workload's changes to leave out, with their wait steps. The others keep their numbers. */
   readonly omitChanges?: readonly number[]
+  /** For a workload made from a sample, the changes between its creation and deletion. Default: up to two that are not undone. */
+  readonly sampleChanges?: readonly SampleChange[]
 }
 
 export interface Difference {
@@ -286,6 +294,8 @@ export interface HuntResult extends Assessment {
   readonly notes: readonly string[]
   /** Identifies the options that must be the same to resume this hunt. */
   readonly fingerprint?: string
+  /** As in a plan. */
+  readonly sampleChanges?: readonly SampleChange[]
   readonly durationMs: number
   readonly pointsPerMinute: number
 }

@@ -8,7 +8,7 @@ import type { ManifestSource, NamespaceOptions } from '../cluster/handle/options
 import type { Cluster } from '../cluster/types.js'
 import { isCommand, isRecord } from './options.js'
 import type { Files } from './ports.js'
-import type { HuntOptions } from './types.js'
+import type { HuntOptions, SampleChange } from './types.js'
 
 export interface Step {
   readonly description: string
@@ -18,8 +18,17 @@ export interface Step {
   run(cluster: Cluster, options: NamespaceOptions): Promise<unknown>
 }
 
+/** Of a workload that is made from a sample. */
+interface Generated {
+  readonly changes: readonly SampleChange[]
+  /** The API server's reasons, by the step's description. Runs add to it. */
+  readonly rejections: ReadonlyMap<string, string>
+}
+
 /** With `waitsForPods`, a state is checked only when no pod is starting or stopping. */
-export type Workload = { readonly steps: readonly Step[]; readonly waitsForPods?: boolean } | { readonly command: readonly string[] }
+export type Workload =
+  | { readonly steps: readonly Step[]; readonly waitsForPods?: boolean; readonly generated?: Generated }
+  | { readonly command: readonly string[] }
 
 const forms = ['apply', 'delete', 'merge,patch', 'for,wait', 'equals,field,wait']
 const stepsMax = 1_000

@@ -5,12 +5,13 @@ import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
 import { changesOf, fieldsMax, fieldsOf, safeEdits, whyUnobservable } from '../../src/hunt/explore/changes.js'
 import { basicContext, widerContexts } from '../../src/hunt/explore/contexts.js'
 import { edited, mergePatchOf } from '../../src/hunt/explore/edits.js'
-import { explorePointProblem } from '../../src/hunt/explore/explorer.js'
 import { childOf, rootField } from '../../src/hunt/explore/field.js'
 import { complaints } from '../../src/hunt/explore/health.js'
 import { stringsMatching } from '../../src/hunt/explore/pattern.js'
 import { planPoints } from '../../src/hunt/explore/plans.js'
-import { readSample, sampleWorkload } from '../../src/hunt/explore/sample.js'
+import { explorePointProblem } from '../../src/hunt/explore/point.js'
+import { readSample } from '../../src/hunt/explore/sample.js'
+import { sampleWorkload } from '../../src/hunt/explore/sample-workload.js'
 import { findSubject } from '../../src/hunt/explore/subject.js'
 import { createCluster } from '../../src/index.js'
 
@@ -163,7 +164,7 @@ t.test('with an API server', async (t) => {
   }
   t.same(
     seen,
-    ['1 app:1.0', '2 app:1.0', '2 app:1.1', undefined, '1 app:1.0'].map((one) => [one, 1]),
+    ['1 app:1.0', ...Array(5).fill('1 app:1.1'), '2 app:1.1', '1 app:1.1', undefined, '1 app:1.0'].map((one) => [one, 1]),
   )
 
   t.same(await describe(), all, 'the points do not depend on what the cluster holds')

@@ -80,7 +80,7 @@ export function safeEdits(fields: readonly Field[], canPull: boolean): Edit[] {
 }
 
 /** A dry run of a create cannot show that an update is refused. */
-function isFixed(field: Field): boolean {
+export function isFixed(field: Field): boolean {
   const line = [field, ...ancestorsOf(field)]
   const names = (rule: string, one: Field): boolean =>
     one === field || /self\s*==\s*oldSelf|oldSelf\s*==\s*self\b(?!\.)/.test(rule) || rule.includes(field.name)

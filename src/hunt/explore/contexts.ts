@@ -1,6 +1,17 @@
 /** Many fields act only together with others. A context is a set of edits to those other fields. */
 import { distinct, type Edit } from './edits.js'
-import { ancestorsOf, childrenOf, effectiveValue, type Field, isNamed, isPause, isReference, isScalar, wordsOf } from './field.js'
+import {
+  ancestorsOf,
+  childrenOf,
+  effectiveValue,
+  type Field,
+  isNamed,
+  isOnByDefault,
+  isPause,
+  isReference,
+  isScalar,
+  wordsOf,
+} from './field.js'
 import { requiredPart, usualValues } from './values.js'
 
 const choicesMax = 4
@@ -52,9 +63,7 @@ export function widerContexts(field: Field): Edit[][] {
     ...Array.from({ length: choicesMax }, (_, i) => set(choices, (one) => usualValues(one)[i])).map((edits) =>
       edits.length ? [...edits, ...on] : [],
     ),
-    set(flags, (one) =>
-      effectiveValue(one) === undefined && !/default\w* (is |to )?.?true/i.test(one.schema.description ?? '') ? undefined : !onValue(one),
-    ),
+    set(flags, (one) => (effectiveValue(one) === undefined && !isOnByDefault(one) ? undefined : !onValue(one))),
     [
       ...set(
         plain.filter((one) => (one.value === undefined ? siblings.includes(one) && !isReference(one) : typeof one.value === 'number')),

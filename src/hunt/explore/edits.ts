@@ -38,6 +38,12 @@ function withValue(parent: unknown, [key, ...rest]: Path, value: unknown): unkno
   return Object.fromEntries(Object.entries({ ...(isRecord(parent) ? parent : {}), [key]: child }).filter(([, one]) => one !== undefined))
 }
 
+/** Restores `root` after the edit, which includes removing the parents that the edit created. */
+export function undoOf(root: unknown, { path }: Edit): Edit {
+  const missing = path.findIndex((_, i) => valueAt(root, path.slice(0, i + 1)) === undefined)
+  return missing < 0 ? { path, value: valueAt(root, path) } : { path: path.slice(0, missing + 1) }
+}
+
 /** The JSON merge patch from one object to the other. It leaves alone what the operator has written into the object. */
 export function mergePatchOf(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> {
   const changed = [...new Set([...Object.keys(from), ...Object.keys(to)])].filter((key) => !isSame(from[key], to[key]))

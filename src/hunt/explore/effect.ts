@@ -7,7 +7,7 @@ import { describeEdit, type Edit, edited, overlap } from './edits.js'
 import type { Experiment, Round } from './experiment.js'
 import { effectiveValue, isCount, isNamed } from './field.js'
 import { type ExploreOutcome, failed, fieldProblem, notReached } from './outcome.js'
-import { safeChanges } from './sample.js'
+import { safeChanges } from './sample-changes.js'
 import type { Snapshot } from './trial.js'
 
 const passed: ExploreOutcome = { outcome: 'passed' }

@@ -10,8 +10,6 @@ import type { Sample } from './sample.js'
 import { findSubject, type Subject } from './subject.js'
 import { checkUpdates } from './updates.js'
 
-export { type ExplorePoint, explorePointProblem } from './point.js'
-
 export class Explorer {
   readonly #testbed: Testbed
   readonly #sample: Sample

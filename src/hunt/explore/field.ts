@@ -63,6 +63,8 @@ export const ancestorsOf = ({ parent }: Field): Field[] => (parent ? [parent, ..
 export const isScalar = ({ schema }: Field): boolean => schema.type !== 'object' && schema.type !== 'array'
 /** The sample's value, or the schema's default. */
 export const effectiveValue = ({ value, schema }: Field): unknown => value ?? schema.default
+/** By its description. */
+export const isOnByDefault = ({ schema }: Field): boolean => /default\w*:? (is |to )?.?true/i.test(schema.description ?? '')
 
 /** 'tlsSecretName' becomes 'tls secret name', so that patterns can match whole words. */
 export function wordsOf(name: string): string {

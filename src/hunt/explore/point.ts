@@ -25,6 +25,13 @@ const isPath = (path: unknown): boolean =>
 const isEdit = (edit: unknown): boolean =>
   isRecord(edit) && isPath(edit['path']) && Object.keys(edit).every((key) => key === 'path' || key === 'value')
 
+export function sampleChangesProblem(changes: unknown = []): string | undefined {
+  const isLabel = (edit: unknown): boolean =>
+    isRecord(edit) && isList(edit['path']) && edit['path'].every(isKey) && edit['path'][0] === 'metadata' && edit['path'][1] === 'labels'
+  if (isList(changes) && changes.every((edit) => isEdit(edit) || isLabel(edit))) return undefined
+  return `sampleChanges must be a list of up to ${lengthMax} objects with a path, such as [spec, replicas], and a value`
+}
+
 export function explorePointProblem(point: Record<string, unknown>): string | undefined {
   const { fault, check, path, context = [], otherValues = [] } = point
   const unknown = Object.keys(point).find((key) => !keys.includes(key))

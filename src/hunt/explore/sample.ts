@@ -1,14 +1,10 @@
-/** Reads a sample object, and makes a workload from it. */
+/** Reads a sample object. */
 import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
-import type { Cluster } from '../../cluster/types.js'
 import type { Files } from '../ports.js'
-import type { Step, Workload } from '../workload.js'
-import { fieldsOf, safeEdits } from './changes.js'
-import { describeEdit, type Edit, edited, mergePatchOf, overlap } from './edits.js'
-import { findSubject, type Subject } from './subject.js'
+import { edited } from './edits.js'
 
 export interface Sample {
   /** A custom resource, and the objects that it needs. */
@@ -16,8 +12,6 @@ export interface Sample {
 }
 
 const objectsMax = 100
-const changesMax = 2
-const dryRunsMax = 30
 const invalid = (problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot use the sample: ${problem}`)
 
 export async function readSample(source: ManifestSource, files: Files): Promise<Sample> {
@@ -40,41 +34,4 @@ function withoutServerFields({ status: _, ...object }: Unstructured): Unstructur
     object as Unstructured,
     assigned.map((key) => ({ path: ['metadata', key] })),
   )
-}
-
-/** Create, change, delete, create again. The same sample and CRD always give the same steps. */
-export async function sampleWorkload({ objects }: Sample, cluster: Cluster): Promise<Workload> {
-  const subject = await findSubject(objects, cluster)
-  const { object, ref } = subject
-  const names = [object.metadata.name]
-  const changes: Step[] = []
-  let current = object
-  for (const edit of await safeChanges(subject, cluster)) {
-    const patch = mergePatchOf(current, edited(current, [edit]))
-    current = edited(current, [edit])
-    changes.push({
-      description: `patch ${ref}: ${describeEdit(edit)}`,
-      names,
-      run: (one, options) => one.client.patch(object, patch, options),
-    })
-  }
-  const create: Step = {
-    description: `apply ${ref}`,
-    names: objects.map(({ metadata }) => metadata.name),
-    run: (one, options) => one.apply(objects, options),
-  }
-  return {
-    steps: [create, ...changes, { description: `delete ${ref}`, names, run: (one, options) => one.delete(object, options) }, { ...create }],
-    waitsForPods: true,
-  }
-}
-
-/** Valid together, and each to another field. */
-export async function safeChanges({ object, root, admit }: Subject, cluster: Cluster): Promise<Edit[]> {
-  const chosen: Edit[] = []
-  for (const edit of safeEdits(fieldsOf(root), cluster.runtime.name === 'sim').slice(0, dryRunsMax)) {
-    if (chosen.length === changesMax) break
-    if (!chosen.some((one) => overlap(one, edit)) && (await admit(edited(object, [...chosen, edit])))) chosen.push(edit)
-  }
-  return chosen.length > 0 ? chosen : [{ path: ['metadata', 'labels', 'example.com/explored'], value: 'one' }]
 }

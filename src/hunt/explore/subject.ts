@@ -11,6 +11,8 @@ export interface Subject {
   /** Such as 'widget/demo'. */
   readonly ref: string
   readonly root: Field
+  /** The field of its scale subresource, such as '.spec.replicas'. */
+  readonly scalePath: string | undefined
   /** The object as the API server would store it, without its metadata. Undefined if it is rejected. */
   admit(object: Unstructured): Promise<object | undefined>
 }
@@ -43,7 +45,14 @@ export async function findSubject(objects: readonly Unstructured[], cluster: Clu
   await cluster.apply(placed(object), { dryRun: true }).catch((error: unknown) => {
     if (!isWebhookDown(error)) throw new CodedError('InvalidWorkload', `Cannot use the sample: ${messageOf(error)}`, { cause: error })
   })
-  return { object, others, ref, root: rootField(version?.schema?.openAPIV3Schema, object), admit: (one) => admit(cluster, placed(one)) }
+  return {
+    object,
+    others,
+    ref,
+    root: rootField(version?.schema?.openAPIV3Schema, object),
+    scalePath: version?.subresources?.scale?.specReplicasPath,
+    admit: (one) => admit(cluster, placed(one)),
+  }
 }
 
 async function admit(cluster: Cluster, object: Unstructured): Promise<object | undefined> {

@@ -4,7 +4,7 @@ import { createRandom } from '../../base/random.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
-import { type ExplorePoint, explorePointProblem } from '../explore/explorer.js'
+import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { faults } from '../faults/catalog.js'
 import { isAtLeast } from '../faults/fault.js'
 import { isRecord } from '../options.js'
@@ -71,13 +71,16 @@ function planOf(document: unknown): AnyPlan {
 
 function planProblem({ kind: _, description: __, point, ...rest }: Record<string, unknown>): string | undefined {
   const isExplore = isRecord(point) && point['fault'] === 'explore'
-  const { morePoints = [], omitChanges = [], ...others } = rest
+  const { morePoints = [], omitChanges = [], sampleChanges, ...others } = rest
   const [unknown] = Object.keys(isExplore ? rest : others)
   if (unknown !== undefined) return `unknown field "${unknown}"`
   if (isExplore) return explorePointProblem(point)
   if (!Array.isArray(omitChanges) || !omitChanges.every(isAtLeast(1))) return 'omitChanges must be a list of change numbers'
   if (!Array.isArray(morePoints) || morePoints.length > 100) return 'morePoints must be a list of at most 100 points'
-  return [point, ...morePoints].map((one, i) => pointProblem(one, i === 0 ? 'point' : `morePoints[${i - 1}]`)).find(Boolean)
+  return (
+    sampleChangesProblem(sampleChanges) ??
+    [point, ...morePoints].map((one, i) => pointProblem(one, i === 0 ? 'point' : `morePoints[${i - 1}]`)).find(Boolean)
+  )
 }
 
 function pointProblem(point: unknown, path: string): string | undefined {

@@ -1,5 +1,6 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
 import { CodedError } from '../../base/errors.js'
+import { sampleChangesProblem } from '../explore/point.js'
 import { isRecord, namedFaults, type Settings } from '../options.js'
 import type { HuntResult, ReportedResult } from '../types.js'
 import { digestOf } from './plans.js'
@@ -30,6 +31,8 @@ export async function readEarlier(
   if (!isResult(earlier)) throw refusal('it is not the result of a hunt')
   if (earlier.fingerprint !== fingerprint)
     throw refusal('that hunt had another command, workload or options. Only time limits and jobs may differ.')
+  const problem = sampleChangesProblem(earlier.sampleChanges)
+  if (problem) throw refusal(problem)
   return earlier
 }
 

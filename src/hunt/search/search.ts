@@ -1,5 +1,6 @@
 /** Spreads the points over the jobs, and then the findings to shrink. It can report its result at any time. */
 import type { Clock } from '../../base/clock.js'
+import { withSampleChanges } from '../explore/sample-result.js'
 import type { Settings } from '../options.js'
 import type { Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { isObstacle, type Job } from './job.js'
@@ -84,7 +85,7 @@ export class Search {
     })
     const deployed = settings.chart ?? settings.deployment
     const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? began)
-    return {
+    return withSampleChanges(testbed, {
       verdict: assessment.outcome,
       ...assessment,
       command: settings.command,
@@ -103,7 +104,7 @@ export class Search {
       fingerprint,
       durationMs: Math.round(clock.monotonic() - began),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
-    }
+    })
   }
 
   #isOver(): boolean {
