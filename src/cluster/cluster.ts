@@ -36,6 +36,17 @@ export const internals = {
  * `onProgress` is called for each step of the start.
  */
 export async function createCluster(given: ClusterOptions = {}, onProgress: (progress: Progress) => void = () => {}): Promise<Cluster> {
+  return startOnBestRuntime(given, {}, onProgress)
+}
+
+/** A cluster for many short runs: its simulated pods skip their waits. Not public. */
+export function createHuntCluster(options: ClusterOptions): Promise<Cluster> {
+  return startOnBestRuntime(options, { isForHunt: true }, () => {})
+}
+
+type Purpose = Pick<ClusterSettings, 'isForHunt'>
+
+async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
   checkOptions(given)
   const options = withHubOptions(given)
   requireRealTimers()
@@ -43,7 +54,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
   for (;;) {
     const runtime = await chooseRuntime(options, failures)
     try {
-      return await startCluster(options, runtime, onProgress)
+      return await startCluster(options, purpose, runtime, onProgress)
     } catch (error) {
       // An external etcd has recorded the first attempt's keys and address ranges.
       if (!(error instanceof RuntimeStartError) || !runtime.hasFallback || options.store) throw error
@@ -52,13 +63,18 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
   }
 }
 
-async function startCluster(options: ClusterOptions, runtime: RuntimeChoice, onProgress: (progress: Progress) => void): Promise<Cluster> {
+async function startCluster(
+  options: ClusterOptions,
+  purpose: Purpose,
+  runtime: RuntimeChoice,
+  onProgress: (progress: Progress) => void,
+): Promise<Cluster> {
   const settings = await withArguments(
     resolveOptions({ ...options, runtime: runtime.name, kubernetesVersion: versionOf(options) }),
     options,
   )
   const manifests = await readManifests(options.manifests ?? [])
-  const lifecycle = new Lifecycle(settings, runtime, options, onProgress)
+  const lifecycle = new Lifecycle({ ...settings, ...purpose }, runtime, options, onProgress)
   const { signal } = options
   try {
     signal?.throwIfAborted()

@@ -1,4 +1,5 @@
 /** Recognizes objects that Kubernetes itself is about to change. Until it does, the cluster only looks idle. */
+import type { ContainerStatus } from '../api/types/core-v1.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { warnedUids } from './explore/pods.js'
 import type { StoredEvent } from './observer.js'
@@ -9,7 +10,7 @@ const componentWaitMs = 10_000
 const containerWaitMs = 2_000
 
 /** `events` are those of one run, and `actors` names the cluster's components. Each wait counts from the object's last write. */
-export function hasPendingWrite(events: readonly StoredEvent[], actors: readonly string[], nowMs: number): boolean {
+export function hasPendingWrite(events: readonly StoredEvent[], actors: readonly string[], nowMs: number, isSimulated = false): boolean {
   const latest = [...new Map(events.map((event) => [event.key, event])).values()].filter(({ type }) => type !== 'DELETED')
   const warned = warnedUids(latest.map(({ object }) => object))
   return latest.some((event) => {
@@ -19,7 +20,7 @@ export function hasPendingWrite(events: readonly StoredEvent[], actors: readonly
     if (object.apiVersion !== 'v1' || object.kind !== 'Pod')
       return isUnobserved(object) && actors.includes(`${object.kind.toLowerCase()}-controller`)
     if (!object.spec.nodeName) return isNewToScheduler(object) && actors.includes('scheduler')
-    return ageMs < kubeletWaitMs(object)
+    return (isSimulated && awaitsProbe(object)) || ageMs < kubeletWaitMs(object)
   })
 }
 
@@ -35,7 +36,12 @@ function isNewToScheduler({ metadata, spec, status }: Unstructured): boolean {
   return spec.schedulerName === 'default-scheduler' && !metadata.deletionTimestamp && !status?.conditions?.length
 }
 
-/** Readiness is left to the workload's wait steps, because a probe's delay would add to every run. */
+/** A simulated container's probes succeed at once. A real one may never be ready, so that is left to the workload's wait steps. */
+function awaitsProbe({ status }: Unstructured): boolean {
+  const containers: ContainerStatus[] = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+  return status?.phase === 'Running' && containers.some(({ state, ready }) => state?.running && !ready)
+}
+
 function kubeletWaitMs({ metadata, status }: Unstructured): number {
   const isInitializing = status?.initContainerStatuses?.some(({ state }: { state?: { running?: object } }) => state?.running)
   if (metadata.deletionTimestamp) return containerWaitMs

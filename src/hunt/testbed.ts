@@ -73,13 +73,13 @@ export async function untilPodsRest({ workload, observer, read, clock }: Testbed
 
 /** False if Kubernetes had no write pending, or still has one at the deadline. */
 export async function untilKubernetesRests(
-  { observer, read, clock, system }: Testbed,
+  { observer, read, clock, system, settings }: Testbed,
   deadline: number,
   signal: AbortSignal,
 ): Promise<boolean> {
   const isPending = (): boolean => {
     const events = observer.events.filter(({ object }) => object.kind !== 'Pod' || read(object))
-    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic())
+    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic(), String(settings.cluster?.runtime ?? 'sim') === 'sim')
   }
   if (!isPending()) return false
   while (clock.monotonic() < deadline) {

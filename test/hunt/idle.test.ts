@@ -36,9 +36,10 @@ t.test('an operator that keeps changing an object never settles', async (t) => {
 
 t.test('how long a write by Kubernetes is awaited', async (t) => {
   const actors = ['scheduler', 'deployment-controller', 'job-controller']
+  let isSimulated = false
   const waitMs = (...objects) => {
     const events = objects.map((object) => ({ type: 'ADDED', key: object.kind, timeMs: 0, object }))
-    return [0, 2_000, 10_000].find((nowMs) => !hasPendingWrite(events, actors, nowMs))
+    return [0, 2_000, 10_000].find((nowMs) => !hasPendingWrite(events, actors, nowMs, isSimulated))
   }
   const pod = (spec, status = {}, metadata = {}) => ({
     apiVersion: 'v1',
@@ -61,6 +62,11 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   t.equal(waitMs(pod(bound, running, { deletionTimestamp: 'now' })), 2_000, 'terminating')
   t.equal(waitMs(pod(bound, running, ofJob)), 2_000, "a Job's running pod")
   t.equal(waitMs(pod(bound, { phase: 'Succeeded' }, ofJob)), 0, "a Job's finished pod")
+  const probed = (ready) => pod(bound, { ...running, containerStatuses: [{ ready, state: { running: {} } }] })
+  t.equal(waitMs(probed(false)), 0, 'a real container may never be ready')
+  isSimulated = true
+  t.equal(waitMs(probed(false)), 10_000, 'a simulated container before its probe')
+  t.equal(waitMs(probed(true)), 0, 'and after it')
   t.equal(waitMs(deployment), 10_000, 'a changed Deployment')
   t.equal(waitMs({ ...deployment, status: { observedGeneration: 2 } }), 0, 'an observed Deployment')
   t.equal(waitMs({ ...deployment, kind: 'DaemonSet' }), 0, 'its controller is disabled')

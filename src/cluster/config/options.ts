@@ -44,6 +44,8 @@ export interface ClusterSettings {
   readonly portMap?: string
   /** Kubelets keep deleted pods' logs for the logs add-on. */
   readonly retainsLogs?: boolean
+  /** Set by createHuntCluster(). */
+  readonly isForHunt?: boolean
   readonly heartbeatMs: number
   readonly electionMs: number
   /** Present only if a component flag or `disable` is set. See settings.ts. */

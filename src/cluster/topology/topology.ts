@@ -222,6 +222,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...namesFor(settings, environment),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
+            ...(settings.isForHunt ? { skipsSimulatedWaits: true } : {}),
             ...components?.kubelet,
           }),
         ]

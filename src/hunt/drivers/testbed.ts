@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
-import { createCluster, internals } from '../../cluster/cluster.js'
+import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
@@ -34,7 +34,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
   await importImages(settings)
   // The cluster must know the gateway's port from its start, to let pods reach it.
   const port = runsInPods(settings) ? await probePort('127.0.0.1', 0) : undefined
-  const cluster = await createCluster({
+  const cluster = await createHuntCluster({
     name: 'hunt',
     nodes: 1,
     runtime: 'sim',

@@ -45,6 +45,8 @@ export interface KubeletConfig extends Versioned {
   readonly maxRestartDelayMs?: number
   /** Keeps deleted pods' logs for a while (retained-logs.ts). */
   readonly retainsLogs?: boolean | undefined
+  /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
+  readonly skipsSimulatedWaits?: boolean
   /** Feature gates to enable that are off by default. */
   readonly gatesOn?: readonly string[]
   /** Feature gates that were turned off. */
@@ -64,6 +66,11 @@ export interface KubeletServerConfig {
 
 /** Reports whether pods run real images in their own namespaces. */
 export const runsContainers = ({ runtime }: KubeletConfig): boolean => runtime === 'oci' || runtime === 'cri'
+
+export const skipsWaits = ({ runtime, skipsSimulatedWaits = false }: KubeletConfig): boolean => runtime === 'sim' && skipsSimulatedWaits
+
+/** What remains of a skipped wait, so that a watcher can react to the state before it. */
+export const briefWaitMs = 100
 
 /** Upstream has no limit by default. Here the nodes are often the user's own machine, which a runaway pod must not exhaust. */
 export const pidsLimitOf = ({ podPidsLimit = 4096 }: KubeletConfig): number | undefined => (podPidsLimit > 0 ? podPidsLimit : undefined)

@@ -1,7 +1,7 @@
 /** Implements the actions of the pod state machine: setting up volumes, starting and stopping containers, and cleaning up. */
 
 import { isGateOn } from '../../api/gates/history.js'
-import type { Container, PersistentVolume, Pod, Service, Volume } from '../../api/types/core-v1.js'
+import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { clusterTrustBundles, configMaps, endpoints, secrets } from '../../client/resources.js'
@@ -9,7 +9,7 @@ import { podLogsOf } from '../runtime/node-layout.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
 import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
-import { runsContainers } from './config.js'
+import { briefWaitMs, runsContainers, skipsWaits } from './config.js'
 import { containerConfig } from './container-config.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
 import { locateOnNode, setUpHostPath } from './host-paths.js'
@@ -250,9 +250,13 @@ async function runContainer(
   const hook = spec.lifecycle?.postStart
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
   if (!hook) return undefined
-  if (hook.sleep) await sleep(parts.context.clock, Number(hook.sleep.seconds) * 1000, parts.context.signal).catch(() => {})
+  if (hook.sleep) await sleep(parts.context.clock, sleepMsOf(parts, hook.sleep), parts.context.signal).catch(() => {})
   const { ok, message } = await runHandler(hook, { container: spec, containerId: id, podIp: state.ip ?? '' }, parts, 0)
   return ok ? { type: 'hook-done', name, id } : { type: 'hook-failed', name, id, message: `PostStartHook failed: ${message}` }
+}
+
+function sleepMsOf({ config }: KubeletParts, { seconds }: SleepAction): number {
+  return skipsWaits(config) ? briefWaitMs : Number(seconds) * 1000
 }
 
 /** Returns why the container must not start. Also warns of an ephemeral container's fields; the sandbox has warned of the rest. */
@@ -346,7 +350,7 @@ function preStop(
   const hook = container?.lifecycle?.preStop
   if (!hook) return undefined
   const run = async () => {
-    if (hook.sleep) return sleep(parts.context.clock, Math.min(Number(hook.sleep.seconds) * 1000, graceMs))
+    if (hook.sleep) return sleep(parts.context.clock, Math.min(sleepMsOf(parts, hook.sleep), graceMs))
     const { ok, message } = await runHandler(hook, { container, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
     if (!ok) parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', `PreStopHook failed: ${message}`)
   }

@@ -1,6 +1,8 @@
 /** Keeps one probe loop running for each probe that a pod's containers need in their current state. */
 import type { Container, Probe } from '../../api/types/core-v1.js'
+import { sleep } from '../../base/clock.js'
 import type { Labels } from '../../base/metrics.js'
+import { briefWaitMs, skipsWaits } from './config.js'
 import type { KubeletParts } from './parts.js'
 import { type ContainerRecord, containerReference, containerSpec, type PodEvent, type PodState } from './pod-state.js'
 import { type ProbeLoop, runProbe, startProbeLoop } from './probes.js'
@@ -18,7 +20,13 @@ export interface PodProbes {
   stop(): void
 }
 
-export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: (event: PodEvent) => void): PodProbes {
+/** `untilReported` resolves when the pod's current status has been written. */
+export function createPodProbes(
+  parts: KubeletParts,
+  state: PodState,
+  dispatch: (event: PodEvent) => void,
+  untilReported: () => Promise<void>,
+): PodProbes {
   const loops = new Map<string, ProbeLoop>()
   const counts = new Map<string, { count: number; labels: Labels }>()
   /** By container name, the id of the run whose readiness is fixed. */
@@ -28,12 +36,15 @@ export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: 
     const { name, id = '' } = record
     const warn = (reason: string, text: string) =>
       parts.recorder.event(containerReference(state, name), 'Warning', reason, `${titles[kind]} probe ${text}`)
+    const isBrief = skipsWaits(parts.config)
     const loop = startProbeLoop({
       clock,
-      probe,
+      probe: isBrief ? { ...probe, initialDelaySeconds: 0, successThreshold: 1 } : probe,
       ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
       eager: kind !== 'liveness',
       async run() {
+        // Only the newest status is written, so a slow write could hide the state before the probe.
+        if (isBrief) await untilReported().then(() => sleep(clock, briefWaitMs))
         const result = await runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
         const labels = { container: name, probe_type: titles[kind], result: result.ok ? 'successful' : 'failed' }
         const key = Object.values(labels).join()

@@ -73,7 +73,12 @@ export class PodWorker {
       onEnding: new Set(),
       preStops: new Map(),
     }
-    this.#probes = createPodProbes(parts, state, (event) => this.dispatch(event))
+    this.#probes = createPodProbes(
+      parts,
+      state,
+      (event) => this.dispatch(event),
+      () => this.#statusSync.flushed(),
+    )
     this.#statusSync = createStatusSync(parts, () => parts.apiPod(state.pod))
     this.#halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
     this.#adjustDeadlines = followClockSteps(clock, state)

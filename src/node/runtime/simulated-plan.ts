@@ -19,14 +19,16 @@ export interface ContainerPlan {
   readonly stopMs: number
 }
 
-/** Default durations in milliseconds. */
-const workMs = { low: 200, high: 800 } as const
-const startMs = { low: 20, high: 400 } as const
-const stopMs = { low: 5, high: 200 } as const
+/** The range of each default duration, in milliseconds. */
+export type Durations = Readonly<Record<'pull' | 'sandbox' | 'start' | 'work' | 'stop', readonly [low: number, high: number]>>
+
+export const usualDurations: Durations = { pull: [1, 30], sandbox: [5, 50], start: [20, 400], work: [200, 800], stop: [5, 200] }
+/** Fixed, so that one run resembles the next. A watcher still has time to react to a running or terminating container. */
+export const briefDurations: Durations = { pull: [1, 1], sandbox: [5, 5], start: [20, 20], work: [150, 150], stop: [100, 100] }
 
 const secondsPerUnit = new Map(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))
 
-export function planContainer(config: ContainerConfig, random: Random): ContainerPlan {
+export function planContainer(config: ContainerConfig, random: Random, durations: Durations = usualDurations): ContainerPlan {
   const { labels } = config
   const argv = [...config.command, ...config.args]
   const number = (key: string) => (labels[key] === undefined || Number.isNaN(Number(labels[key])) ? undefined : Number(labels[key]))
@@ -34,13 +36,13 @@ export function planContainer(config: ContainerConfig, random: Random): Containe
   const run = number('troupe.dev/run-seconds')
   const code = number('troupe.dev/exit-code')
   const completes = config.runsToCompletion && !idlesForever(config.image, argv)
-  const simple = planCommand(argv, completes ? random.between(workMs.low, workMs.high) : undefined)
+  const simple = planCommand(argv, completes ? random.between(...durations.work) : undefined)
   const hasPlan = run !== undefined || code !== undefined
   return {
-    startMs: start === undefined ? random.between(startMs.low, startMs.high) : start * 1000,
+    startMs: start === undefined ? random.between(...durations.start) : start * 1000,
     runMs: run !== undefined ? run * 1000 : hasPlan ? random.between(10, 100) : simple.runMs,
     code: code ?? simple.code,
-    stopMs: random.between(stopMs.low, stopMs.high),
+    stopMs: random.between(...durations.stop),
   }
 }
 

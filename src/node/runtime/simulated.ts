@@ -20,7 +20,7 @@ import type {
   SandboxConfig,
   Session,
 } from './runtime.js'
-import { type ContainerPlan, planContainer } from './simulated-plan.js'
+import { briefDurations, type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
 
 /** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
 const logCharsMax = 10 * 2 ** 20
@@ -62,6 +62,7 @@ export interface SimulatedOptions {
   readonly random: Random
   readonly node: string
   readonly machine?: SimulatedMachine
+  readonly isBrief?: boolean
   /** The capacity to report. The defaults are 8 CPUs and 32 GiB. */
   readonly cpus?: number
   readonly memoryBytes?: number
@@ -131,11 +132,13 @@ class SimulatedNode {
   readonly machine: SimulatedMachine
   readonly #clock: Clock
   readonly #random: Random
+  readonly #durations: Durations
 
-  constructor({ clock, random, machine = createSimulatedMachine() }: SimulatedOptions) {
+  constructor({ clock, random, isBrief, machine = createSimulatedMachine() }: SimulatedOptions) {
     this.machine = machine
     this.#clock = clock
     this.#random = random
+    this.#durations = isBrief ? briefDurations : usualDurations
   }
 
   find(id: string): Run {
@@ -149,12 +152,12 @@ class SimulatedNode {
     const isUnknown = !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
     if (isUnknown || image.includes('troupe-missing-image'))
       throw new CodedError('ImagePull', `failed to pull and unpack image "${qualifiedImage(image)}": not found`)
-    await this.#pause(this.#random.between(1, 30))
+    await this.#pause(this.#random.between(...this.#durations.pull))
     return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }
   }
 
   async runSandbox(config: SandboxConfig): Promise<string> {
-    await this.#pause(this.#random.between(5, 50))
+    await this.#pause(this.#random.between(...this.#durations.sandbox))
     const sandbox: Sandbox = { id: this.#newId(), config, createdAt: this.#clock.now(), ready: true }
     this.machine.sandboxes.set(sandbox.id, sandbox)
     return sandbox.id
@@ -180,7 +183,7 @@ class SimulatedNode {
       sandbox,
       config: { name: config.name, attempt: config.attempt, image: config.image, logPath: config.logPath, labels: config.labels },
       createdAt: this.#clock.now(),
-      plan: planContainer(config, this.#random),
+      plan: planContainer(config, this.#random, this.#durations),
       state: { type: 'created' },
       waiting: [],
     }

@@ -8,16 +8,17 @@ export interface RuntimeChoice {
   readonly node: string
   readonly directory: string
   readonly socket?: string
+  readonly skipsSimulatedWaits?: boolean
 }
 
 export async function openRuntime(
-  { runtime, node, directory, socket }: RuntimeChoice,
+  { runtime, node, directory, socket, skipsSimulatedWaits = false }: RuntimeChoice,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): Promise<Runtime> {
   switch (runtime) {
     case 'sim': {
       const { createSimulatedRuntime } = await import('../simulated.js')
-      return createSimulatedRuntime({ clock, random: random.fork('runtime'), node })
+      return createSimulatedRuntime({ clock, random: random.fork('runtime'), node, isBrief: skipsSimulatedWaits })
     }
     case 'cri':
     case 'oci':
