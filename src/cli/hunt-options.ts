@@ -1,5 +1,5 @@
 /** Turns the flags of `troupe hunt` into the options of hunt(), which validates them. */
-import { CodedError } from '../base/errors.js'
+import { existsSync } from 'node:fs'
 import type { HuntOptions } from '../entry/hunt.js'
 import type { RuntimePreference } from '../index.js'
 
@@ -24,6 +24,9 @@ type SameName =
   | 'wholeRuns'
   | 'jobs'
   | 'shard'
+  | 'project'
+  | 'accepted'
+  | 'allowPartial'
 type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
 
 export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial<Record<Duration, number>>> {
@@ -47,13 +50,16 @@ export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial
 
 const inShell = (command: string | undefined): string[] | undefined => (command === undefined ? undefined : ['/bin/sh', '-c', command])
 
+/** A chart or a workload command may install them itself. */
+const needsCrds = ({ manifests = [], chart, workloadCommand }: HuntFlags): boolean =>
+  [manifests].flat().length === 0 && !chart && !workloadCommand
+
 export function optionsOf(flags: HuntFlags, command: readonly string[], name: string, resultFile: string): HuntOptions {
   const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, json, quiet, name: _, ...rest } = flags
   const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, ...same } = rest
   const workload = workloadCommand ? { command: inShell(workloadCommand) } : flags.workload
-  if (!workload && !flags.sample)
-    throw new CodedError('InvalidOption', 'Cannot start the hunt: --sample, --workload or --workload-command is required')
   return {
+    ...(needsCrds(flags) && existsSync('config/crd/bases') && { project: '.' }),
     ...same,
     command: command.length > 0 ? command : undefined,
     workload,

@@ -3,11 +3,13 @@ import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readDocument, readJson } from '../hunt/drivers/files.js'
+import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
 import { readSample, type Sample } from '../hunt/explore/sample.js'
 import { sampleWorkload } from '../hunt/explore/sample-workload.js'
 import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
+import { readAccepted } from '../hunt/search/accepted.js'
 import { Baseline } from '../hunt/search/baseline.js'
 import { Job } from '../hunt/search/job.js'
 import { JobPool } from '../hunt/search/job-pool.js'
@@ -23,6 +25,8 @@ export { htmlReport } from '../hunt/report-html.js'
 export { junitReport } from '../hunt/report-junit.js'
 export { textReport } from '../hunt/report-text.js'
 export type {
+  AcceptedFinding,
+  AcceptedResult,
   Difference,
   Failure,
   Finding,
@@ -52,18 +56,20 @@ interface Inputs {
  * `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
-  const settings = resolveSettings(options)
+  const given = resolveSettings(options)
+  const accepted = await readAccepted(given.accepted, readDocument)
+  const { settings, notes: choices } = await withProject(given, files)
   const { signal, resume } = settings
   const inputs = await readInputs(settings)
   const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
-  const fingerprint = fingerprintOf(settings, [workloadFile, inputs.sample])
+  const fingerprint = fingerprintOf(given, [workloadFile, inputs.sample])
   const earlier = resume === undefined ? undefined : await readEarlier(resume, fingerprint, readJson)
   const clock = createSystemClock()
   const began = clock.monotonic()
   const opened: Omit<Testbed, 'workload'>[] = []
   let search: Search | undefined
   try {
-    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier }, clock, opened)]
+    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier, accepted, choices }, clock, opened)]
     for (let job = 2; job <= (settings.jobs ?? 1); job++)
       jobs.push(await openJob(settingsOfJob(settings, job), { ...inputs, earlier }, clock, opened, jobs[0]))
     search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier })

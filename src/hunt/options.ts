@@ -63,6 +63,8 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   installTimeoutMs: duration,
   workload: source,
   sample: source,
+  project: string,
+  onProject: callback,
   explore: boolean,
   fields: strings,
   env: where(anyObject, 'an object with string values', (env) => isTextList(Object.entries(env).flat())),
@@ -88,6 +90,8 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   resume: source,
   resetTimeoutMs: duration,
   budgetMs: duration,
+  allowPartial: boolean,
+  accepted: source,
   settleMs: duration,
   recoveryMs: duration,
   repairTimeoutMs: duration,
@@ -120,10 +124,10 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
   const has = (name: keyof HuntOptions): boolean => given[name] !== undefined && given[name] !== false
   const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume'] as const).find(has)
   if (has('plan') && (excluded || jobs > 1)) return `plan and ${excluded ?? 'jobs'} cannot be used together`
-  if (!has('workload') && !has('sample')) return 'workload or sample is required'
+  if (has('explore') && has('workload') && !has('sample') && !has('project')) return 'explore needs sample'
+  if (has('allowPartial') && !has('budgetMs')) return 'allowPartial needs a budget'
   if (has('workload') && has('sample') && !has('explore') && !has('plan')) return 'with a workload, sample is used only by explore'
   const needs = [
-    ['explore', 'sample'],
     ['fields', 'explore'],
     ['seed', 'random'],
   ] as const

@@ -4,40 +4,76 @@ import { toYaml } from '../api/codec/yaml-text.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
-import { diffLines, headline, scopeLines, summary } from './report-text.js'
-import type { Difference, Finding, PointResult, ReportedResult } from './types.js'
+import { acceptEntry, diffLines, effectLines, entryLine, headline, scopeLines, summary, unusedEntries } from './report-text.js'
+import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } from './types.js'
 
 const ownStyle = `
 section{margin-top:28px;padding:0 20px 16px;border:1px solid var(--line);border-radius:8px}
 section h2{margin-top:16px}h3{margin:16px 0 4px;font-size:15px}h2,h3,.meta,li{overflow-wrap:anywhere}pre{margin:4px 0}a{color:var(--bad)}
 .expected{color:var(--good)}.actual{color:var(--bad)}tr.fault{background:var(--shade);font-weight:600}tr.workload{background:var(--card)}
+h4{margin:10px 0 4px}p,h4{overflow-wrap:anywhere}.entry{color:var(--warn)}
+.findings li{margin:8px 0;padding:8px 12px;border-left:3px solid var(--bad);background:var(--card)}.findings a{font-weight:600}.findings p{margin:0}
+.findings .accepted{border-color:var(--soft)}.accepted a{color:var(--ink)}
 `
+const entriesBeforeFault = 2
+const entriesShown = 10
+
+const details = (title: string, html: string): string => `<details class="inline"><summary>${text(title)}</summary>${html}</details>`
 
 const folded = (title: string, lines: readonly string[]): string =>
-  lines.length > 0 ? `<details class="inline"><summary>${text(title)}</summary><pre>${text(lines.join('\n'))}</pre></details>` : ''
+  lines.length > 0 ? details(title, `<pre>${text(lines.join('\n'))}</pre>`) : ''
 
 const rowsTable = (head: readonly string[], rows: readonly string[]): string =>
   `<div class="scroll"><table><tr>${head.map((title) => `<th>${title}</th>`).join('')}</tr>${rows.join('')}</table></div>`
 
 function differenceHtml(difference: Difference): string {
   const lines = diffLines(difference).map((line) => `<span class="${line.startsWith('-') ? 'expected' : 'actual'}">${text(line)}</span>`)
-  return `<h3>${text(headline(difference))}</h3>${lines.length > 0 ? `<pre>${lines.join('\n')}</pre>` : ''}`
+  const diff = lines.length > 0 ? `<pre>${lines.join('\n')}</pre>` : ''
+  return `<h4>${text(headline(difference))}</h4>${lines.length > entriesShown ? details(`${lines.length} lines`, diff) : diff}`
 }
 
-function findingHtml({ description, differences, failures, causes, timeline, output, plan }: Finding, i: number): string {
+type Numbered = Finding & { readonly number: number }
+
+const labels = ({ id, accepted }: Finding): string =>
+  `${id ? ` · <code>${text(id)}</code>` : ''}${accepted ? ` · <b>Accepted:</b> ${text(accepted)}` : ''}`
+
+function findingList(findings: readonly Numbered[], points: readonly PointResult[]): string {
+  const items = findings.map((finding) => {
+    const { number, accepted, description } = finding
+    const count = points.filter((point) => point.finding === number).length
+    return `<li value="${number}"${accepted ? ' class="accepted"' : ''}><a href="#finding-${number}">${text(description)}</a>
+<p>${text(effectLines(finding).join('; '))}</p><p class="meta">${count} ${count === 1 ? 'point' : 'points'}${labels(finding)}</p></li>`
+  })
+  return items.length > 0 ? `<h2>Findings</h2><ol class="findings">${items.join('\n')}</ol>` : ''
+}
+
+function timelineHtml(timeline: readonly TimelineEntry[]): string {
   const rows = timeline.map(
     ({ atMs, source, message }) => `<tr class="${source}"><td>${atMs} ms</td><td>${source}</td><td>${text(message)}</td></tr>`,
   )
-  return `<section id="finding-${i + 1}"><h2>Finding ${i + 1}: ${text(description)}</h2>
-<p class="meta">Confirmed by a second run. <span class="expected">- without faults</span>, <span class="actual">+ with the fault</span></p>
-${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
-${differences.map(differenceHtml).join('')}
-${causes ? `<h3>Causes</h3><pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}<h3>Timeline</h3>${rowsTable(['Time', 'Source', 'Event'], rows)}
-${folded('Operator output', output)}${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}</section>`
+  return rowsTable(['Time', 'Source', 'Event'], rows)
 }
 
-function pointRow({ outcome, finding, description, symptoms = [] }: PointResult): string {
-  const result = finding ? `<a href="#finding-${finding}">finding ${finding}</a>` : outcome
+function findingHtml(finding: Numbered): string {
+  const { number, id, accepted, fault, description, differences, failures, causes, timeline, output, plan } = finding
+  const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
+  const nearFault = timeline.slice(faultIndex < 0 ? -entriesShown : Math.max(0, faultIndex - entriesBeforeFault)).slice(0, entriesShown)
+  const [expected, actual] = fault === 'explore' ? ['expected', 'actual'] : ['without faults', 'with the fault']
+  const legend = `<p><span class="expected">- ${expected}</span>, <span class="actual">+ ${actual}</span></p>`
+  return `<section id="finding-${number}"><h2>Finding ${number}: ${text(description)}</h2>
+<p class="meta">Confirmed by a second run${labels(finding)}</p>
+<h3>Causes</h3>${timelineHtml(nearFault)}${causes ? `<pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}
+${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
+${differences.length > 0 ? `<h3>Differences</h3>${legend}${differences.map(differenceHtml).join('')}` : ''}
+<h3>Details</h3>${details('Timeline', timelineHtml(timeline))}${folded('Operator output', output)}
+${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}
+${folded('Entry for the --accepted file', id && !accepted ? [acceptEntry(finding)] : [])}</section>`
+}
+
+function pointRow({ outcome, finding, description, symptoms = [] }: PointResult, findings: readonly Finding[]): string {
+  const result = finding
+    ? `<a href="#finding-${finding}">${findings[finding - 1]?.accepted ? 'accepted ' : ''}finding ${finding}</a>`
+    : outcome
   return `<tr><td>${result}</td><td>${text(description)}${folded('Symptoms', symptoms)}</td></tr>`
 }
 
@@ -54,16 +90,23 @@ function coverage(points: readonly PointResult[]): string {
 
 export function htmlReport(result: ReportedResult): string {
   const { verdict, command, points, findings, varying } = result
+  const numbered = findings.map((finding, i) => ({ ...finding, number: i + 1 }))
+  const ordered = [...numbered.filter(({ accepted }) => !accepted), ...numbered.filter(({ accepted }) => accepted)]
+  const entries = unusedEntries(result).map((entry) => `<p class="entry">${text(entryLine(entry))}</p>`)
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
 <h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code></p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
-${scopeLines(result)
-  .map((note) => `<p>${text(note)}</p>`)
-  .join('')}${coverage(points)}
-${findings.map(findingHtml).join('\n')}
-<h2>All points</h2>${rowsTable(['Result', 'Point'], points.map(pointRow))}
+${findingList(ordered, points)}${entries.join('')}
+${ordered.map(findingHtml).join('\n')}
+<h2>Coverage</h2>${scopeLines(result)
+    .map((note) => `<p>${text(note)}</p>`)
+    .join('')}${coverage(points)}
+<h2>All points</h2>${rowsTable(
+    ['Result', 'Point'],
+    points.map((point) => pointRow(point, findings)),
+  )}
 ${folded('Values that vary without faults and were not compared', varying)}
 </main></body></html>
 `

@@ -1,6 +1,6 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
 import { escapeXml } from '../chaos/report/junit.js'
-import { findingLines, scopeLines, summary } from './report-text.js'
+import { entryLine, findingLines, scopeLines, summary, unusedEntries } from './report-text.js'
 import type { PointResult, ReportedResult } from './types.js'
 
 interface TestCase {
@@ -20,10 +20,13 @@ const tags = {
   skipped: 'skipped',
 } as const
 
-function caseOf({ findings }: ReportedResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
+function caseOf({ findings, verdict }: ReportedResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
   const found = findings[finding - 1]
-  const details = found ? { message: `Finding ${finding}`, lines: findingLines(found, finding - 1) } : { message: outcome, lines: symptoms }
-  return { group: fault, name: description, tag: tags[outcome], ...details }
+  const isExcused = found?.accepted || (verdict === 'passed' && outcome === 'not-reached')
+  const head = { group: fault, name: description, tag: isExcused ? 'skipped' : tags[outcome] } as const
+  if (!found) return { ...head, message: outcome, lines: symptoms }
+  const message = found.accepted ? `Accepted finding ${found.id}: ${found.accepted}` : `Finding ${finding}`
+  return { ...head, message, lines: findingLines(found, finding - 1) }
 }
 
 export function junitReport(result: ReportedResult): string {
@@ -31,6 +34,9 @@ export function junitReport(result: ReportedResult): string {
   const cases: TestCase[] = [
     { group: 'hunt', name: 'verdict', tag: tags[verdict], message: summary(result), lines: notes },
     ...points.map((point) => caseOf(result, point)),
+    ...unusedEntries(result).map(
+      (entry): TestCase => ({ group: 'accepted', name: entry.id, tag: 'skipped', message: entryLine(entry), lines: [] }),
+    ),
   ]
   const count = (tag: TestCase['tag']): number => cases.filter((one) => one.tag === tag).length
   const totals = `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${(durationMs / 1000).toFixed(3)}"`

@@ -1,7 +1,8 @@
 /** A hunt's result for a terminal or an assertion message. */
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
-import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
+import { classOfFault, classOfId } from './search/finding-id.js'
+import type { AcceptedResult, Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
 const linesMax = 8
 const valueLengthMax = 200
@@ -38,10 +39,34 @@ export function diffLines({ fields }: Difference): string[] {
 export function summary({ findings, points, durationMs }: ReportedResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
-  return `${counted(findings.length, 'finding')} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
+  const accepted = findings.filter((finding) => finding.accepted).length
+  return `${counted(findings.length - accepted, 'finding')}${accepted > 0 ? ` and ${accepted} accepted` : ''} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }
 
-export function findingLines({ fault, description, differences, failures, causes, timeline, plan }: Finding, i: number): string[] {
+/** What is wrong, without the details. */
+export const effectLines = ({ failures, differences }: Finding): string[] =>
+  limited([...new Set([...failures.map(({ check }) => check), ...differences.map(headline)])])
+
+/** An entry for the file of accepted findings. It is invalid until it has a reason. */
+export const acceptEntry = ({ id = '', fault }: Finding): string =>
+  `- { id: ${id}, ${classOfId(id) === classOfFault(fault) && classOfId(id) !== fault ? `fault: ${fault}, ` : ''}reason: "" }`
+
+export function entryLine({ id, reason, status, gap }: AcceptedResult): string {
+  return status === 'stale'
+    ? `Stale entry: ${id} (${reason.trim()}) was not found. Remove it from the accepted findings.`
+    : `Untested entry: ${id} (${reason.trim()}) was not found, but may remain: ${gap}.`
+}
+
+export const unusedEntries = ({ accepted = [] }: ReportedResult): AcceptedResult[] => accepted.filter(({ status }) => status !== 'found')
+
+export function findingLines(finding: Finding, i: number): string[] {
+  const { id, accepted, fault, description, differences, failures, causes, timeline, plan } = finding
+  if (accepted)
+    return [
+      `Accepted finding ${i + 1}: ${description}`,
+      ...indented([...effectLines(finding), `Id: ${id}`, `Reason: ${accepted.trim()}`]),
+      '',
+    ]
   const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
   const nearFault = timeline.slice(faultIndex < 0 ? -linesMax : Math.max(0, faultIndex - 2))
   const { omitChanges = [] } = plan as Partial<HuntPlan>
@@ -53,6 +78,7 @@ export function findingLines({ fault, description, differences, failures, causes
     ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
     ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),
     ...(fault === 'drift' ? ['If the operator need not repair this, declare it with --allow-drift KIND[/NAME][:FIELD].'] : []),
+    ...(id ? [`Id: ${id}. To accept it, add this to the --accepted file with a reason:`, `  ${acceptEntry(finding)}`] : []),
   ]
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
 }
@@ -76,6 +102,7 @@ export function textReport(result: ReportedResult): string {
       ),
     ),
     ...scopeLines(result),
+    ...unusedEntries(result).map(entryLine),
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')
 }

@@ -1,6 +1,7 @@
 /** Keeps the values of Secrets out of reports: in the Secrets themselves, and wherever the operator copied or printed them. */
 import type { KubeObject } from '../api/meta/object.js'
 import { textOfBase64 } from '../base/bytes.js'
+import { PublicNames } from './public-names.js'
 import type { Evidence } from './types.js'
 
 /** Shorter values, such as "admin" or "5432", would garble unrelated text. They are masked only in the Secret. */
@@ -8,24 +9,50 @@ const lengthMin = 6
 const hidden = '<secret>'
 const isSecretField = (object: string, path: string): boolean =>
   object.startsWith('Secret ') && /^(data|metadata\.annotations)\./.test(path)
+/** Other values are masked even inside a name. */
+const mayBeInName = (key: string, value: string): boolean =>
+  /^[A-Za-z][a-z]{0,15}$/.test(value) ||
+  (/^[\w.-]+$/.test(value) && !/(pass(word|wd|phrase)?|pwd?|token|key|secret|cookie|credentials?)$/i.test(key))
+const namePath = /(\.(name|namespace|kind|instance)|Name)$/
+/** The other fields of an Explanation hold names and keywords. */
+const causeTexts = ['message', 'reason', 'value']
+const requestLine = /^[a-z]+ [\w./-]+( \S+)?: \d{3}$/
 
 export class SecretValues {
-  readonly #values = new Set<string>()
+  /** To whether names that contain the value stay readable. */
+  readonly #values = new Map<string, boolean>()
+  readonly #names = new PublicNames()
 
-  learn({ apiVersion, kind, data }: KubeObject): void {
+  learn(object: KubeObject): void {
+    const { apiVersion, kind, data } = object
+    this.#names.learn(object)
     if (apiVersion !== 'v1' || kind !== 'Secret') return
-    for (const encoded of Object.values<string>(Object(data))) {
+    for (const [key, encoded] of Object.entries<string>(Object(data))) {
       const text = textOfBase64(encoded ?? '').trim()
       // Output is kept line by line, and a compared value is JSON text.
       const forms = [text, ...text.split(/\r?\n/)].filter(({ length }) => length >= lengthMin)
-      for (const form of forms) this.#values.add(form).add(JSON.stringify(form).slice(1, -1))
-      if (text.length >= lengthMin) this.#values.add(encoded)
+      for (const form of forms.flatMap((one) => [one, JSON.stringify(one).slice(1, -1)]))
+        this.#values.set(form, this.#values.get(form) !== false && mayBeInName(key, form))
+      if (text.length >= lengthMin) this.#values.set(encoded, false)
     }
   }
 
   mask(text: string): string {
-    const found = [...this.#values].filter((value) => text.includes(value)).sort((a, b) => b.length - a.length)
-    return found.reduce((masked, value) => masked.replaceAll(value, hidden), text)
+    return this.#mask(text, false)
+  }
+
+  /** Values can overlap, so all are located before any is replaced. */
+  #mask(text: string, isOnlyNames: boolean): string {
+    const ranges: [number, number][] = []
+    for (const [value, sparesNames] of this.#values)
+      for (let at = text.indexOf(value); at >= 0; at = text.indexOf(value, at + 1))
+        if (!sparesNames || !(isOnlyNames || this.#names.covers(text, at, at + value.length))) ranges.push([at, at + value.length])
+    let [masked, done] = ['', 0]
+    for (const [start, end] of ranges.sort(([a], [b]) => a - b)) {
+      if (start >= done) masked += text.slice(done, start) + hidden
+      done = Math.max(done, end)
+    }
+    return masked + text.slice(done)
   }
 
   maskEvidence({ differences, failures, causes, timeline, output }: Evidence): Evidence {
@@ -33,15 +60,20 @@ export class SecretValues {
       differences: differences.map((difference) => ({
         ...difference,
         fields: difference.fields.map(({ path, expected, actual }) => {
-          const mask = (value: string): string => (isSecretField(difference.object, path) ? `"${hidden}"` : this.mask(value))
+          const mask = (value: string): string =>
+            isSecretField(difference.object, path)
+              ? `"${hidden}"`
+              : this.#mask(value, namePath.test(path) && this.#names.has(value.slice(1, -1)))
           return { path, ...(expected && { expected: mask(expected) }), ...(actual && { actual: mask(actual) }) }
         }),
       })),
       failures: failures.map((failure) => ({ ...failure, message: this.mask(failure.message) })),
       ...(causes && {
-        causes: JSON.parse(JSON.stringify(causes), (_key, value) => (typeof value === 'string' ? this.mask(value) : value)),
+        causes: JSON.parse(JSON.stringify(causes), (key, value) =>
+          typeof value === 'string' ? this.#mask(value, !causeTexts.includes(key)) : value,
+        ),
       }),
-      timeline: timeline.map((entry) => ({ ...entry, message: this.mask(entry.message) })),
+      timeline: timeline.map((entry) => ({ ...entry, message: this.#mask(entry.message, requestLine.test(entry.message)) })),
       output: output.map((line) => this.mask(line)),
     }
   }

@@ -62,6 +62,10 @@ export interface HuntOptions {
   readonly workload?: string | readonly WorkloadStep[] | { readonly command: readonly string[] }
   /** A custom resource. Without a workload, hunt creates it, changes it, deletes it and creates it again. */
   readonly sample?: ManifestSource
+  /** A kubebuilder project that supplies the CRDs, sample and environment that are not given. Default: '.' without a workload and a sample. */
+  readonly project?: string
+  /** Called before the cluster starts, with what was chosen from the project. The result's `notes` repeat it. */
+  readonly onProject?: (choices: readonly string[]) => void
   /** Also tests changes to the sample that are generated from its CRD's schema. */
   readonly explore?: boolean
   /** Explores only these fields, such as `spec.resources`, and those below them. `*` matches any text. */
@@ -94,6 +98,10 @@ export interface HuntOptions {
   readonly plan?: string | object
   /** No new point starts after this time. Default: no limit. */
   readonly budgetMs?: number
+  /** Lets a hunt with a budget pass although some points are untested. It needs one tested point, and no unconfirmed failure. */
+  readonly allowPartial?: boolean
+  /** Findings that do not fail the hunt, or the path of a YAML file with that list. */
+  readonly accepted?: string | readonly AcceptedFinding[]
   /** Idle time after which the operator counts as finished. Default 500. */
   readonly settleMs?: number
   /** Idle time allowed for repairing a wrong state. Default 5,000. */
@@ -245,10 +253,28 @@ export interface Evidence {
 /** 'plan' is a chaos plan, and 'random' a run with several faults. */
 export type PointKind = HuntFault | 'plan' | 'random' | 'explore'
 
+export interface AcceptedFinding {
+  readonly id: string
+  readonly reason: string
+  /** A fault that shows the finding. With it, a hunt of only that fault can report the entry as stale. */
+  readonly fault?: PointKind
+}
+
+export interface AcceptedResult extends AcceptedFinding {
+  /** stale: every point that could show the finding was tested, and none did. */
+  readonly status: 'found' | 'stale' | 'untested'
+  /** Why it is untested. */
+  readonly gap?: string
+}
+
 export interface Finding extends Evidence {
+  /** The same in every hunt that sees these symptoms under this class of fault. */
+  readonly id?: string
+  /** The reason from the `accepted` option. Such a finding does not fail the hunt. */
+  readonly accepted?: string
   readonly fault: PointKind
   readonly description: string
-  /** The points that show these symptoms share the finding. */
+  /** The points that show these symptoms under one class of fault share the finding. */
   readonly symptoms?: readonly string[]
   /** Whether hunt has tried to leave faults and changes out of the plan. */
   readonly isShrunk?: boolean
@@ -269,7 +295,7 @@ export interface PointResult {
   readonly description: string
   /** unconfirmed: a failure did not repeat, or load may explain it. not-reached: the fault never acted. skipped: it was not tested. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
-  /** The finding's number, from 1. Points with the same symptoms share one. */
+  /** The finding's number, from 1. Several points can share one. */
   readonly finding?: number
   /** In a point that passed, one for each of its faults. */
   readonly effects?: readonly Effect[]
@@ -280,13 +306,15 @@ export interface PointResult {
 }
 
 export interface HuntResult extends Assessment {
-  /** The same as `outcome`. 'passed' means that every point passed. */
+  /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted` and `allowPartial` permit. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
   /** Empty for an operator in pods. */
   readonly command: readonly string[]
   /** The chart or Deployment of an operator in pods. */
   readonly deployed?: string
   readonly findings: readonly Finding[]
+  /** One for each entry of the `accepted` option. */
+  readonly accepted?: readonly AcceptedResult[]
   readonly points: readonly PointResult[]
   /** Fields and objects that differed between fault-free runs. */
   readonly varying: readonly string[]

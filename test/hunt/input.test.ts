@@ -2,6 +2,7 @@ import t from 'tap'
 import { htmlReport, hunt, junitReport } from '../../src/entry/hunt.js'
 import { base } from './fixtures.js'
 
+const entry = { id: 'drift-0123456789ab', reason: 'Known' }
 const planOf = (point) => ({ plan: { kind: 'HuntPlan', point } })
 
 for (const [options, code, message] of [
@@ -16,7 +17,7 @@ for (const [options, code, message] of [
   [{ workload: [{ wait: 'pod/a', until: 'Ready' }] }, 'InvalidWorkload', /step 1 .* found {until, wait}/],
   [{ workload: [{ delete: 'pod/a', timeout: 'soon' }] }, 'InvalidWorkload', /timeout must be/],
   [planOf({ fault: 'conflict', change: 1 }), 'InvalidPlan', /point.request is missing/],
-  [planOf({ fault: 'stale-view', change: 1, resources: 'all', through: 2 }), 'InvalidPlan', /through is not a field/],
+  [planOf({ fault: 'stale-view', change: 1, resources: 'all', code: 500 }), 'InvalidPlan', /code is not a field/],
   [
     planOf({ fault: 'api-error', change: 1, request: 'get pods', occurrence: 1, code: 404 }),
     'InvalidPlan',
@@ -25,6 +26,16 @@ for (const [options, code, message] of [
   [{ plan: { kind: 'HuntPlan', point: { fault: 'restart', change: 1 }, morePoints: [{}] } }, 'InvalidPlan', /morePoints\[0\].fault/],
   [{ ...planOf({ fault: 'restart', change: 1 }), random: 5 }, 'InvalidOption', /plan and random cannot/],
   [{ workload: undefined }, 'InvalidOption', /workload or sample is required/],
+  [{ project: 'absent' }, 'InvalidOption', /"absent" is not a kubebuilder project/],
+  [{ allowPartial: true }, 'InvalidOption', /allowPartial needs a budget/],
+  [{ accepted: 'absent.yaml' }, 'FileUnusable', /absent.yaml/],
+  [{ accepted: base.manifests }, 'FileUnusable', /crd.yaml": expected a list/],
+  [{ accepted: [{ id: entry.id }] }, 'InvalidOption', /entry 1: reason /],
+  [{ accepted: [{ ...entry, reason: ' ' }] }, 'InvalidOption', /reason must be a text/],
+  [{ accepted: [{ ...entry, id: 'drift-*' }] }, 'InvalidOption', /id must be a finding's id/],
+  [{ accepted: [{ ...entry, until: 'May' }] }, 'InvalidOption', /entry 1: unknown field "until"/],
+  [{ accepted: [{ ...entry, fault: 'restart' }] }, 'InvalidOption', /must be one of drift/],
+  [{ accepted: [entry, entry] }, 'InvalidOption', /appears twice/],
   [{ shard: '3/2' }, 'InvalidOption', /shard must be I\/N/],
   [{ jobs: 17 }, 'InvalidOption', /jobs must be/],
   [{ jobs: 2, reset: ['true'] }, 'InvalidOption', /must contain {job}/],

@@ -7,10 +7,26 @@ const passed = { fault: 'restart', outcome: 'passed', effects: [{ fault: 'restar
 const idle = { derived: ['restart', 'conflict'], idle: [{ fault: 'conflict', description: 'Conflict on x', symptoms: ['no 409'] }] }
 const both = { faults: ['restart', 'conflict'] }
 const beside = (outcome) => ({ points: [passed, { outcome }] })
+const partial = { allowPartial: true, budgetMs: 1 }
+const skipped = { fault: 'restart', outcome: 'skipped' }
+const failing = (...numbers) => ({
+  points: numbers.map((finding) => ({ outcome: 'failed', finding })),
+  findings: [{ accepted: 'Known' }, {}],
+})
 
 function assess(facts, options = {}) {
   const settings = resolveSettings({ command: ['operator'], sample: 'sample.yaml', ...options })
-  const usual = { points: [passed], idle: [], derived: ['restart'], inOtherShards: 0, broken: [], kinds: [], varying: 0 }
+  const usual = {
+    points: [passed],
+    findings: [],
+    isFinished: true,
+    idle: [],
+    derived: ['restart'],
+    inOtherShards: 0,
+    broken: [],
+    kinds: [],
+    varying: 0,
+  }
   return assessHunt({ settings, workload: { steps: [] }, cluster: { runtime: {} } }, { ...usual, ...facts })
 }
 
@@ -28,6 +44,20 @@ for (const [title, outcome, line, facts, options] of [
   ...['unconfirmed', 'not-reached', 'skipped'].map((one) => [`a point that is ${one}`, 'inconclusive', /1 of 2 points/, beside(one)]),
   ['an invariant that fails without faults', 'inconclusive', /^NoHotLoop/, { broken: ['NoHotLoop'] }],
   ['a finding beside a skipped point', 'failed', /untested/, { points: [{ outcome: 'failed' }, { outcome: 'skipped' }] }],
+  ['an accepted finding', 'passed', /follows an accepted finding/, failing(1)],
+  ['another finding beside an accepted one', 'failed', /follows an accepted finding/, failing(1, 2), partial],
+  ['a partial hunt', 'passed', /^1 of 2 points, .*\(restart 1 of 2\)/, { points: [passed, skipped] }, partial],
+  ['a partial hunt with a fault that never acted', 'passed', /^1 of 2 points/, beside('not-reached'), partial],
+  ['a partial hunt that tested nothing', 'inconclusive', /^No point was tested/, { points: [skipped], inOtherShards: 1 }, partial],
+  ['an interrupted partial hunt', 'inconclusive', /untested/, { ...beside('skipped'), isFinished: false }, partial],
+  ['a partial hunt with a broken invariant', 'inconclusive', /^NoHotLoop/, { ...beside('skipped'), broken: ['NoHotLoop'] }, partial],
+  ...['unconfirmed', 'not-reached'].map((outcome) => [
+    `a partial hunt with ${outcome} symptoms`,
+    'inconclusive',
+    /at 1 of 3 points/,
+    { points: [passed, skipped, { outcome, symptoms: ['NotSettled'] }] },
+    partial,
+  ]),
 ]) {
   const result = assess(facts, options)
   t.match([result.outcome, result.notChecked.join('\n')], [outcome, line], title)

@@ -51,8 +51,8 @@ t.test('an interrupted hunt writes its reports and resumes', { ...needsPython },
   const resumed = await troupe(args('--resume'), env)
   t.same([resumed.code, outcomes(saved()), saved().findings.length], [6, ['failed', 'passed', 'passed'], 1])
   t.same(
-    resumed.stderr.match(/^testing .*?:/gm),
-    ['testing 1/2, 1 found:', 'testing 2/2, 1 found:'],
+    resumed.stderr.match(/^testing .*? found/gm),
+    ['testing 1/2, 1 found', 'testing 2/2, 1 found'],
     'the failed point is not tested again',
   )
 })

@@ -37,7 +37,13 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
   let result: HuntResult | undefined
   try {
-    result = await hunt({ ...options, setup, onResult, signal: stopped.signal, ...(!quiet && { onProgress: showProgress }) })
+    result = await hunt({
+      ...options,
+      setup,
+      onResult,
+      signal: stopped.signal,
+      ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
+    })
   } catch (error) {
     if (!stopped.signal.aborted) throw error
     result = Object(error).details?.result
@@ -90,9 +96,25 @@ async function publish(cluster: Cluster, isNameGiven: boolean, down: () => void)
   }
 }
 
-function showProgress({ phase, done, of, findings, description }: HuntProgress): void {
+function showChoices(choices: readonly string[]): void {
+  for (const choice of choices) process.stderr.write(`${choice}\n`)
+}
+
+/** Coarse, because it is an estimate. */
+function timeLeft(ms: number): string {
+  if (ms <= 55_000) return `${Math.max(5, Math.ceil(ms / 5_000) * 5)} s`
+  const minutes = Math.round(ms / 60_000)
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
+}
+
+export function progressLine({ phase, done, of, findings, description, remainingMs }: HuntProgress): string {
+  const left = remainingMs === undefined ? '' : remainingMs > 0 ? `, about ${timeLeft(remainingMs)} left` : ', finishing'
+  return `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}${left}: ${description}`
+}
+
+function showProgress(progress: HuntProgress): void {
   const { stderr } = process
-  const line = `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}: ${description}`
-  const bar = progressBar(done / of, barWidth)
+  const line = progressLine(progress)
+  const bar = progressBar(progress.done / progress.of, barWidth)
   stderr.write(stderr.isTTY ? `\r\x1b[2K${`${bar} ${line}`.slice(0, (stderr.columns || 80) - 1)}` : `${line}\n`)
 }

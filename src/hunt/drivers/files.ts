@@ -3,9 +3,10 @@ import { dirname, resolve } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { readYamlFile, unreadable } from '../../client/drivers/user-file.js'
 
-/** Reads a file with one YAML or JSON document. Throws 'FileUnusable'. */
-export async function readDocument(path: string): Promise<unknown> {
+/** Reads a file with one YAML or JSON document, or with none if `ifEmpty` is given. Throws 'FileUnusable'. */
+export async function readDocument(path: string, ifEmpty?: unknown): Promise<unknown> {
   const [document, ...others] = await readYamlFile(path, { regularOnly: true, rules: 'specification' })
+  if (!document && ifEmpty) return ifEmpty
   if (!document) throw unreadable(path, 'the file is empty')
   if (others.length > 0) throw unreadable(path, `expected one YAML document, found ${others.length + 1}`)
   return document.value

@@ -53,7 +53,11 @@ export class Job {
     const { secrets } = this.runner.testbed.observer
     try {
       const tested = await (isExplorePlan(plan) ? this.#explore.test(plan.point) : new Tester(this.runner, plan, context).test())
-      return { ...tested, ...(tested.evidence && { evidence: secrets.maskEvidence(tested.evidence) }) }
+      return {
+        ...tested,
+        notes: (tested.notes ?? []).map((note) => secrets.mask(note)),
+        ...(tested.evidence && { evidence: secrets.maskEvidence(tested.evidence) }),
+      }
     } catch (error) {
       if (!isObstacle(error)) throw error
       return { outcome: 'not-reached', symptoms: [secrets.mask(messageOf(error))] }

@@ -5,10 +5,11 @@ import { isRecord, namedFaults, type Settings } from '../options.js'
 import type { HuntResult, ReportedResult } from '../types.js'
 import { digestOf } from './plans.js'
 
-/** The options that change only how long a hunt takes, or how it reports. */
+/** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */
 const free: readonly (keyof Settings)[] = [
   ...(['budgetMs', 'settleMs', 'recoveryMs', 'repairTimeoutMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
   ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onProgress', 'onResult'] as const),
+  ...(['accepted', 'allowPartial', 'project', 'onProject'] as const),
 ]
 
 /** `inputs` is the content of the files that the options name. The operator's program is not part of it. */
@@ -30,7 +31,7 @@ export async function readEarlier(
     new CodedError('InvalidOption', `Cannot resume ${typeof given === 'string' ? `"${given}"` : 'the hunt'}: ${problem}`)
   if (!isResult(earlier)) throw refusal('it is not the result of a hunt')
   if (earlier.fingerprint !== fingerprint)
-    throw refusal('that hunt had another command, workload or options. Only time limits and jobs may differ.')
+    throw refusal('that hunt had another command, workload or options. Only time limits, jobs and accepted findings may differ.')
   const problem = sampleChangesProblem(earlier.sampleChanges)
   if (problem) throw refusal(problem)
   return earlier

@@ -2,7 +2,8 @@
 import type { Clock } from '../../base/clock.js'
 import { withSampleChanges } from '../explore/sample-result.js'
 import type { Settings } from '../options.js'
-import type { Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
+import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
+import { reviewAccepted } from './accepted.js'
 import { isObstacle, type Job } from './job.js'
 import { type JobPool, referenceRuns } from './job-pool.js'
 import { Ledger } from './ledger.js'
@@ -20,6 +21,9 @@ export interface SearchOptions {
   readonly fingerprint: string
   readonly only: AnyPlan | undefined
   readonly earlier: HuntResult | undefined
+  readonly accepted: readonly AcceptedFinding[]
+  /** What was chosen from a project. */
+  readonly choices: readonly string[]
 }
 
 export class Search {
@@ -40,7 +44,7 @@ export class Search {
   constructor(pool: JobPool, options: SearchOptions) {
     this.#pool = pool
     this.#options = options
-    this.#ledger = new Ledger(options.earlier)
+    this.#ledger = new Ledger(options.earlier, options.accepted)
   }
 
   async run(): Promise<HuntResult> {
@@ -56,7 +60,7 @@ export class Search {
     await this.#save()
     await this.#pool.each((job) => this.#testPoints(job))
     this.#testingEnded = clock.monotonic()
-    const unshrunk = settings.shrink && !only ? this.#ledger.findings.filter(({ isShrunk }) => !isShrunk) : []
+    const unshrunk = settings.shrink && !only ? this.#ledger.findings.filter(({ isShrunk, accepted }) => !isShrunk && !accepted) : []
     await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
     return this.result()
   }
@@ -67,7 +71,7 @@ export class Search {
   }
 
   result(): HuntResult {
-    const { settings, clock, began, fingerprint } = this.#options
+    const { settings, clock, began, fingerprint, accepted, choices } = this.#options
     const { points, findings, notes, idle } = this.#ledger
     const { testbed, baseline } = this.#pool.jobs[0].runner
     const { oracle, broken, timer } = baseline
@@ -75,10 +79,12 @@ export class Search {
     const varying = [...oracle.varying].sort()
     const { reasons, ...assessment } = assessHunt(testbed, {
       points,
+      findings,
       idle,
       derived: this.#pool.jobs[0].derived,
       inOtherShards: this.#inOtherShards,
       isOutOfTime: this.#isOver(),
+      isFinished: this.#testingEnded !== undefined && !settings.signal?.aborted,
       broken: [...broken.values()].map((text) => testbed.observer.secrets.mask(text)),
       kinds: oracle.kinds(),
       varying: varying.length,
@@ -91,9 +97,13 @@ export class Search {
       command: settings.command,
       ...(deployed && { deployed }),
       findings: [...findings],
+      ...(accepted.length > 0 && {
+        accepted: reviewAccepted(accepted, settings, { findings, points, inOtherShards: this.#inOtherShards }),
+      }),
       points,
       varying,
       notes: [
+        ...choices,
         ...testbed.operator.notes,
         ...notes,
         ...timer.notes(),
@@ -132,7 +142,7 @@ export class Search {
     this.#progress('testing', description, position, this.#total)
     const tested = await job.test(plan, {
       begun: this.#begun,
-      isKnown: (symptoms) => this.#ledger.findingOf(symptoms) > 0,
+      isKnown: (symptoms) => this.#ledger.findingOf(plan, symptoms) > 0,
       claim: (symptoms) => this.#suspects.claim(plan, symptoms),
       onConfirming: () => this.#progress('confirming', description, position, this.#total),
     })
@@ -146,16 +156,15 @@ export class Search {
   }
 
   #joinOrRequeue({ plan, symptoms }: Waiting): void {
-    if (this.#ledger.findingOf(symptoms) > 0) this.#record(plan, { outcome: 'failed', symptoms })
+    if (this.#ledger.findingOf(plan, symptoms) > 0) this.#record(plan, { outcome: 'failed', symptoms })
     else this.#queue.unshift(plan)
   }
 
-  /** A point that waits stays listed as skipped. */
+  /** A point that waits is listed as unconfirmed, so that a partial hunt cannot pass over its symptoms. */
   #record(plan: AnyPlan, tested: Tested): void {
-    if (tested.isWaiting) return
     if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
     else this.#ledger.add(plan, tested)
-    this.#tested++
+    if (!tested.isWaiting) this.#tested++
   }
 
   async #shrinkFindings({ runner }: Job, queue: Finding[]): Promise<void> {

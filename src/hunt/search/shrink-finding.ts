@@ -1,9 +1,10 @@
-/** Reduces a finding to the fewest faults, and then the fewest changes, that still show one of its symptoms. */
+/** Reduces a finding to the fewest faults, and then the fewest changes, that still show its symptoms. */
 import { shrink } from '../../base/shrink.js'
 import { pointsOf } from '../faults/catalog.js'
 import type { Candidate } from '../faults/fault.js'
 import type { Evidence, HuntPlan } from '../types.js'
 import { Baseline } from './baseline.js'
+import { findingId } from './finding-id.js'
 import { withoutChanges } from './plans.js'
 import { planOfAll, separator } from './random.js'
 import { isReferenceFailure, Runner } from './runner.js'
@@ -25,7 +26,8 @@ export async function shrinkFinding(
   let smallest: Shrunk | undefined
   async function stillFails(against: Runner, candidate: HuntPlan): Promise<boolean> {
     const run = await against.attempt(candidate, { isPatient: true })
-    if (run.faultOffset === undefined || run.doubt || !against.baseline.symptoms(run).some((one) => symptoms.includes(one))) return false
+    const isSame = findingId(plan, against.baseline.symptoms(run)) === findingId(plan, symptoms)
+    if (run.faultOffset === undefined || run.doubt || !isSame) return false
     smallest = { plan: candidate, evidence: against.baseline.evidence(run) }
     return true
   }

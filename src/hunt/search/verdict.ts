@@ -13,12 +13,15 @@ import { repairTimeoutOf } from './repair-timer.js'
 
 export interface HuntFacts {
   readonly points: readonly PointResult[]
+  readonly findings: readonly Finding[]
   /** See Ledger.idle. */
   readonly idle: readonly PointResult[]
   /** See Job.derived. */
   readonly derived: readonly PointKind[]
   readonly inOtherShards: number
   readonly isOutOfTime: boolean
+  /** False while points are running, and after an interrupt. */
+  readonly isFinished: boolean
   /** What fails even without faults. */
   readonly broken: readonly string[]
   /** The kinds of the objects that the workload changed. */
@@ -29,9 +32,13 @@ export interface HuntFacts {
 
 /** `reasons` are the required obligations that are unmet, also in a hunt that failed. */
 export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
-  const failures = facts.points.filter(({ outcome }) => outcome === 'failed').map(({ description }) => description)
+  const failed = facts.points.filter(({ outcome }) => outcome === 'failed')
+  const failures = failed.filter(({ finding = 0 }) => !facts.findings[finding - 1]?.accepted).map(({ description }) => description)
   const obligations = [
-    ...ofPoints(facts),
+    ...(testbed.settings.allowPartial && facts.isFinished ? ofPartialHunt(facts) : ofPoints(facts)),
+    ...(failed.length > failures.length
+      ? [outOfScope(`what follows an accepted finding in its runs (${failed.length - failures.length})`)]
+      : []),
     ...facts.broken.map(unmeasured),
     ...ofChecks(testbed, facts),
     ...ofChosenKinds(testbed.settings, facts),
@@ -42,9 +49,9 @@ export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
 }
 
 /** There must be a point, if only in another shard, and each must be tested. */
-function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts): Obligation[] {
+function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: readonly PointResult[] = []): Obligation[] {
   const none = (outcome: PointResult['outcome'], describe: (share: string) => string): Obligation[] => {
-    const count = points.filter((point) => point.outcome === outcome).length
+    const count = points.filter((point) => point.outcome === outcome && !excused.includes(point)).length
     return count > 0 ? [unmeasured(describe(`${count} of ${points.length} points`))] : []
   }
   return [
@@ -55,6 +62,26 @@ function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts): Obligation
     ),
     ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
     ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. It may depend on a race. --resume tests them again.`),
+  ]
+}
+
+/** A point may stay untested if it showed nothing wrong. */
+function ofPartialHunt(facts: HuntFacts): Obligation[] {
+  const { points } = facts
+  const untested = points.filter(({ outcome, symptoms = [] }) => ['skipped', 'not-reached'].includes(outcome) && symptoms.length === 0)
+  if (untested.length === 0) return ofPoints(facts)
+  const tested = points.filter(isSettled).length
+  const byFault = [...new Set(untested.map(({ fault }) => fault))].map(
+    (fault) => `${fault} ${[untested, points].map((some) => some.filter((point) => point.fault === fault).length).join(' of ')}`,
+  )
+  return [
+    {
+      measured: tested,
+      met: `${tested} of ${points.length} points (${Math.floor((100 * tested) / points.length)}%)`,
+      unmet: 'No point was tested, so --allow-partial does not apply. Raise --budget.',
+    },
+    outOfScope(`${untested.length} of ${points.length} points, as --allow-partial permits (${byFault.join(', ')})`),
+    ...ofPoints(facts, untested),
   ]
 }
 
@@ -123,7 +150,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
 
 /** A state that is only late looks like a bug. */
 export function timerAdvice(findings: readonly Finding[], settings: Settings): string[] {
-  const mayHeal = findings.some(({ differences }) => differences.length > 0 && differences.every(isRepairable))
+  const mayHeal = findings.some(({ accepted, differences }) => !accepted && differences.length > 0 && differences.every(isRepairable))
   return mayHeal
     ? [
         `If the operator retries or repairs on a timer that is longer than ${formatDuration(repairTimeoutOf(settings))}, raise --repair-timeout above it.`,

@@ -1,0 +1,75 @@
+/** Reads the list of accepted findings, and reports what became of each entry. */
+import { CodedError } from '../../base/errors.js'
+import { formatPath, list, object, oneOf, parse, required, string, where } from '../../base/schema.js'
+import type { Settings } from '../options.js'
+import { type AcceptedFinding, type AcceptedResult, type Finding, huntFaults, type PointKind, type PointResult } from '../types.js'
+import { classOfFault, classOfId } from './finding-id.js'
+import { isSettled } from './ledger.js'
+
+const kinds: readonly PointKind[] = [...huntFaults, 'explore', 'random', 'plan']
+const faultsOf = (id: string): PointKind[] => kinds.filter((fault) => classOfFault(fault) === classOfId(id))
+
+const schema = list(
+  object({
+    id: required(where(string, "a finding's id, such as drift-0123456789ab", (id) => faultsOf(id).length > 0)),
+    reason: required(where(string, 'a text that says why the finding is accepted', (reason) => reason.trim() !== '')),
+    fault: oneOf(...kinds),
+  }),
+)
+
+/** Throws 'FileUnusable' for a file, and 'InvalidOption' for a list. */
+export async function readAccepted(
+  given: Settings['accepted'] = [],
+  readDocument: (path: string, ifEmpty: unknown) => Promise<unknown>,
+): Promise<AcceptedFinding[]> {
+  const invalid = (problem: string): CodedError =>
+    typeof given === 'string'
+      ? new CodedError('FileUnusable', `Cannot read "${given}": ${problem}`, { details: { path: given } })
+      : new CodedError('InvalidOption', `Cannot read the accepted findings: ${problem}`)
+  const document = typeof given === 'string' ? await readDocument(given, []) : given
+  if (!Array.isArray(document)) throw invalid('expected a list of entries, each with an id and a reason')
+  const entries = parse(schema, document, (problem) => {
+    const [index, ...field] = problem.path
+    const text = problem.type === 'unknown-field' ? `unknown field "${problem.name}"` : `${formatPath(field) || 'it'} ${problem.message}`
+    return invalid(`entry ${Number(index) + 1}: ${text}`)
+  })
+  const ids = new Set<string>()
+  for (const { id, fault } of entries) {
+    if (ids.has(id)) throw invalid(`${id} appears twice`)
+    if (fault && !faultsOf(id).includes(fault)) throw invalid(`the fault of ${id} must be one of ${faultsOf(id).join(', ')}`)
+    ids.add(id)
+  }
+  return entries
+}
+
+interface Coverage {
+  readonly findings: readonly Finding[]
+  readonly points: readonly PointResult[]
+  readonly inOtherShards: number
+}
+
+export function reviewAccepted(entries: readonly AcceptedFinding[], settings: Settings, coverage: Coverage): AcceptedResult[] {
+  return entries.map((entry) => {
+    if (coverage.findings.some(({ id }) => id === entry.id)) return { ...entry, status: 'found' }
+    const gap = gapOf(entry, settings, coverage)
+    return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
+  })
+}
+
+/** Why this hunt could have missed the finding. */
+function gapOf({ id, fault }: AcceptedFinding, settings: Settings, { points, inOtherShards }: Coverage): string | undefined {
+  const faults = faultsOf(id)
+  if (settings.plan !== undefined) return 'only one plan ran'
+  if (faults.includes('plan')) return 'it needs its --plan'
+  if (faults.includes('explore')) {
+    if (!settings.explore || settings.fields) return 'it needs --explore on all fields'
+  } else {
+    if (faults.includes('random') || settings.random) return 'random runs cannot show that a finding is gone'
+    const omitted = (fault ? [fault] : faults).filter((one) => !settings.faults.some((chosen) => chosen === one))
+    if (omitted.length > 0) return `--faults leaves out ${omitted.join(', ')}`
+  }
+  if (inOtherShards > 0) return 'another shard may find it'
+  const relevant = points.filter((point) => faults.includes(point.fault))
+  const open = relevant.filter((point) => !isSettled(point)).length
+  return open > 0 ? `no result at ${open} of the ${relevant.length} points that could show it` : undefined
+}

@@ -1,0 +1,47 @@
+/** Masking where a Secret holds a word that is also in names. */
+import t from 'tap'
+import { SecretValues } from '../../src/hunt/secrets.js'
+
+const secrets = new SecretValues()
+const values = { type: 'postgres', password: 'postgres', token: 'x7k2m9q4', other: 'm9q4-tail', mode: 'service', state: 'created' }
+const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]))
+for (const [apiVersion, kind, name] of [
+  ['v1', 'Secret', 'login'],
+  ['postgres.example.com/v1', 'PostgresCluster', 'postgres'],
+  ['v1', 'ServiceAccount', 'postgres-server'],
+  ['v1', 'ConfigMap', 'for-x7k2m9q4'],
+])
+  secrets.learn({ apiVersion, kind, metadata: { name, namespace: 'default' }, data })
+
+for (const [text, masked = text] of [
+  ['update postgresclusters.postgres.example.com/status default/postgres'],
+  ['apply postgrescluster/postgres'],
+  ['serviceaccounts "postgres-server" not found, so wait for postgres-server.'],
+  ['spec.postgres.version and status.service differ'],
+  ['password=postgres', 'password=<secret>'],
+  ['spec.password: "postgres"', 'spec.password: "<secret>"'],
+  ['The password is postgres.', 'The password is <secret>.'],
+  ['sql -ppostgres admin/postgres', 'sql -p<secret> admin/<secret>'],
+  ['db://admin:postgres@postgres-server/', 'db://admin:<secret>@postgres-server/'],
+  ['configmap/for-x7k2m9q4 data.x7k2m9q4', 'configmap/for-<secret> data.<secret>'],
+  ['x7k2m9q4-tail', '<secret>'],
+  [data.type, '<secret>'],
+])
+  t.equal(secrets.mask(text), masked, text)
+
+const evidence = (secret) => ({
+  differences: [
+    {
+      object: 'Pod default/postgres',
+      fields: [
+        { path: 'spec.serviceName', actual: '"postgres"' },
+        { path: 'spec.env.0.value', actual: `"${secret}"` },
+      ],
+    },
+  ],
+  failures: [],
+  causes: [{ object: { name: 'postgres' }, steps: [{ verb: 'created' }], blockers: [{ message: `rejects ${secret}` }] }],
+  timeline: [{ message: 'create services default/postgres-never-created: 500' }],
+  output: [secret],
+})
+t.same(secrets.maskEvidence(evidence('postgres')), evidence('<secret>'))
