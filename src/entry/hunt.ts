@@ -69,10 +69,10 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const opened: Omit<Testbed, 'workload'>[] = []
   let search: Search | undefined
   try {
-    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier, accepted, choices }, clock, opened)]
+    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier }, clock, opened)]
     for (let job = 2; job <= (settings.jobs ?? 1); job++)
       jobs.push(await openJob(settingsOfJob(settings, job), { ...inputs, earlier }, clock, opened, jobs[0]))
-    search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier })
+    search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier, accepted, choices })
     return await search.run()
   } catch (error) {
     if (!signal?.aborted) throw error
