@@ -17,6 +17,8 @@ export interface ClientRequest extends RequestInfo {
   /** False for incidental requests and dry runs. */
   readonly isWrite: boolean
   readonly isStream: boolean
+  /** client-go's informers ask for bookmarks and a random timeout of five to ten minutes. */
+  readonly isInformerWatch: boolean
   /** Whether it carries a resourceVersion, so that it can conflict. */
   readonly isConditional: boolean
   /** Whether the API may respond with an old state. */
@@ -43,6 +45,7 @@ export function classify({ method, path, headers, body }: ApiRequest): ClientReq
     /^(events|events\.events\.k8s\.io|leases\.coordination\.k8s\.io|\w+reviews\.auth\w+\.k8s\.io)$/.test(qualified)
   const isWrite = /^(create|update|patch|delete)/.test(verb) && !isIncidental && !query.has('dryRun')
   const hasVersion = headers?.['content-type']?.includes('protobuf') ? verb === 'update' : decoder.decode(body).includes('resourceVersion')
+  const timeoutSeconds = Number(query.get('timeoutSeconds'))
   return {
     ...info,
     label: `${verb} ${qualified}${subresource && `/${subresource}`}`,
@@ -52,6 +55,7 @@ export function classify({ method, path, headers, body }: ApiRequest): ClientReq
     isIncidental,
     isWrite,
     isStream: verb === 'watch' || query.has('follow'),
+    isInformerWatch: verb === 'watch' && query.get('allowWatchBookmarks') === 'true' && timeoutSeconds >= 300 && timeoutSeconds < 600,
     isConditional: verb !== 'create' && hasVersion,
     allowsStale: ['list', 'get', 'watch'].includes(verb) && query.get('resourceVersion') === '0',
   }

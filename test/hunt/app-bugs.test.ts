@@ -1,6 +1,7 @@
 /** One planted bug for each fault and oracle that the Widget operators do not need. app-correct.test.ts hunts the fixed version. */
 import t from 'tap'
 import { htmlReport, hunt, junitReport, textReport } from '../../src/entry/hunt.js'
+import { titleOf } from '../../src/hunt/search/plans.js'
 import { app, base, createApp, huntUntilFinding, needsPython, python, repaint, savedPlan, workload } from './fixtures.js'
 
 t.setTimeout(1_200_000)
@@ -19,6 +20,16 @@ for (const [bug, steps, report] of [
 ])
   t.test(`its plan finds the ${bug} bug`, { ...needsPython }, async (t) => {
     t.match(textReport(await hunt({ ...base, command: app(bug), workload: steps, plan: savedPlan(bug) })), report)
+  })
+
+for (const [command, steps, bugs] of [
+  [python, workload, ['half-created', 'blind-retry', 'dropped-conflict']],
+  [app(), [withPod, repaint], ['cached-count', 'logged-error', 'final-429', 'error-as-absent', 'late-generation', 'split-password']],
+])
+  t.test(`a hunt does not leave out the points of ${bugs.join(', ')}`, { ...needsPython }, async (t) => {
+    const { points, notes } = await hunt({ ...base, command, workload: steps, budgetMs: 1 })
+    t.match(notes.join('\n'), /Left out \d+ of/)
+    for (const bug of bugs) t.ok(points.map(({ id }) => id).includes(titleOf(savedPlan(bug)).id), bug)
   })
 
 t.test('an edit that is not repaired is found, unless it is allowed', { ...needsPython }, async (t) => {

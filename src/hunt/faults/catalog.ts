@@ -1,6 +1,5 @@
 /** The kinds of fault, the order in which their points are tested, and the injector of a plan. */
 import type { Plan } from '../../chaos/plan/plan.js'
-import { byVariety } from '../../sim/directed/variety.js'
 import type { Effect, HuntFault, HuntPlan, Point } from '../types.js'
 import { apiError } from './api-error.js'
 import { chaosPlan } from './chaos-plan.js'
@@ -8,7 +7,10 @@ import { drift } from './drift.js'
 import type { Candidate, Fault, Hooks, Learned, RunControl } from './fault.js'
 import { laggingCache } from './lagging-cache.js'
 import { deposedLeader, handOver } from './leader.js'
+import { createLikelihood } from './likelihood.js'
 import { missedEvent } from './missed-event.js'
+import { prune } from './prune.js'
+import { rank } from './rank.js'
 import { slowResponse } from './slow-response.js'
 import { staleView } from './stale-view.js'
 import { earlyChange, restart, unreadyPods } from './timing.js'
@@ -34,23 +36,11 @@ export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
 
 export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.morePoints ?? [])]
 
-/**
- * The most varied come first, so that a short budget covers every fault and every kind of request. What the operator does at its start
- * comes last, because that is mostly a framework's bookkeeping.
- */
+/** In the order of testing. Random runs draw from an order that timing cannot change, so that a seed repeats. */
 export function candidatesOf(names: readonly HuntFault[], learned: Learned): Candidate[] {
   const all = [...new Set(names)].flatMap((name) => faults[name].points(learned))
-  const kindOf = (point: Point): string => ('request' in point ? point.request : 'object' in point ? point.object : String(point.change))
-  const ordered = (some: readonly Candidate[]): Candidate[] =>
-    byVariety(
-      some.map((one) => ({
-        one,
-        pattern: one.point.fault,
-        actor: String(one.point.change),
-        kind: `${one.point.fault} ${kindOf(one.point)}`,
-      })),
-    ).map(({ one }) => one)
-  return [all.filter(({ point }) => point.change > 0), all.filter(({ point }) => point.change === 0)].flatMap(ordered)
+  const kept = prune(all, learned)
+  return learned.testbed.settings.random ? kept : rank(kept, createLikelihood(learned))
 }
 
 export const effectName = (fault: Effect['fault']): string => (fault === 'plan' ? 'hits' : faults[fault].effect)

@@ -1,7 +1,7 @@
 /** Places in the operator's sequence of requests: which ones all fault-free runs reach, and when a run has reached one. */
 import type { Exchange, Recording, Write } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
-import type { Place } from '../types.js'
+import type { Place, Point } from '../types.js'
 import { isAtLeast, isText, type Learned, type RunControl } from './fault.js'
 
 export const placeFields = {
@@ -13,6 +13,20 @@ export const placeFields = {
 
 export function selects(place: Omit<Place, 'occurrence'>, { change, request }: Exchange): boolean {
   return place.change === change && place.request === request.label && (place.object ?? request.object) === request.object
+}
+
+export type RequestPoint = Extract<Point, Place>
+
+/** The request of a fault-free run at which the point would act. */
+export function exchangeAt(point: RequestPoint, { requests, writes }: Recording): Exchange | undefined {
+  const counted: readonly Exchange[] = point.fault === 'api-error' ? requests : writes
+  return counted.filter((exchange) => selects(point, exchange))[point.occurrence - 1]
+}
+
+/** Undefined if that request changed nothing. */
+export function writeAt(point: RequestPoint, run: Recording): Write | undefined {
+  const exchange = exchangeAt(point, run)
+  return run.writes.find(({ request }) => request === exchange?.request)
 }
 
 export interface Placed<E extends Exchange> {

@@ -1,0 +1,68 @@
+/** Estimates from a fault-free run how likely a point is to show a bug. Only the ratios of the numbers matter. */
+import { eventsOf, type Write } from '../recording.js'
+import type { HuntFault, Point } from '../types.js'
+import { targetsOf } from './changes.js'
+import { createEditReader, type EditReader } from './edits.js'
+import type { Learned } from './fault.js'
+import { writeAt } from './places.js'
+
+/** Stale views and missed events explain 26 of the 46 bugs that Sieve (OSDI 2022) found. Faults that are not listed have 1. */
+const faultWeights: Readonly<Partial<Record<HuntFault, number>>> = {
+  'stale-view': 3,
+  'missed-event': 3,
+  'slow-response': 3,
+  'crash-after': 1.5,
+  'api-error': 0.75,
+}
+
+interface ChangeTraits {
+  /** Whether the operator deletes something in it. */
+  readonly deletes: boolean
+  /** The first later change that sets one of its fields again, or 0. */
+  readonly undoneBy: number
+}
+
+/** It deletes an object, or lets a deletion finish. */
+const isDeletion = ({ request, event }: Write): boolean => request.verb.startsWith('delete') || event.type === 'DELETED'
+
+export function createLikelihood(learned: Learned): (point: Point) => number {
+  const [run] = learned.runs
+  const editsOf = createEditReader(learned)
+  const changes = traitsOf(learned, editsOf)
+  const substantial = run.writes.filter(({ request, event }) => request.subresource !== 'status' && editsOf(event).length > 0)
+  return (point) =>
+    (faultWeights[point.fault] ?? 1) * ('request' in point ? ofWrite(writeAt(point, run), substantial) : ofChange(point, changes))
+}
+
+function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): ChangeTraits[] {
+  const fields = run.changes.map((_, i) => {
+    const own = targetsOf(run, i + 1, testbed.read)
+    const ends = eventsOf(run, i + 1).filter(({ type, key }) => type === 'DELETED' && own.some((event) => event.key === key))
+    return new Set([...own, ...ends].flatMap((event) => editsOf(event).map(({ path }) => `${event.key} ${path}`)))
+  })
+  return fields.map((own, i) => ({
+    deletes: run.writes.some((write) => write.change === i + 1 && isDeletion(write)),
+    undoneBy: 1 + fields.findIndex((later, j) => j > i && [...later].some((field) => own.has(field))),
+  }))
+}
+
+/** A fault between two writes leaves the work half done, and after a deletion the operator may have lost what it needs to finish. */
+function ofWrite(write: Write | undefined, substantial: readonly Write[]): number {
+  if (!write || !substantial.includes(write)) return 0.5
+  const sequence = substantial.filter(({ change }) => change === write.change)
+  const index = sequence.indexOf(write)
+  const isReplaced = (one: Write): boolean =>
+    isDeletion(one) && sequence.slice(index).some(({ event }) => event.type === 'ADDED' && event.key === one.event.key)
+  const isInReplacement = sequence.slice(0, index + 1).some(isReplaced)
+  return (isDeletion(write) ? 2.5 : 1) * (isInReplacement ? 2 : 1) * (index < sequence.length - 1 ? 1.5 : 1)
+}
+
+function ofChange(point: Point, changes: readonly ChangeTraits[]): number {
+  const { deletes = false, undoneBy = 0 } = changes[point.change - 1] ?? {}
+  // A state that the operator never sees, or a deletion whose event it needs.
+  if (point.fault === 'missed-event') return point.through === undoneBy ? 3 : deletes ? 1 : 0.5
+  if (point.fault !== 'stale-view') return 1
+  // The old state makes it delete again, or go back the way it came. It deletes only what its other caches show.
+  const isOutdated = point.view === 'before' || undoneBy > 0
+  return (isOutdated ? (deletes ? 4 : 1) : 0.5) * (point.resources === 'changed' ? 1 : 0.4)
+}

@@ -1,0 +1,42 @@
+/** Orders the points, so that a short budget tries the likely ones and still covers every fault and every change. */
+import type { Point } from '../types.js'
+import type { Candidate } from './fault.js'
+
+/** Every third point goes to a fault or a change that has had none. */
+const coverageEvery = 3
+
+/** The groups of a point, and how much each earlier point of a group lowers its priority. */
+function groupsOf(point: Point): (readonly [group: string, decay: number])[] {
+  const subject = 'request' in point ? `${point.request} ${point.object}` : 'object' in point ? point.object : undefined
+  return [
+    [point.fault, 0.1],
+    [`${point.change}`, 0.02],
+    [`${point.fault} ${point.change}`, 0.3],
+    ...(subject ? [[`${point.change} ${subject}`, 0.3] as const] : []),
+  ]
+}
+
+/** The points of the operator's start come last. Equal points keep their order. */
+export function rank(candidates: readonly Candidate[], likelihoodOf: (point: Point) => number): Candidate[] {
+  const counts = new Map<string, number>()
+  const ranked: Candidate[] = []
+  const isUncovered = ({ point }: Candidate): boolean => !counts.has(point.fault) || !counts.has(`${point.change}`)
+  for (const isAtStart of [false, true]) {
+    const left = candidates
+      .filter(({ point }) => (point.change === 0) === isAtStart)
+      .map((candidate) => ({ candidate, likelihood: likelihoodOf(candidate.point), groups: groupsOf(candidate.point) }))
+    while (left.length > 0) {
+      const mustCover = (ranked.length + 1) % coverageEvery === 0 && left.some(({ candidate }) => isUncovered(candidate))
+      const priorities = left.map(({ candidate, likelihood, groups }) =>
+        mustCover && !isUncovered(candidate)
+          ? 0
+          : groups.reduce((rest, [group, decay]) => rest / (1 + decay * (counts.get(group) ?? 0)), likelihood),
+      )
+      for (const { candidate, groups } of left.splice(priorities.indexOf(Math.max(...priorities)), 1)) {
+        ranked.push(candidate)
+        for (const [group] of groups) counts.set(group, 1 + (counts.get(group) ?? 0))
+      }
+    }
+  }
+  return ranked
+}
