@@ -1,6 +1,7 @@
 /** The fault-free runs of one workload, on any of the clusters, and what they show to be a symptom in another run. */
 import { Oracle } from '../oracle.js'
-import type { Moment, Run } from '../run.js'
+import type { Run } from '../run.js'
+import type { Moment } from '../run-options.js'
 import { symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Difference, Evidence, Failure } from '../types.js'
@@ -59,7 +60,7 @@ export class Baseline {
 
   add(run: Run, lingered?: Moment): void {
     // After a long stay, a pause is more likely a timer's than part of the work.
-    for (const [stage, ms] of lingered ? [] : run.pausesMs) this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
+    for (const [stage, ms] of lingered ? [] : run.checker.pausesMs) this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
     if (lingered && !this.hasLingered(lingered)) this.#lingeredMs.set(lingered.stage, lingered.afterMs)
     this.references.push(run)
     this.addVarying([])

@@ -1,8 +1,9 @@
 /** Makes runs on one cluster, against a baseline that all clusters share. */
 import { codeOf, messageOf } from '../../base/errors.js'
 import { RunCheckpoints } from '../checkpoints.js'
-import { type Moment, Run } from '../run.js'
+import { Run } from '../run.js'
 import { operatorError, symptomCodes } from '../run-errors.js'
+import type { Moment } from '../run-options.js'
 import type { Testbed } from '../testbed.js'
 import type { Baseline } from './baseline.js'
 import type { FaultPlan } from './plans.js'
@@ -97,7 +98,7 @@ export class Runner {
       repairMs: (symptoms: readonly string[]) => (isNew?.(symptoms) ? repairTimeoutOf(settings) : timer.waitMs),
     }
     const run = await new Run(this.testbed, { settleMs, test, checkpoints }).execute()
-    timer.observe(run.lateRepairMs)
+    timer.observe(run.checker.lateRepairMs)
     return run
   }
 }

@@ -113,7 +113,7 @@ export class Tester {
     this.#context.onConfirming()
     const second = await this.#repeat({ isNew: () => !this.#hasAwaitedRepair })
     const hasSecondPassed = (): boolean => second.isComplete && baseline.symptoms(second).length === 0
-    if (!this.#hasAwaitedRepair && second.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
+    if (!this.#hasAwaitedRepair && second.checker.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
     const hasControl = await this.#control(first, second)
     const symptoms = baseline.symptoms(first)
     if (symptoms.length === 0) return hasSecondPassed() ? outcomeByEffects(second) : undefined

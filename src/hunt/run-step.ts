@@ -1,0 +1,42 @@
+/** Takes one step of the workload. With a fault, it fails as soon as the operator has had its time to recover. */
+import { sleep } from '../base/clock.js'
+import { CodedError, messageOf } from '../base/errors.js'
+import type { RunControl } from './faults/fault.js'
+import type { RunOptions } from './run-options.js'
+import { repairTimeoutOf } from './search/repair-timer.js'
+import type { StateChecker } from './state-checker.js'
+import { symptomsOf } from './symptoms.js'
+import type { Step } from './workload.js'
+
+type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & { readonly checker: StateChecker }
+
+/** Returns the time that it took. Throws 'WorkloadFailed'. */
+export async function runStep(step: Step, run: StepRun, test: RunOptions['test'], stopped: AbortSignal): Promise<number> {
+  const { cluster, clock, settings, operator } = run.testbed
+  const { checker } = run
+  const began = clock.monotonic()
+  const timeoutMs = step.options?.timeoutMs ?? settings.timeoutMs + (test ? test.recoveryMs + repairTimeoutOf(settings) : 0)
+  const over = new AbortController()
+  const signal = AbortSignal.any([stopped, over.signal])
+  let overdueAt: number | undefined
+  async function giveUp({ recoveryMs, stepMs, repairMs }: NonNullable<typeof test>): Promise<void> {
+    await checker.untilIdle(() => recoveryMs + stepMs + 2 * run.settleMs, signal)
+    overdueAt = clock.monotonic()
+    await sleep(clock, repairMs([...symptomsOf(checker.compare()), 'WorkloadFailed']), signal)
+    over.abort()
+  }
+  if (test && 'point' in test.plan) run.track(giveUp(test))
+  try {
+    const take = (): Promise<unknown> => step.run(cluster, { ...step.options, timeoutMs, signal })
+    await (step.names ? operator.withWebhooks(take, signal) : take())
+    if (overdueAt !== undefined) checker.noteLateRepair(overdueAt)
+    return clock.monotonic() - began
+  } catch (error) {
+    const isIdle = over.signal.aborted
+    const problem = isIdle ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
+    const isTimeout = !isIdle && clock.monotonic() - began >= 0.99 * timeoutMs
+    throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`, { details: { isTimeout } })
+  } finally {
+    over.abort()
+  }
+}

@@ -1,0 +1,154 @@
+/** Waits until a run is at rest, gives the operator time to repair what is wrong, and compares the state with the oracle's. */
+import { sleep } from '../base/clock.js'
+import type { State } from './oracle.js'
+import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
+import type { RunLog } from './run-log.js'
+import type { Moment, RunOptions } from './run-options.js'
+import { isRepairable, symptomsOf } from './symptoms.js'
+import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
+import type { Difference, Point } from './types.js'
+
+interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
+  readonly signal: AbortSignal
+  readonly settleMs: number
+  /** Those of the earlier stages. */
+  readonly states: readonly State[]
+  readonly points: readonly Point[]
+  isFaultActive(): boolean
+  needsCheckpoint(): boolean
+}
+
+export class StateChecker {
+  /** The last state that was compared. */
+  compared: (Moment & { readonly state: State }) | undefined
+  /** By stage, the longest pause between changes to objects. */
+  readonly pausesMs = new Map<number, number>()
+  /** Set if a wrong state was repaired only this long after the recovery time. */
+  lateRepairMs: number | undefined
+  /** No state is checked until these are done. */
+  readonly holds = new Set<Promise<unknown>>()
+  outside: OutsideState | undefined
+  isWrong = false
+  /** When the latest change began. */
+  changedAt = 0
+  /** While it is set, even a right state must last for the settle time. */
+  isRecovering = false
+  /** How long the operator lived before it last exited, until its successor has outlived that. */
+  lifeToBeatMs: number | undefined
+  readonly #run: CheckedRun
+  readonly #testbed: Testbed
+  readonly #options: RunOptions
+
+  constructor(run: CheckedRun, testbed: Testbed, options: RunOptions) {
+    this.#run = run
+    this.#testbed = testbed
+    this.#options = options
+  }
+
+  /** True if the state was compared, and is right. */
+  async check(signal: AbortSignal): Promise<boolean> {
+    const wasActive = this.#run.isFaultActive()
+    await this.#untilRest(wasActive, signal)
+    if (wasActive) return false
+    if (await this.#awaitRepair(signal)) await this.#untilRest(false, signal)
+    this.isRecovering = false
+    this.recordDifferences()
+    return !this.isWrong
+  }
+
+  async #untilRest(wasActive: boolean, signal: AbortSignal): Promise<void> {
+    const stage = this.#run.states.length
+    const deadline = this.#testbed.clock.monotonic() + this.#testbed.settings.timeoutMs
+    this.outside = undefined
+    do this.pausesMs.set(stage, Math.max(this.pausesMs.get(stage) ?? 0, await this.untilIdle(() => this.#idleMsNeeded(), signal)))
+    while (
+      (await this.#outliveLastExit()) ||
+      (await untilPodsRest(this.#testbed, deadline, signal)) ||
+      (!wasActive && (await untilKubernetesRests(this.#testbed, deadline, signal)))
+    )
+    if (!wasActive) await this.#readOutside(signal)
+  }
+
+  /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */
+  async #awaitRepair(signal: AbortSignal): Promise<boolean> {
+    const { clock, observer, settings } = this.#testbed
+    const differences = this.compare()
+    if (differences.length === 0 || this.#run.faultOffset === undefined || !differences.every(isRepairable)) return false
+    const [symptoms, began, lastChange] = [symptomsOf(differences), clock.monotonic(), observer.lastChange]
+    const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
+    for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
+      await sleep(clock, settings.settleMs, signal)
+      if (settings.check) this.outside = await readOutsideState(this.#testbed, settings.check, signal)
+      else if (seen === observer.lastChange) continue
+      if (symptomsOf(this.compare()).some((symptom) => symptoms.includes(symptom))) continue
+      this.noteLateRepair(began)
+      return true
+    }
+    return lastChange !== observer.lastChange
+  }
+
+  noteLateRepair(overdueAt: number): void {
+    this.lateRepairMs = Math.max(this.lateRepairMs ?? 0, this.#testbed.clock.monotonic() - overdueAt)
+    this.isRecovering = true
+  }
+
+  /** Work outside the API cannot be observed, so a wrong result is read again until the recovery time is over. */
+  async #readOutside(signal: AbortSignal): Promise<void> {
+    const { check } = this.#testbed.settings
+    const { test, settleMs } = this.#options
+    for (let waitedMs = 0; check; waitedMs += settleMs) {
+      this.outside = await readOutsideState(this.#testbed, check, signal)
+      if (!test || waitedMs >= test.recoveryMs + settleMs || !this.compare().some(isOfCheck)) return
+      await this.untilIdle(() => settleMs, signal)
+    }
+  }
+
+  /** The wait begins again after each fault that holds the run. */
+  async untilIdle(neededMs: () => number, signal: AbortSignal): Promise<number> {
+    for (;;) {
+      while (this.holds.size > 0) await sleep(this.#testbed.clock, 5, signal)
+      const pauseMs = await untilIdle(this.#testbed, neededMs, signal, () => this.holds.size > 0)
+      if (this.holds.size === 0) return pauseMs
+    }
+  }
+
+  /** False if the operator has not exited since the last call. It need not be idle meanwhile, as it may write a heartbeat. */
+  async #outliveLastExit(): Promise<boolean> {
+    const lifeMs = this.lifeToBeatMs
+    if (lifeMs === undefined) return false
+    this.lifeToBeatMs = undefined
+    await sleep(this.#testbed.clock, this.#options.settleMs + 1.5 * lifeMs, this.#run.signal)
+    return true
+  }
+
+  /** This is what makes a point cheap: a run moves on as soon as it has the expected state, except around its fault. */
+  #idleMsNeeded(): number {
+    const { test } = this.#options
+    const { settleMs } = this.#run
+    if (!test) return settleMs
+    if (this.#run.isFaultActive()) return this.#testbed.settings.settleMs / 2
+    const differences = this.compare()
+    if (differences.length > 0) return settleMs + (differences.some(isRepairable) ? test.recoveryMs : 0)
+    const points = this.#run.points.filter(({ change }) => change === this.#run.changes.length)
+    if (this.#run.faultOffset === undefined && points.some((point) => 'request' in point)) return test.dueMs
+    return this.isRecovering ||
+      this.#run.needsCheckpoint() ||
+      (points.length > 0 && (this.#run.points.length > 1 || this.#run.faultOffset === undefined))
+      ? settleMs
+      : 0
+  }
+
+  recordDifferences(): void {
+    this.compared = { stage: this.#run.states.length, afterMs: this.#testbed.clock.monotonic() - this.changedAt, state: this.state() }
+    this.isWrong = this.compare().length > 0
+  }
+
+  compare(): Difference[] {
+    return this.#options.test?.oracle.compare(this.#run.states.length, this.state()) ?? []
+  }
+
+  state(): State {
+    const state = this.#run.state()
+    return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
+  }
+}
