@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readDocument, readJson } from '../hunt/drivers/files.js'
+import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
 import { readSample, type Sample } from '../hunt/explore/sample.js'
@@ -10,12 +11,12 @@ import { sampleWorkload } from '../hunt/explore/sample-workload.js'
 import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
 import { readAccepted } from '../hunt/search/accepted.js'
-import { Baseline } from '../hunt/search/baseline.js'
 import { Job } from '../hunt/search/job.js'
-import { JobPool } from '../hunt/search/job-pool.js'
+import { closeTestbed, JobPool } from '../hunt/search/job-pool.js'
 import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
 import { Search } from '../hunt/search/search.js'
+import { SecretValues } from '../hunt/secrets.js'
 import type { Testbed } from '../hunt/testbed.js'
 import type { HuntOptions, HuntResult } from '../hunt/types.js'
 import { readWorkload, type Workload } from '../hunt/workload.js'
@@ -66,22 +67,24 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const earlier = resume === undefined ? undefined : await readEarlier(resume, fingerprint, readJson)
   const clock = createSystemClock()
   const began = clock.monotonic()
-  const opened: Omit<Testbed, 'workload'>[] = []
-  let search: Search | undefined
+  const secrets = new SecretValues()
+  const pool = new JobPool({
+    settings,
+    machine: readMachine(),
+    openTestbed: (job) => openWithWorkload(settingsOfJob(settings, job), { ...inputs, earlier }, clock, secrets),
+    createJob: (testbed, baseline) => new Job(testbed, baseline, inputs.sample),
+  })
+  const search = new Search(pool, { settings, clock, began, fingerprint, only: inputs.only, earlier, accepted, choices })
   try {
-    const jobs: [Job, ...Job[]] = [await openJob(settingsOfJob(settings, 1), { ...inputs, earlier }, clock, opened)]
-    for (let job = 2; job <= (settings.jobs ?? 1); job++)
-      jobs.push(await openJob(settingsOfJob(settings, job), { ...inputs, earlier }, clock, opened, jobs[0]))
-    search = new Search(new JobPool(jobs), { settings, clock, began, fingerprint, only: inputs.only, earlier, accepted, choices })
     return await search.run()
   } catch (error) {
     if (!signal?.aborted) throw error
     throw new CodedError('Aborted', 'The hunt was aborted', {
       cause: signal.reason,
-      ...(search?.hasPoints && { details: { result: search.result() } }),
+      ...(search.hasPoints && { details: { result: search.result() } }),
     })
   } finally {
-    await Promise.all(opened.map(({ cluster, operator }) => cluster.stop().finally(() => operator.stop())))
+    await pool.close()
   }
 }
 
@@ -93,22 +96,17 @@ async function readInputs({ workload, sample, plan }: Settings): Promise<Inputs>
   }
 }
 
-async function openJob(
-  settings: Settings,
-  { workload, sample, only, earlier }: Inputs,
-  clock: Clock,
-  opened: object[],
-  first?: Job,
-): Promise<Job> {
+async function openWithWorkload(settings: Settings, inputs: Inputs, clock: Clock, secrets: SecretValues): Promise<Testbed> {
+  const { workload, sample, only, earlier } = inputs
   const plan = only && 'point' in only && !isExplorePlan(only) ? only : undefined
   if (workload && plan?.sampleChanges)
     throw new CodedError('InvalidPlan', 'Cannot read the plan: it has sampleChanges, so it needs --sample and no workload')
-  const testbed = await openTestbed(settings, clock, first?.runner.testbed.observer.secrets)
-  opened.push(testbed)
-  const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster, settings.ignore, plan ?? earlier) : { steps: [] })
-  return new Job(
-    { ...testbed, workload: withoutChanges(whole, plan?.omitChanges ?? []) },
-    first?.runner.baseline ?? new Baseline(testbed),
-    sample,
-  )
+  const testbed = await openTestbed(settings, clock, secrets)
+  try {
+    const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster, settings.ignore, plan ?? earlier) : { steps: [] })
+    return { ...testbed, workload: withoutChanges(whole, plan?.omitChanges ?? []) }
+  } catch (error) {
+    await closeTestbed(testbed)
+    throw error
+  }
 }

@@ -102,6 +102,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   ),
   signal: where(anyObject, 'an AbortSignal', (signal) => 'aborted' in signal),
   setup: callback,
+  onCluster: callback,
   onProgress: callback,
   onResult: callback,
 })
@@ -140,10 +141,10 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
   return undefined
 }
 
-/** The settings of one of the `jobs` clusters, numbered from 1. Without that option, `{job}` is ordinary text. */
+/** The settings of one job, numbered from 1. Without the `jobs` option, `{job}` is ordinary text. */
 export function settingsOfJob(settings: Settings, job: number): Settings {
-  if (settings.jobs === undefined) return settings
-  const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', String(job)))
+  const number = settings.jobs === undefined ? '{job}' : String(job)
+  const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', number))
   const { command, check, reset, cluster } = settings
   return {
     ...settings,

@@ -38,7 +38,29 @@ export interface Gateway {
   readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
   /** Breaks the connections of one pod, or all. */
   disconnect(pod?: string): void
+  /** Also listens on a new loopback, at the same address. Rejects if the machine does not allow that. */
+  openLoopback(): Promise<Loopback>
   close(): void
+}
+
+/** A network of its own for a command, which can reach only its gateway. */
+export interface Loopback {
+  /** The words to put before the command. */
+  readonly prefix: readonly string[]
+  failedConnections(): FailedConnections
+  close(): void
+}
+
+export interface FailedConnections {
+  /** TCP connections to a port of the loopback. */
+  readonly refused: number
+  /** DNS queries, and connections to other IPv4 addresses. */
+  readonly unreachable: number
+}
+
+export interface Machine {
+  readonly cores: number
+  readonly freeBytes: number
 }
 
 export interface ProcessOptions {

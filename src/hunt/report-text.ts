@@ -36,9 +36,10 @@ export function diffLines({ fields }: Difference): string[] {
   ])
 }
 
-export function summary({ findings, points, durationMs }: ReportedResult): string {
+export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
+  if (jobs > 1) counts.push(`${jobs} jobs`)
   const accepted = findings.filter((finding) => finding.accepted).length
   return `${counted(findings.length - accepted, 'finding')}${accepted > 0 ? ` and ${accepted} accepted` : ''} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }

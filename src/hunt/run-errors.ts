@@ -17,12 +17,9 @@ export function referenceRunError(testbed: Testbed, code: string, message: strin
 }
 
 /** Adds the evidence that usually explains the problem. */
-export function operatorError({ operator: { output, forbidden }, observer, settings }: Testbed, code: string, message: string): CodedError {
+export function operatorError({ operator: { output, forbidden }, observer }: Testbed, code: string, message: string): CodedError {
   const lines = [
     message,
-    ...((settings.jobs ?? 1) > 1 && code === 'OperatorFailed'
-      ? ['Several jobs run at once. If the operator listens on a fixed port, turn that off or put {job} in the port.']
-      : []),
     ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
     ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
   ]

@@ -10,6 +10,7 @@ import type { Cluster } from '../cluster/types.js'
 import { hasPodInTransit } from './explore/pods.js'
 import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
+import type { OperatorNetwork } from './operator/network.js'
 import type { Operator } from './operator.js'
 import type { Settings } from './options.js'
 import { hasPendingWrite } from './pending-writes.js'
@@ -26,6 +27,8 @@ export interface Testbed {
   readonly clock: Clock
   readonly observer: Observer
   readonly operator: Operator
+  /** Absent for an operator in pods, which have their own network. */
+  readonly network?: OperatorNetwork
   readonly read: FieldReader
 }
 

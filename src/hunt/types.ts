@@ -88,7 +88,10 @@ export interface HuntOptions {
   readonly seed?: number
   /** Reduces each finding to the fewest faults and changes. Default true. */
   readonly shrink?: boolean
-  /** Number of clusters that test points at once, at most 16. `{job}` in `command`, `check` and `reset` is its number. Default 1. */
+  /**
+   * Most clusters that test points at once, up to 16. `{job}` in `command`, `check` and `reset` is then the cluster's number.
+   * Default: up to 8, by the machine's cores and memory, or 1 where more may not be safe, as with `setup`.
+   */
   readonly jobs?: number
   /** 'I/N': tests only the Ith of N parts of the points. */
   readonly shard?: string
@@ -119,6 +122,8 @@ export interface HuntOptions {
   readonly signal?: AbortSignal
   /** Called for each job's cluster before its first run. Every run starts from the state that it leaves. */
   readonly setup?: (cluster: Cluster) => unknown
+  /** Called for each job's cluster when it has started. Unlike `setup`, it does not limit the default of `jobs`. */
+  readonly onCluster?: (cluster: Cluster, stopped: AbortSignal) => unknown
   readonly onProgress?: (progress: HuntProgress) => void
   /** Called with the result so far, once the points are known and after each one. It can be saved for `resume`. */
   readonly onResult?: (result: HuntResult) => unknown
@@ -326,6 +331,8 @@ export interface HuntResult extends Assessment {
   readonly sampleChanges?: readonly SampleChange[]
   readonly durationMs: number
   readonly pointsPerMinute: number
+  /** Number of clusters that tested points. */
+  readonly jobs?: number
 }
 
 /** What the reports and `resume` accept. The result of an earlier release lacks some fields. */

@@ -11,7 +11,7 @@ t.test('the examples of the hunt guide', { ...needsPython, skip: needsPython.ski
   cpSync(operators, join(dir, 'crds'), { recursive: true })
   writeFileSync(join(dir, 'my-operator'), '#!/bin/sh\npython3 -S crds/widget.py "$@"\n', { mode: 0o755 })
   writeFileSync(join(dir, 'widget.json'), JSON.stringify(widget))
-  const command = (flags) => block('Run a hunt', 'sh').trim().replace(' -- ', ` --settle 160ms --recovery 300ms ${flags} -- `)
+  const command = (flags) => block('Run a hunt', 'sh').trim().replace(' -- ', ` --jobs 1 --settle 160ms --recovery 300ms ${flags} -- `)
   const finding = block('Run a hunt', 'text').split('Timeline')[0]
 
   t.match((await sh(`${command('--faults crash-after')} half-created`, 6)).stdout, finding)

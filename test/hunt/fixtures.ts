@@ -34,6 +34,7 @@ export const base = {
   recoveryMs: 300,
   repairTimeoutMs: 600,
   shrink: false,
+  jobs: 1,
 }
 /** The Widget operators watch only Widgets, so they are right only under these. */
 export const widgetFaults = ['crash-after', 'crash-before', 'lost-response', 'conflict', 'stale-view', 'missed-event']

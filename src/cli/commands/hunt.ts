@@ -1,5 +1,6 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
 
+import { once } from 'node:events'
 import { access, constants, mkdir } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -29,9 +30,10 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     )
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
-  const published: (() => Promise<void>)[] = []
-  const setup = async (cluster: Cluster): Promise<void> => {
-    published.push(await publish(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive)))
+  const unpublished: Promise<unknown>[] = []
+  const onCluster = async (cluster: Cluster, ended: AbortSignal): Promise<void> => {
+    const unpublish = await publish(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
+    unpublished.push(Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
   }
   // A replay must not overwrite the files of the hunt that it came from.
   const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
@@ -39,7 +41,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   try {
     result = await hunt({
       ...options,
-      setup,
+      onCluster,
       onResult,
       signal: stopped.signal,
       ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
@@ -49,7 +51,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     result = Object(error).details?.result
   } finally {
     if (process.stderr.isTTY && !quiet) process.stderr.write('\r\x1b[2K')
-    for (const unpublish of published) await unpublish()
+    await Promise.all(unpublished)
   }
   if (!result) return stopped.signal.reason
   print(result, json, textReport)

@@ -37,7 +37,11 @@ export function addHunt(program: Command, run: Run): void {
     .option('--seed <n>', 'Seed for --random (default: 1)', integer)
     .option('--no-shrink', 'Do not reduce findings to the fewest faults and changes')
     .option('--whole-runs', 'Run the whole workload for every point, instead of only the faulted change')
-    .option('--jobs <n>', 'Number of clusters that test points at once; {job} in a command is its number (default: 1)', integer)
+    .option(
+      '--jobs <n>',
+      'Number of clusters that test points at once; {job} in a command is its number (default: by cores and memory)',
+      integer,
+    )
     .option('--shard <i/n>', 'Test only the Ith of N parts of the points')
     .option('--resume', 'Continue the hunt whose hunt-result.json is in the --out folder')
     .option('--plan <file>', "Run only this plan: a finding's plan file or a chaos plan")

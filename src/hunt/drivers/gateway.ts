@@ -13,6 +13,7 @@ import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates
 import type { Started } from '../../cluster/lifecycle.js'
 import { apiServerNames } from '../operator/pod-template.js'
 import type { Gateway, GatewayClient, GatewayOptions } from '../ports.js'
+import { openLoopback } from './operator/loopback.js'
 
 const host = '127.0.0.1'
 /** Above the API server's limit, so that a client normally gets the API server's error. */
@@ -68,6 +69,7 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
     kubeconfigPath,
     access: { host, port, token, ca },
     disconnect,
+    openLoopback: () => openLoopback(port, server),
     close() {
       server.close()
       disconnect()

@@ -23,7 +23,7 @@ import { addNodes, importImages, podClusterOptions, readRelease } from './operat
 import { startProcess } from './process.js'
 
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
-type Installed = Pick<Testbed, 'observer' | 'operator' | 'read'>
+type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
 
 const launcher: Launcher = { openGateway, startProcess }
 
@@ -47,6 +47,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
+    await settings.onCluster?.(cluster, system.signal)
     const base = { settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     return { ...base, ...installed, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
@@ -59,10 +60,11 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
 async function installCommand(base: Base): Promise<Installed> {
   const { settings, cluster, system, clock } = base
   const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }), base.secrets)
-  const operator = new Operator(cluster, system, settings, observer, new CommandHost({ ...base, inCluster }))
+  const host = new CommandHost({ ...base, inCluster })
+  const operator = new Operator(cluster, system, settings, observer, host)
   await settings.setup?.(cluster)
   await operator.install()
-  return { observer, operator, read: createFieldReader(settings.ignore) }
+  return { observer, operator, network: host.network, read: createFieldReader(settings.ignore) }
 }
 
 async function installPods(base: Base, port: number): Promise<Installed> {

@@ -6,6 +6,7 @@ import { operatorName } from '../operator.js'
 import type { Settings } from '../options.js'
 import type { Gateway, Launcher, ProcessOptions, RunningProcess } from '../ports.js'
 import type { OperatorHost, ServeReplica } from './host.js'
+import { OperatorNetwork } from './network.js'
 
 /** What a command needs to see a pod's environment: words to put before it, and variables. */
 export interface Wrapper {
@@ -26,6 +27,7 @@ export class CommandHost implements OperatorHost {
   readonly #parts: CommandParts
   readonly #gateways: Gateway[] = []
   readonly #wrappers: Wrapper[] = []
+  readonly network = new OperatorNetwork(this.#gateways)
 
   constructor(parts: CommandParts) {
     this.#parts = parts
@@ -58,7 +60,10 @@ export class CommandHost implements OperatorHost {
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
     const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
     const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
-    return launcher.startProcess([...prefix, ...words], { env: { ...settings.env, ...env, KUBECONFIG: path }, onOutput })
+    return launcher.startProcess([...this.network.prefix(replica), ...prefix, ...words], {
+      env: { ...settings.env, ...env, KUBECONFIG: path },
+      onOutput,
+    })
   }
 
   disconnect(replica: number): void {

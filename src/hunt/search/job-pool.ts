@@ -1,28 +1,180 @@
-/** The jobs of a hunt, which learn one baseline together. */
+/** The jobs of a hunt. The first few learn one baseline together, and more are opened while there are points for them. */
+import { assert } from '../../base/assert.js'
+import { messageOf } from '../../base/errors.js'
+import type { Settings } from '../options.js'
+import type { Machine } from '../ports.js'
+import type { Testbed } from '../testbed.js'
+import { Baseline } from './baseline.js'
 import type { Job } from './job.js'
+import { jobsFor, reasonForOneJob } from './job-count.js'
+import { needForNetwork, type Runners, recordFirst, referenceRuns, type Trial, tryIsolation, trySharing } from './job-trial.js'
 
-export const referenceRuns = 3
+export interface PoolOptions {
+  readonly settings: Settings
+  readonly machine: Machine
+  /** Jobs are numbered from 1. */
+  openTestbed(job: number): Promise<Testbed>
+  createJob(testbed: Testbed, baseline: Baseline): Job
+}
+
+/** With fewer waiting points than this for each job, the open ones finish about as soon as another cluster has started. */
+const pointsPerJobMin = 2
+
+export async function closeTestbed({ cluster, operator, network }: Omit<Testbed, 'workload'>): Promise<void> {
+  await cluster.stop().finally(() => operator.stop())
+  network?.share()
+}
 
 export class JobPool {
-  readonly jobs: readonly [Job, ...Job[]]
+  readonly notes = new Set<string>()
+  readonly #options: PoolOptions
+  readonly #opened: Promise<Testbed>[] = []
+  #jobs: Job[] = []
+  #jobsMax = 1
+  #isIsolating = false
 
-  constructor(jobs: readonly [Job, ...Job[]]) {
-    this.jobs = jobs
+  constructor(options: PoolOptions) {
+    this.#options = options
+  }
+
+  get jobs(): readonly [Job, ...Job[]] {
+    const [first, ...others] = this.#jobs
+    assert(first !== undefined, 'the first job is open')
+    return [first, ...others]
   }
 
   /** The runs are spread over the clusters, so what differs between clusters, such as certificates, is known to vary. */
   async learn(onRun: (done: number) => void): Promise<void> {
+    const { settings, machine, createJob } = this.#options
+    const testbed = await this.#openTestbed()
+    const baseline = new Baseline(testbed)
+    this.#jobs = [createJob(testbed, baseline)]
+    this.#jobsMax = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
     let begun = 0
-    await this.each(async ({ runner }) => {
-      while (begun < referenceRuns) {
-        onRun(begun++)
-        runner.baseline.add(await runner.record())
-      }
+    const trial = this.#jobsMax > 1 ? await this.#learnTogether(() => onRun(begun++ % referenceRuns)) : []
+    if (typeof trial === 'string') await this.#keepOneJob(trial)
+    else for (const run of trial) baseline.add(run)
+    while (baseline.references.length < referenceRuns) {
+      onRun(baseline.references.length)
+      baseline.add(await recordFirst(this.jobs[0].runner))
+    }
+    if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
+  }
+
+  /**
+   * Opens further jobs while `waiting()` counts enough work for them. Rejects at the first error, and the other jobs then go on until
+   * close().
+   */
+  async each(work: (job: Job) => Promise<void>, waiting: () => number = () => 0): Promise<void> {
+    const grow = async (): Promise<unknown> => {
+      const needed = this.#options.settings.jobs ? 1 : pointsPerJobMin * this.#jobs.length
+      const job = this.#jobs.length < this.#jobsMax && waiting() >= needed && (await this.#addJob())
+      return job && Promise.all([work(job), grow()])
+    }
+    await Promise.all([...this.#jobs.filter((job) => this.isUsable(job)).map(work), grow()])
+  }
+
+  /** False once its operator has missed the machine's loopback, which it may need only after a fault. Its last result is then void. */
+  isUsable(job: Job): boolean {
+    const { network } = job.runner.testbed
+    const isRefused = network?.hasFailed('refused')
+    if (isRefused && job !== this.#jobs[0]) {
+      this.#jobsMax = 1
+      this.notes.add(
+        "After a fault, the operator connected to a port on the machine's loopback. Job 1 took over from the jobs that lack it.",
+      )
+      return false
+    }
+    if (isRefused || network?.hasFailed('unreachable'))
+      this.notes.add(
+        "The operator tried to resolve a name or reach a host from a job that has only a loopback. If it needs the machine's network, use --jobs 1.",
+      )
+    return true
+  }
+
+  async close(): Promise<void> {
+    this.#jobsMax = 0
+    await this.#closeFrom(0)
+  }
+
+  async #learnTogether(onRun: () => void): Promise<Trial> {
+    const { testbed } = this.jobs[0].runner
+    const isChosen = this.#options.settings.jobs === undefined
+    const reason = isChosen && reasonForOneJob(testbed)
+    if (reason) return reason
+    if (testbed.network) {
+      const trial = await this.#learnIsolated(onRun)
+      if (isChosen || typeof trial !== 'string') return trial
+      this.notes.add(`The jobs share the machine's network, because ${trial}. Put {job} in each port that the operator listens on.`)
+      this.#startOver()
+    }
+    return trySharing(await this.#openLearners(), onRun)
+  }
+
+  async #learnIsolated(onRun: () => void): Promise<Trial> {
+    const { testbed } = this.jobs[0].runner
+    await testbed.observer.catchUp()
+    const need = needForNetwork(testbed)
+    if (need) return need
+    const refusal = await testbed.network?.isolate()
+    testbed.network?.share()
+    if (refusal) return `an operator cannot have its own loopback here (${refusal})`
+    this.#isIsolating = true
+    const runners = await this.#openLearners()
+    return runners.length > 1 ? tryIsolation(runners, onRun) : []
+  }
+
+  async #openLearners(): Promise<Runners> {
+    await Promise.all(Array.from({ length: Math.min(referenceRuns, this.#jobsMax) - this.#jobs.length }, () => this.#addJob()))
+    const [first, ...others] = this.jobs
+    return [first.runner, ...others.map(({ runner }) => runner)]
+  }
+
+  /** A job that the user did not ask for must not end the hunt by failing to start. */
+  async #addJob(): Promise<Job | undefined> {
+    const { settings, createJob } = this.#options
+    try {
+      const job = createJob(await this.#openTestbed(), this.jobs[0].runner.baseline)
+      this.#jobs.push(job)
+      return job
+    } catch (error) {
+      if (settings.jobs || settings.signal?.aborted) throw error
+      this.#jobsMax = 1
+      this.notes.add(`A further job could not be started: ${messageOf(error)}`)
+      return undefined
+    }
+  }
+
+  #openTestbed(): Promise<Testbed> {
+    const opening = this.#options.openTestbed(this.#opened.length + 1).then(async (testbed) => {
+      const refusal = this.#isIsolating && (await testbed.network?.isolate())
+      if (!refusal) return testbed
+      await closeTestbed(testbed)
+      throw new Error(`Cannot give the operator its own loopback: ${refusal}`)
+    })
+    this.#opened.push(opening)
+    return opening
+  }
+
+  /** Returns to the machine's network, and forgets the checkpoints and watches of runs in which the operator may not have worked. */
+  #startOver(): void {
+    this.#isIsolating = false
+    this.#jobs = this.#jobs.map(({ runner: { testbed, baseline } }) => {
+      testbed.network?.share()
+      testbed.operator.startupWatches = undefined
+      return this.#options.createJob(testbed, baseline)
     })
   }
 
-  /** Rejects at the first error. The other jobs go on until their clusters are stopped. */
-  async each(work: (job: Job) => Promise<void>): Promise<void> {
-    await Promise.all(this.jobs.map(work))
+  async #keepOneJob(reason: string): Promise<void> {
+    this.notes.add(`The hunt used one job, because ${reason}.`)
+    this.#jobsMax = 1
+    this.#jobs.splice(1)
+    this.#startOver()
+    await this.#closeFrom(1)
+  }
+
+  async #closeFrom(index: number): Promise<void> {
+    await Promise.all(this.#opened.splice(index).map((opening) => opening.then(closeTestbed, () => {})))
   }
 }

@@ -8,7 +8,7 @@ import { digestOf } from './plans.js'
 /** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */
 const free: readonly (keyof Settings)[] = [
   ...(['budgetMs', 'settleMs', 'recoveryMs', 'repairTimeoutMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
-  ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onProgress', 'onResult'] as const),
+  ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onCluster', 'onProgress', 'onResult'] as const),
   ...(['accepted', 'allowPartial', 'project', 'onProject'] as const),
 ]
 

@@ -5,7 +5,8 @@ import type { Settings } from '../options.js'
 import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { reviewAccepted } from './accepted.js'
 import { isObstacle, type Job } from './job.js'
-import { type JobPool, referenceRuns } from './job-pool.js'
+import type { JobPool } from './job-pool.js'
+import { referenceRuns } from './job-trial.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
@@ -58,7 +59,10 @@ export class Search {
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
     await this.#save()
-    await this.#pool.each((job) => this.#testPoints(job))
+    await this.#pool.each(
+      (job) => this.#testPoints(job),
+      () => (this.#isOver() ? 0 : this.#queue.length),
+    )
     this.#testingEnded = clock.monotonic()
     const unshrunk = settings.shrink && !only ? this.#ledger.findings.filter(({ isShrunk, accepted }) => !isShrunk && !accepted) : []
     await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
@@ -105,6 +109,7 @@ export class Search {
       notes: [
         ...choices,
         ...testbed.operator.notes,
+        ...this.#pool.notes,
         ...notes,
         ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
@@ -112,6 +117,7 @@ export class Search {
         ...reasons,
       ],
       fingerprint,
+      jobs: this.#pool.jobs.length,
       durationMs: Math.round(clock.monotonic() - began),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
     })
@@ -124,7 +130,7 @@ export class Search {
 
   /** A job stays while others work, because the points that wait for those may return to the queue. */
   async #testPoints(job: Job): Promise<void> {
-    while (!this.#isOver() && this.#queue.length + this.#running.size > 0) {
+    while (!this.#isOver() && this.#pool.isUsable(job) && this.#queue.length + this.#running.size > 0) {
       const plan = this.#queue.shift()
       if (!plan) {
         await Promise.race(this.#running)
@@ -148,6 +154,7 @@ export class Search {
     })
     // Stopping the cluster can look like any outcome.
     job.runner.testbed.system.signal.throwIfAborted()
+    if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
     this.#record(plan, tested)
     const waiting = { plan, symptoms: tested.symptoms ?? [] }
     if (tested.isWaiting && !this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)

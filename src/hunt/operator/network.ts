@@ -1,0 +1,42 @@
+/** Whether the next processes of an operator's command get the machine's network, or each replica a loopback of its own. */
+import { messageOf } from '../../base/errors.js'
+import type { FailedConnections, Gateway, Loopback } from '../ports.js'
+
+export class OperatorNetwork {
+  readonly #gateways: readonly Gateway[]
+  #loopbacks: Loopback[] = []
+
+  /** One gateway for each replica. */
+  constructor(gateways: readonly Gateway[]) {
+    this.#gateways = gateways
+  }
+
+  get isIsolated(): boolean {
+    return this.#loopbacks.length > 0
+  }
+
+  /** Resolves with the cause if the machine does not allow it. */
+  async isolate(): Promise<string | undefined> {
+    try {
+      for (const gateway of this.#gateways) this.#loopbacks.push(await gateway.openLoopback())
+      return undefined
+    } catch (error) {
+      this.share()
+      return messageOf(error)
+    }
+  }
+
+  share(): void {
+    for (const loopback of this.#loopbacks.splice(0)) loopback.close()
+  }
+
+  /** The words to put before the replica's command. */
+  prefix(replica: number): readonly string[] {
+    return this.#loopbacks[replica]?.prefix ?? []
+  }
+
+  /** Since isolate(). */
+  hasFailed(kind: keyof FailedConnections): boolean {
+    return this.#loopbacks.some((loopback) => loopback.failedConnections()[kind] > 0)
+  }
+}

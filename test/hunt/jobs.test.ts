@@ -1,0 +1,76 @@
+/** Several jobs: operators with fixed ports, and operators that cannot run isolated or side by side. */
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readlinkSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import t from 'tap'
+import { hunt, textReport } from '../../src/entry/hunt.js'
+import { readMachine } from '../../src/hunt/drivers/machine.js'
+import { jobsFor } from '../../src/hunt/search/job-count.js'
+import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { base, interpreter, needsPython, python, widget } from './fixtures.js'
+
+t.setTimeout(900_000)
+const canIsolate = findTool('ip') && spawnSync('unshare', [process.getuid?.() === 0 ? '-nm' : '-Urnm', 'true']).status === 0
+const needs = { ...needsPython, skip: needsPython.skip || (!canIsolate && 'needs network namespaces and iproute2') }
+const needsRoom = { ...needs, skip: needs.skip || (jobsFor(readMachine(), {}) < 3 && 'needs memory for three jobs') }
+
+/** Hunts the Widget operator, which first runs `prelude` and may edit its `source` there. */
+async function huntWith(t, prelude, options) {
+  const script = `import fcntl, os, socket\nsource = open(${JSON.stringify(python.at(-1))}).read()\n${prelude}\nexec(source)`
+  const command = [interpreter, '-S', '-c', script]
+  const result = await hunt({ ...base, jobs: undefined, workload: [{ apply: widget }], faults: ['lost-response'], command, ...options })
+  t.equal(result.verdict, 'passed', 'the hunt passes', { report: textReport(result) })
+  return { jobs: result.jobs, notes: result.notes.filter((note) => /job/.test(note)).join('\n') }
+}
+
+async function listen(t) {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+  t.teardown(() => server.close())
+  await once(server, 'listening')
+  return { server, address: `("127.0.0.1", ${server.address().port})` }
+}
+
+t.test('chosen jobs have their own ports, and are no more than the points need', { ...needsRoom }, async (t) => {
+  const { server, address } = await listen(t)
+  server.close()
+  const prelude = `metrics = socket.create_server(${address})
+assert os.getuid() == ${process.getuid()} and len("{job}") == 5 and os.path.exists("/var/run/secrets/kubernetes.io")`
+  t.same(await huntWith(t, prelude, { inCluster: true }), { jobs: 3, notes: '' })
+})
+
+t.test('a port that is taken on the machine is free in every job, also in one that opens later', { ...needs }, async (t) => {
+  const options = { jobs: 4, faults: ['lost-response', 'crash-after'] }
+  t.match(await huntWith(t, `metrics = socket.create_server(${(await listen(t)).address})`, options), { jobs: 4, notes: /port was in use/ })
+})
+
+t.test('an operator that calls a mock keeps the network, even if it ignores errors', { ...needsRoom }, async (t) => {
+  const { address } = await listen(t)
+  t.match(await huntWith(t, `socket.socket().connect_ex(${address})`), { jobs: 1, notes: /one job.*machine's loopback/ })
+  t.match(await huntWith(t, `socket.create_connection(${address})`, { jobs: 2 }), { jobs: 2, notes: /share the machine's network/ })
+})
+
+t.test('a point at which only a fault leads to the mock is tested by job 1', { ...needs }, async (t) => {
+  const prelude = `def print(*_, **__):\n  if socket.socket().connect_ex(${(await listen(t)).address}): time.sleep(600)`
+  t.match(await huntWith(t, prelude, { jobs: 2 }), { notes: /Job 1 took over/ })
+})
+
+t.test('an operator that writes something else when it is isolated keeps the network', { ...needs }, async (t) => {
+  const prelude = `if os.readlink("/proc/self/ns/net") != "${readlinkSync('/proc/self/ns/net')}": source = source.replace("Ready", "Offline")`
+  t.match(await huntWith(t, prelude, { jobs: 3 }), { jobs: 3, notes: /acts differently.*status.phase/ })
+})
+
+t.test('an operator with a lock file gets one job', { ...needsRoom }, async (t) => {
+  const lock = `lock = open(${JSON.stringify(join(t.testdir(), 'lock'))}, "w")\nfcntl.flock(lock, fcntl.LOCK_EX`
+  t.match(await huntWith(t, `${lock} | fcntl.LOCK_NB)`, { jobs: 2 }), { jobs: 1, notes: /one job.*BlockingIOError/ })
+  t.match(await huntWith(t, `${lock})`), { jobs: 1, notes: /one job.*waits until/ })
+})
+
+t.test('a machine without namespaces gets one job', { ...needsRoom }, async (t) => {
+  const [folder, path] = [t.testdir(), process.env.PATH]
+  writeFileSync(join(folder, 'unshare'), '#!/bin/sh\necho not permitted >&2; exit 1', { mode: 0o755 })
+  process.env.PATH = `${folder}:${path}`
+  t.teardown(() => (process.env.PATH = path))
+  t.match(await huntWith(t, ''), { jobs: 1, notes: /one job.*own loopback here \(not permitted\)/ })
+})
