@@ -39,12 +39,15 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
   return startOnBestRuntime(given, {}, onProgress)
 }
 
-/** A cluster for many short runs: its simulated pods skip their waits. Not public. */
-export function createHuntCluster(options: ClusterOptions): Promise<Cluster> {
-  return startOnBestRuntime(options, { isForHunt: true }, () => {})
+/**
+ * A temporary cluster for many short runs. Its simulated pods skip their waits, its store does not sync, and its controllers share a thread
+ * and keep running between runs. Not public.
+ */
+export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolean): Promise<Cluster> {
+  return startOnBestRuntime({ spares: 0, ...options }, { isForHunt: true, skipsMinReady }, () => {})
 }
 
-type Purpose = Pick<ClusterSettings, 'isForHunt'>
+type Purpose = Pick<ClusterSettings, 'isForHunt' | 'skipsMinReady'>
 
 async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
   checkOptions(given)

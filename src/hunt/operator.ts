@@ -4,6 +4,7 @@ import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protoc
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import type { Started } from '../cluster/lifecycle.js'
+import { controlPlaneThread } from '../cluster/topology/placement.js'
 import type { Cluster } from '../cluster/types.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import type { ExternalProtocol } from './external/protocol.js'
@@ -118,7 +119,7 @@ export class Operator {
     this.#listener = listener
     this.output = []
     if (supervisor.names().includes(operatorName)) await supervisor.restart('external')
-    else await supervisor.startChild('troupe', supervisorSpec(this.#settings.command))
+    else await supervisor.startChild('troupe', supervisorSpec(this.#settings))
   }
 
   async stop(): Promise<void> {
@@ -304,8 +305,10 @@ function adminBinding(user: string): object {
   }
 }
 
-function supervisorSpec(command: readonly string[]): SupervisorSpec {
-  const start = { role: 'external', name: operatorName, entry: 'external', config: { command } }
+/** The actor restarts in every run and crash. On the controllers' thread, that needs neither a new thread nor a new compilation. */
+function supervisorSpec({ command, cluster }: Settings): SupervisorSpec {
+  const shared = cluster?.sharedThreads === undefined && { placement: { type: 'shared', thread: controlPlaneThread } as const }
+  const start = { role: 'external', name: operatorName, entry: 'external', config: { command }, ...shared }
   return {
     type: 'supervisor',
     name: 'external',

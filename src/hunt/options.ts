@@ -154,3 +154,6 @@ export function settingsOfJob(settings: Settings, job: number): Settings {
     ...(job > 1 && { cluster: { ...cluster, name: `${cluster?.name ?? 'hunt'}-job-${job}` } }),
   }
 }
+
+/** Whether the pods that the operator creates are simulated. The operator itself may still run in a real one. */
+export const simulatesPods = ({ cluster }: Settings): boolean => String(cluster?.runtime ?? 'sim') === 'sim'

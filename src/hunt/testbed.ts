@@ -12,7 +12,7 @@ import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
 import type { OperatorNetwork } from './operator/network.js'
 import type { Operator } from './operator.js'
-import type { Settings } from './options.js'
+import { type Settings, simulatesPods } from './options.js'
 import { hasPendingWrite } from './pending-writes.js'
 import type { Launcher } from './ports.js'
 import type { Workload } from './workload.js'
@@ -33,7 +33,13 @@ export interface Testbed {
 }
 
 const tickMs = 20
-const pingEveryMs = 200
+/** After this much idle time, the operator is sampled less often. */
+const longIdleMs = 1_000
+const longTickMs = 100
+/** Idle time counts on from here only when the last change has reached every watcher. */
+const drainAfterMs = 100
+/** An operator that polls keeps the actors at work for ever. */
+const drainRoundsMax = 8
 
 /**
  * Waits until no compared field has changed for `neededMs()`, which is evaluated again after each change. Time counts only while the
@@ -47,15 +53,17 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
   let [seen, idleMs, longestMs] = [observer.lastChange, 0, 0]
   let goalMs: number | undefined
   while (!isEnough()) {
-    await sleep(clock, tickMs, signal)
-    if (idleMs % pingEveryMs === pingEveryMs / 2) await pingActors(testbed)
+    const stepMs = idleMs < longIdleMs ? tickMs : longTickMs
+    await sleep(clock, stepMs, signal)
+    const isLast = goalMs !== undefined && idleMs + stepMs >= goalMs
+    if ((isLast || idleMs === drainAfterMs) && !operator.isBusy()) await drainActors(testbed, () => seen !== observer.lastChange)
     if (seen !== observer.lastChange || operator.isStarting()) {
       longestMs = Math.max(longestMs, idleMs)
       seen = observer.lastChange
       idleMs = 0
       goalMs = undefined
     } else if (!operator.isBusy()) {
-      idleMs += tickMs
+      idleMs += stepMs
       goalMs ??= neededMs()
       if (idleMs >= goalMs) return longestMs
       continue
@@ -82,7 +90,7 @@ export async function untilKubernetesRests(
 ): Promise<boolean> {
   const isPending = (): boolean => {
     const events = observer.events.filter(({ object }) => object.kind !== 'Pod' || read(object))
-    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic(), String(settings.cluster?.runtime ?? 'sim') === 'sim')
+    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic(), simulatesPods(settings))
   }
   if (!isPending()) return false
   while (clock.monotonic() < deadline) {
@@ -92,11 +100,21 @@ export async function untilKubernetesRests(
   return false
 }
 
-/** A thread that is starting or waiting for a CPU delays this. */
-async function pingActors({ system: { supervisor }, observer }: Testbed): Promise<void> {
-  const incarnations = supervisor.names().flatMap((name) => supervisor.incarnation(name) ?? [])
-  await Promise.allSettled(incarnations.map((incarnation) => incarnation.ready.then(() => incarnation.health())))
-  await observer.catchUp()
+/** Returns when no actor has handled a message for a whole round of requests. A thread that is starting or waiting for a CPU delays this. */
+async function drainActors({ system: { supervisor }, observer }: Testbed, hasChanged: () => boolean): Promise<void> {
+  const progressOf = async (name: string): Promise<string> => {
+    const incarnation = supervisor.incarnation(name)
+    const health = await incarnation?.ready.then(() => incarnation.health()).catch(() => undefined)
+    return `${health?.handled}+${health?.mailbox}`
+  }
+  // The store is reached by catchUp(), which is itself a message to it.
+  const names = supervisor.names().filter((name) => !name.startsWith('store-'))
+  for (let round = 0, before: string | undefined; round < drainRoundsMax && !hasChanged(); round++) {
+    const progress = (await Promise.all(names.map(progressOf))).join()
+    await observer.catchUp()
+    if (progress === before) return
+    before = progress
+  }
 }
 
 function notSettled({ operator, observer: { lastChange }, settings }: Testbed, began: number): CodedError {

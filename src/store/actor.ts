@@ -20,7 +20,7 @@ import { Replica } from './replica.js'
 import { createStoreService, type StoreService } from './service.js'
 
 export interface StorePorts {
-  openDisk(directory: string): Promise<Disk>
+  openDisk(directory: string, options: { readonly syncs: boolean }): Promise<Disk>
   /** Lets the simulator observe Raft. Absent on threads. */
   readonly probe?: RaftProbe
   /** Serves etcd's API, loading the code on first use. Absent where there are no sockets. */
@@ -32,7 +32,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
   async init(context, config, ports) {
     const settings = replicaSettings(config)
     const { faults, clock, random } = context
-    const disk = createFaultyDisk(await ports.openDisk(settings.directory), { faults, clock, random })
+    const disk = createFaultyDisk(await ports.openDisk(settings.directory, settings), { faults, clock, random })
     const replica = await openReplica(context, settings, disk, ports.probe).catch((error) => rejoinOrThrow(context, settings, disk, error))
     if (!(replica instanceof Replica)) return joiningInstance(replica)
     const operations = createMemberOperations(context, settings, replica)

@@ -9,6 +9,8 @@ export interface StoreReplicaConfig {
   readonly peers: readonly ReplicaId[]
   /** The directory for its WAL and snapshots. */
   readonly directory: string
+  /** False skips fsync, so that writes survive a crash of the replica but not of the machine. Default: true. */
+  readonly syncs?: boolean
   /** The cluster's id. If set, a log of another cluster is rejected. */
   readonly cluster?: string
   /**
@@ -98,6 +100,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     leaseCheckpointMs: 300_000,
     cluster: '',
     founding: true,
+    syncs: true,
     ...config,
   }
   assert(

@@ -46,6 +46,7 @@ export interface ClusterSettings {
   readonly retainsLogs?: boolean
   /** Set by createHuntCluster(). */
   readonly isForHunt?: boolean
+  readonly skipsMinReady?: boolean
   readonly heartbeatMs: number
   readonly electionMs: number
   /** Present only if a component flag or `disable` is set. See settings.ts. */

@@ -8,7 +8,7 @@ import type { Connection } from './connection.js'
 import { isReady } from './diagnostics.js'
 import { completeInitialState, readInitialState } from './initial-state.js'
 import type { InjectedFaults } from './injected-faults.js'
-import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
+import { decode, fitsOneTransaction, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import type { NodePool, PoolNode } from './node-pool.js'
 import type { CallOptions } from './options.js'
@@ -159,10 +159,11 @@ export class Checkpoints {
 
   async #write(plan: RestorePlan, signal: AbortSignal): Promise<void> {
     const { writes, revives, reopensNamespace } = plan
-    const { supervisor } = this.#cluster
+    const { supervisor, settings } = this.#cluster
     const held = [
-      // It remembers deleted owners by UID, and would delete the dependents of one that returns.
-      ...(revives ? ['garbage-collector-controller'] : []),
+      // It remembers deleted owners by UID, and would delete the dependents of one that returns. A hunt's collector looks them up
+      // each time, which is enough if they return together with their dependents.
+      ...(revives && !(settings.isForHunt && fitsOneTransaction(writes)) ? ['garbage-collector-controller'] : []),
       // It would go on emptying the namespace.
       ...(reopensNamespace ? ['namespace-controller'] : []),
     ].filter((name) => supervisor.incarnation(name) !== undefined)

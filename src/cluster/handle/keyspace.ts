@@ -40,6 +40,10 @@ export interface Write {
   readonly bytes: number
 }
 
+export function fitsOneTransaction(writes: readonly Write[]): boolean {
+  return writes.length <= txnOperationsMax && writes.reduce((sum, { bytes }) => sum + bytes, 0) <= txnBytesMax
+}
+
 type Request<T> = (replica: ActorRef<StoreProtocol>, options: CallOptions) => Promise<T>
 
 export class Keyspace {

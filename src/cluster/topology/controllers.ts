@@ -27,6 +27,8 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
     kubernetesVersion,
     rootCa: pki.caCertificate,
     ...components?.controllerSettings,
+    ...(settings.isForHunt ? { expectsRevivals: true } : {}),
+    ...(settings.skipsMinReady ? { skipsMinReady: true } : {}),
     ...(apisOn.length > 0 ? { apisOn } : {}),
   }
   const available = { ...privateSettingsOf(settings, pki, directory), ...(powerLossObstacle ? { powerLossObstacle } : {}) }
@@ -48,7 +50,8 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
   const names = Object.keys(triggers)
   if (names.length === 0) return specs
   const { election } = manager
-  return [...specs, worker('activator', 'activator', { triggers, ...(election ? { elected: { election, names } } : {}) })]
+  const kept = settings.isForHunt ? { releasesOnce: true } : {}
+  return [...specs, worker('activator', 'activator', { triggers, ...kept, ...(election ? { elected: { election, names } } : {}) })]
 }
 
 /** It does not read the table of gates, which the main thread would have to load at every start. */

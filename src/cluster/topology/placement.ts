@@ -11,6 +11,7 @@ const isolatedNodesMax = 10
 /** Half of them are dormant proxies. Each further thread compiles the same code again, and has a young generation of its own. */
 const actorsPerThread = 1_000
 const nodeRoles = ['kubelet', 'proxy']
+export const controlPlaneThread = 'control-plane'
 
 export function workersOf(spec: ChildSpec): WorkerSpec[] {
   return spec.type === 'worker' ? [spec] : spec.children.flatMap(workersOf)
@@ -23,7 +24,7 @@ export function mapWorkers(tree: SupervisorSpec, change: (spec: WorkerSpec) => W
 /** The same tree with placements. Throws 'InvalidOption' when `sharedThreads` names no actor that can share. */
 export function withPlacement(
   tree: SupervisorSpec,
-  { runtime, nodes }: Pick<ClusterSettings, 'runtime' | 'nodes'>,
+  { runtime, nodes, isForHunt }: Pick<ClusterSettings, 'runtime' | 'nodes' | 'isForHunt'>,
   { processes = [], sharedThreads }: Pick<ClusterOptions, 'processes' | 'sharedThreads'>,
 ): SupervisorSpec {
   // Killing an actor on a shared thread would not close its sockets and files.
@@ -34,7 +35,7 @@ export function withPlacement(
     throw new CodedError('InvalidOption', message, { details: { option: 'sharedThreads' } })
   }
   const isLarge = nodes.length > isolatedNodesMax && sharedThreads?.length !== 0
-  const shared = [...(sharedThreads ?? []), ...(isLarge ? nodeRoles : [])]
+  const shared = [...(sharedThreads ?? (isForHunt ? ['controller', 'scheduler'] : [])), ...(isLarge ? nodeRoles : [])]
   let nodeActors = 0
   return mapWorkers(tree, (given) => {
     const { start } = given
@@ -43,7 +44,7 @@ export function withPlacement(
     if (matchesActor(processes, start)) return { ...spec, start: { ...start, placement: { type: 'process' } } }
     if (!canShare(start) || !matchesActor(shared, start)) return spec
     const leaf = nodeRoles.includes(start.role)
-    const thread = leaf ? `nodes-${1 + Math.floor(nodeActors++ / actorsPerThread)}` : 'control-plane'
+    const thread = leaf ? `nodes-${1 + Math.floor(nodeActors++ / actorsPerThread)}` : controlPlaneThread
     return {
       ...spec,
       start: { ...start, leaf, heapMiB: limits.heapMiBBusy, placement: { type: 'shared', thread } },

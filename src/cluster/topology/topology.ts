@@ -105,6 +105,7 @@ export function storeTree(
       tickMs: settings.heartbeatMs,
       electionTicks: settings.electionMs / settings.heartbeatMs,
       ...(environment.etcd ? { etcd: etcdListener(settings, environment.etcd, id) } : {}),
+      ...(settings.isForHunt ? { syncs: false } : {}),
       ...environment.store,
     }),
     startMs: replicaStartMs,

@@ -21,7 +21,7 @@ import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { createPods, deletePods } from '../framework/pod-control.js'
-import { availableInMs } from '../framework/pods.js'
+import { availabilityTime, availableInMs } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { daemonSetDefinition } from './definition.js'
 import { constructHistory, trimHistory } from './history.js'
@@ -114,7 +114,14 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     const failure = state.failures.get(failureKey(set, node))
     return failure ? Math.max(0, failure.at + failure.delayMs - kit.now()) : 0
   }
-  const observed: Observed = { set, pods, nodes: state.nodes.cache.list(), hash: history.hash, now: kit.now(), waitMs }
+  const observed: Observed = {
+    set,
+    pods,
+    nodes: state.nodes.cache.list(),
+    hash: history.hash,
+    now: availabilityTime(kit.now(), kit.settings),
+    waitMs,
+  }
   const plan = planDaemonSet(observed)
   const status = daemonSetStatus(observed)
   const counted = set.status?.numberAvailable ?? 0

@@ -3,6 +3,7 @@ import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { cloneJson } from '../../base/records.js'
 import { parseTime } from '../../client/time.js'
+import type { ControllerSettings } from './settings.js'
 
 export function podCondition(pod: Pod, type: string): PodCondition | undefined {
   return pod.status?.conditions?.find((condition) => condition.type === type)
@@ -69,4 +70,9 @@ export function podFromTemplate(template: PodTemplateSpec, namespace: string, pr
 export function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] {
   const isSidecar = (name: string) => spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always')
   return (status?.initContainerStatuses ?? []).filter(({ name }) => isSidecar(name))
+}
+
+/** The time to compare with minReadySeconds. */
+export function availabilityTime(now: number, { skipsMinReady }: ControllerSettings): number {
+  return skipsMinReady ? Number.POSITIVE_INFINITY : now
 }

@@ -132,7 +132,13 @@ async function updateStatus<T extends Replicated>(
   pods: readonly Pod[],
   failure: unknown,
 ): Promise<T> {
-  const observed = replicaSetStatus(replicaSet, pods, failure === undefined ? undefined : { message: messageOf(failure) }, kit.now())
+  const observed = replicaSetStatus(
+    replicaSet,
+    pods,
+    failure === undefined ? undefined : { message: messageOf(failure) },
+    kit.now(),
+    kit.settings,
+  )
   if (!isGateOn('DeploymentReplicaSetTerminatingReplicas', kit.settings)) delete observed.terminatingReplicas
   const status = caches.kind.statusOf(observed)
   if (semanticallyEqual(withoutZeroes(replicaSet.status), withoutZeroes(status))) return replicaSet

@@ -8,8 +8,9 @@ import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
 import { formatTime, parseTime } from '../../client/time.js'
-import { isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
+import { availabilityTime, isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
 import { matcherOf } from './selector.js'
+import type { ControllerSettings } from './settings.js'
 
 /** The most pods to create or delete in one reconcile (replica_set.go BurstReplicas). */
 const burstReplicas = 500
@@ -117,6 +118,7 @@ export function replicaSetStatus(
   pods: readonly Pod[],
   failure: ReplicaFailure | undefined,
   now: number,
+  settings: ControllerSettings = {},
 ): ReplicaSetStatus {
   const { spec, metadata, status } = replicaSet
   const active = pods.filter(isPodActive)
@@ -127,7 +129,7 @@ export function replicaSetStatus(
     replicas: active.length,
     fullyLabeledReplicas: active.filter((pod) => isFullyLabelled(pod.metadata.labels)).length,
     readyReplicas: active.filter(isPodReady).length,
-    availableReplicas: active.filter((pod) => isPodAvailable(pod, spec?.minReadySeconds ?? 0, now)).length,
+    availableReplicas: active.filter((pod) => isPodAvailable(pod, spec?.minReadySeconds ?? 0, availabilityTime(now, settings))).length,
     terminatingReplicas: pods.filter(isPodTerminating).length,
     observedGeneration: metadata.generation,
     ...(conditions.length > 0 ? { conditions } : {}),

@@ -202,6 +202,8 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
   const { identity } = node
   const live = resource.namespaced && identity.namespace === '' ? undefined : await getLatest(kit, resource, identity)
   if (!live) {
+    // The object may be back already. If it is not, its watch reports the deletion.
+    if (kit.settings.expectsRevivals && !state.graph.get(uid)?.virtual) return undefined
     // During the lookup a watch may have shown the object under its real identity.
     if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
@@ -269,7 +271,8 @@ function reportInvalidNamespace({ events }: ControllerKit, dependent: Identity, 
 }
 
 async function classifyOwner(kit: ControllerKit, state: State, owner: OwnerReference, namespace: string): Promise<OwnerState> {
-  if ([namespace, ''].some((where) => state.absent.has(identityKey({ ...owner, namespace: where })))) return 'dangling'
+  const wasAbsent = [namespace, ''].some((where) => state.absent.has(identityKey({ ...owner, namespace: where })))
+  if (wasAbsent && !kit.settings.expectsRevivals) return 'dangling'
   const resource = resourceOf(state, owner)
   // The kind may be served again later, so do not conclude that the owner is gone.
   if (!resource) throw tryAgain(`no resource serves ${owner.kind} of ${owner.apiVersion}`)

@@ -145,7 +145,11 @@ export function createGraph(): Graph {
 
 /** Returns the work for an object that has entered deletion or has started to wait for its dependents. */
 function transitions(node: GraphNode, { metadata }: ApiObject): WorkItem[] {
-  if (metadata.deletionTimestamp === undefined) return []
+  if (metadata.deletionTimestamp === undefined) {
+    // A reset of the cluster can take a deletion back.
+    node.deleting = node.deletingDependents = false
+    return []
+  }
   const { uid } = node.identity
   const finalizers = metadata.finalizers ?? []
   node.deleting = true

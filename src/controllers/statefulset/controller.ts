@@ -18,6 +18,7 @@ import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../
 import { deleteDependent } from '../framework/dependents.js'
 import { claim } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
+import { availabilityTime } from '../framework/pods.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
 import { matcherOf } from '../framework/selector.js'
 import { templateHash } from '../framework/template-hash.js'
@@ -79,7 +80,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   })
   const revisions = await resolveRevisions(kit, caches, set, sortRevisions(history))
   const claimOf = (name: string) => caches.claims.cache.get(`${set.metadata.namespace}/${name}`)
-  const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: kit.now() })
+  const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: availabilityTime(kit.now(), kit.settings) })
   const caused = dueToAvailability(kit, set, pods, set.status?.availableReplicas)
   let failure: unknown
   for (const stage of plan.stages) {

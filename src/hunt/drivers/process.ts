@@ -1,6 +1,6 @@
 /** Runs a user's command in a process group of its own. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { spawnProblem } from '../../kernel/drivers/host-tools.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
@@ -66,6 +66,18 @@ function readLines(stream: Readable, onOutput: ProcessOptions['onOutput']): void
   stream.on('end', () => rest && onOutput([rest]))
 }
 
+const procBuffer = Buffer.alloc(4096)
+
+/** The first page. readFileSync() would allocate a buffer and make two more system calls, a thousand times a second. */
+function readProcFile(path: string): string {
+  const file = openSync(path, 'r')
+  try {
+    return procBuffer.toString('latin1', 0, readSync(file, procBuffer))
+  } finally {
+    closeSync(file)
+  }
+}
+
 /** One /proc file of each thread of a process and its descendants. Threads that end meanwhile are left out. */
 function readThreads(pid: string, file: string): string[] {
   const orNone = (read: () => string[]): string[] => {
@@ -76,7 +88,7 @@ function readThreads(pid: string, file: string): string[] {
     }
   }
   return orNone(() => readdirSync(`/proc/${pid}/task`)).flatMap((task) => {
-    const read = (name: string): string[] => orNone(() => [readFileSync(`/proc/${pid}/task/${task}/${name}`, 'latin1')])
+    const read = (name: string): string[] => orNone(() => [readProcFile(`/proc/${pid}/task/${task}/${name}`)])
     const children = read('children').join().match(/\d+/g) ?? []
     return [...read(file), ...children.flatMap((child) => readThreads(child, file))]
   })

@@ -12,7 +12,7 @@ import { checkOperatorOptions, runsInPods } from '../operator/options.js'
 import { PodHost } from '../operator/pod-host.js'
 import { isOfInstallation } from '../operator/release.js'
 import { Operator } from '../operator.js'
-import type { Settings } from '../options.js'
+import { type Settings, simulatesPods } from '../options.js'
 import type { Launcher } from '../ports.js'
 import { SecretValues } from '../secrets.js'
 import type { Testbed } from '../testbed.js'
@@ -34,16 +34,19 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
   await importImages(settings)
   // The cluster must know the gateway's port from its start, to let pods reach it.
   const port = runsInPods(settings) ? await probePort('127.0.0.1', 0) : undefined
-  const cluster = await createHuntCluster({
-    name: 'hunt',
-    nodes: 1,
-    runtime: 'sim',
-    replicas: 1,
-    ...settings.cluster,
-    manifests,
-    ...(port !== undefined && podClusterOptions(settings, port)),
-    ...(signal && { signal }),
-  })
+  const cluster = await createHuntCluster(
+    {
+      name: 'hunt',
+      nodes: 1,
+      runtime: 'sim',
+      replicas: 1,
+      ...settings.cluster,
+      manifests,
+      ...(port !== undefined && podClusterOptions(settings, port)),
+      ...(signal && { signal }),
+    },
+    simulatesPods(settings),
+  )
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')

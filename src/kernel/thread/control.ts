@@ -7,7 +7,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import { expose, type Remote, wrap } from 'comlink'
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs'
-import type { Clock, Timer } from '../../base/clock.js'
+import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { ActorHealth } from '../actor.js'
 import type { DeadLetterReport } from '../dead-letters.js'
@@ -67,19 +67,28 @@ export function connectControl(port: MessagePort, name: string, exit: Promise<un
   const gone = exit.then(() => {
     throw new CodedError('ActorDown', `Actor "${name}" ended before it responded`)
   })
-  gone.catch(() => {})
-  const withDeadline = async <T>(response: Promise<T>): Promise<T> => {
-    let timer: Timer | undefined
-    const timeout = new Promise<never>((_, reject) => {
-      timer = deadline(inspectTimeoutMs, () =>
-        reject(new CodedError('DeadlineExceeded', `Actor "${name}" did not respond within ${inspectTimeoutMs} ms`)),
-      )
+  // A race against `gone` would keep every response in memory until the thread exits.
+  const waiting = new Set<(error: unknown) => void>()
+  let isGone = false
+  gone.catch((error: unknown) => {
+    isGone = true
+    for (const fail of waiting) fail(error)
+  })
+  const withDeadline = <T>(response: Promise<T>): Promise<T> => {
+    if (isGone) return Promise.race([response, gone])
+    let fail: (error: unknown) => void
+    const settled = new Promise<T>((resolve, reject) => {
+      fail = reject
+      waiting.add(fail)
+      response.then(resolve, reject)
     })
-    try {
-      return await Promise.race([response, gone, timeout])
-    } finally {
-      timer?.cancel()
-    }
+    const timer = deadline(inspectTimeoutMs, () =>
+      fail(new CodedError('DeadlineExceeded', `Actor "${name}" did not respond within ${inspectTimeoutMs} ms`)),
+    )
+    return settled.finally(() => {
+      timer.cancel()
+      waiting.delete(fail)
+    })
   }
   return {
     // No deadline here: the host enforces the child spec's shutdown timeout.

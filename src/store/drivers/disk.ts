@@ -9,8 +9,8 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { syncData, syncDirectory } from '../../kernel/drivers/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
-/** Opens a directory as a Disk, creating it with mode 0700 if needed. */
-export async function openDisk(directory: string): Promise<Disk> {
+/** Opens a directory as a Disk, creating it with mode 0700 if needed. Without `syncs`, the files' data is left to the page cache. */
+export async function openDisk(directory: string, { syncs = true } = {}): Promise<Disk> {
   await coded(`open the directory "${directory}"`, () => mkdir(directory, { recursive: true, mode: 0o700 }))
   const handles = new Set<FileHandle>()
   const path = (name: string): string => join(directory, name)
@@ -24,7 +24,9 @@ export async function openDisk(directory: string): Promise<Disk> {
       handles.add(other)
       return other
     }
-    return createFile(name, { handle, durable, closed: (one) => handles.delete(one) }, size)
+    const file = createFile(name, { handle, durable, closed: (one) => handles.delete(one) }, size)
+    const skip = async (): Promise<void> => {}
+    return syncs ? file : Object.assign(file, { appendDurably: file.append, reserve: skip, sync: skip })
   }
 
   return {

@@ -44,8 +44,10 @@ class Demand {
   #hasFired = false
   #isAsking = false
   #check: Timer | undefined
+  #releasesLeft: number
 
-  constructor(context: Context, name: string, triggers: readonly Trigger[]) {
+  constructor(context: Context, name: string, triggers: readonly Trigger[], releasesOnce = false) {
+    this.#releasesLeft = releasesOnce ? 1 : Number.POSITIVE_INFINITY
     this.#context = context
     this.name = name
     this.matches = triggers.map((trigger) => ({ trigger, demand: this, objects: new Map(), isListed: false }))
@@ -69,7 +71,7 @@ class Demand {
 
   async #releaseIfIdle(): Promise<void> {
     if (this.isStandby) return this.#context.supervise?.({ type: 'release', name: this.name })
-    if (this.#isAsking || this.isHeld || !this.matches.every(({ isListed }) => isListed)) return
+    if (this.#releasesLeft === 0 || this.#isAsking || this.isHeld || !this.matches.every(({ isListed }) => isListed)) return
     this.#isAsking = true
     this.#hasFired = false
     const isIdle = await this.#context
@@ -79,6 +81,7 @@ class Demand {
     this.#isAsking = false
     if (!isIdle || this.#hasFired) return
     this.#isRequested = false
+    this.#releasesLeft--
     this.#context.supervise?.({ type: 'release', name: this.name })
   }
 }
@@ -141,7 +144,7 @@ export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
   role: 'controller',
   init(context, config) {
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
-    const demands = Object.entries(config.triggers).map(([name, triggers]) => new Demand(context, name, triggers))
+    const demands = Object.entries(config.triggers).map(([name, triggers]) => new Demand(context, name, triggers, config.releasesOnce))
     const elected = demands.filter(({ name }) => config.elected?.names.includes(name))
     for (const demand of elected) demand.isStandby = true
     const others = demands.filter(({ isStandby }) => !isStandby)

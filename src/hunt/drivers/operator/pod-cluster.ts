@@ -7,7 +7,7 @@ import type { Started } from '../../../cluster/lifecycle.js'
 import type { Cluster } from '../../../cluster/types.js'
 import { operatorNode } from '../../operator/pod-template.js'
 import { planRelease, type Release } from '../../operator/release.js'
-import type { Settings } from '../../options.js'
+import { type Settings, simulatesPods } from '../../options.js'
 import { renderChart } from './helm.js'
 
 export async function importImages({ images = [], signal }: Settings): Promise<void> {
@@ -20,20 +20,19 @@ export async function importImages({ images = [], signal }: Settings): Promise<v
   }
 }
 
-const isSimulated = ({ cluster }: Settings): boolean => String(cluster?.runtime ?? 'sim') === 'sim'
 const namesOf = ({ cluster }: Settings): string[] => Array.from({ length: cluster?.nodes ?? 1 }, (_, i) => `node-${i + 1}`)
 
 /** `port` is the gateway's. Simulated nodes are left out here, and started by addNodes(). */
 export function podClusterOptions(settings: Settings, port: number): ClusterOptions {
   const hostLoopbackPorts = [...(settings.cluster?.hostLoopbackPorts ?? []), port]
-  return { runtime: 'oci', hostLoopbackPorts, manifests: [], ...(isSimulated(settings) && { skipNodes: namesOf(settings) }) }
+  return { runtime: 'oci', hostLoopbackPorts, manifests: [], ...(simulatesPods(settings) && { skipNodes: namesOf(settings) }) }
 }
 
 /** These nodes have a pool of their own, so cluster.reset() leaves them running. */
 export async function addNodes(cluster: Cluster, system: Started, settings: Settings): Promise<void> {
   const pool = new NodePool(system)
   const names = namesOf(settings)
-  const simulated = isSimulated(settings) ? names.map((name, i) => ({ name, number: i + 1, kubelet: { runtime: 'sim' as const } })) : []
+  const simulated = simulatesPods(settings) ? names.map((name, i) => ({ name, number: i + 1, kubelet: { runtime: 'sim' as const } })) : []
   const taints = [{ key: operatorNode, effect: 'NoSchedule' as const }]
   const own = { name: operatorNode, number: names.length + 1, kubelet: { taints, maxRestartDelayMs: 0 } }
   for (const node of [...simulated, own]) await pool.start({ ...node, running: true })
