@@ -1,15 +1,21 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { type Detour, isTraceOfUpdate, leftoversOf } from './detour.js'
 import type { FieldReader, Fields } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
+import { type Creation, isRetry } from './lifetimes.js'
 import { isOfCheck } from './outside-state.js'
 import type { Difference } from './types.js'
 
 export interface State {
   readonly objects: readonly KubeObject[]
-  /** Objects deleted so far, except those created after the fault. */
+  /** Objects deleted so far; see deletionsOf(). */
   readonly deleted: readonly KubeObject[]
+  readonly created?: readonly Creation[]
+  /** See transientsOf(). */
+  readonly transient?: readonly Creation[]
+  readonly detour?: Detour
   /** The operator's updates so far. Absent if generated values may change. */
   readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
@@ -61,9 +67,25 @@ export class Oracle {
     const actual = this.#group(state.objects)
     return [
       ...this.#compareGroups(stage, state, actual),
+      ...this.#transients(stage, state),
       ...this.#generated.regenerated(this.#updates(state)),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
     ]
+  }
+
+  #transients(stage: number, { transient = [] }: State): Difference[] {
+    const references = this.#runs.map((states) => states[stage]?.created ?? [])
+    const ids = transient.filter((one) => !isRetry(one, references)).map(({ object }) => this.#identify(object, new Map()))
+    return [...new Set(ids)].sort().map((object) => ({ object, type: 'transient', fields: [] }))
+  }
+
+  /** What each run had at this stage, without what only a state that `state` skipped leaves behind. */
+  #expected(stage: number, state: State): Map<string, Group>[] {
+    return (this.#samples[stage] ?? []).map((sample, run) => {
+      const reference = this.#runs[run]?.[stage] ?? state
+      const leftovers = leftoversOf(reference, state)
+      return leftovers.length === 0 ? sample : this.#group(reference.objects.filter((object) => !leftovers.includes(object)))
+    })
   }
 
   #updates(state: State | undefined): IdentifiedUpdate[] {
@@ -74,7 +96,7 @@ export class Oracle {
   }
 
   #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>): Difference[] {
-    const samples = this.#samples[stage] ?? []
+    const samples = this.#expected(stage, state)
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
       .filter((object) => actual.has(object) || !isOfCheck({ object }))
@@ -91,7 +113,7 @@ export class Oracle {
               id,
               alike.map((group) => group.fields),
               found.fields,
-            )
+            ).filter((field) => !isTraceOfUpdate(state.detour ?? {}, field))
         const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
         const deleted = found.count > 0 ? deletions(state, id) : 0
         const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)

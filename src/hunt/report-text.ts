@@ -11,6 +11,7 @@ const effects: Readonly<Record<Difference['type'], string>> = {
   extra: 'should not exist',
   changed: 'differs',
   recreated: 'was deleted and created again',
+  transient: 'was created and deleted again',
   regenerated: 'has a generated value that was replaced',
   inconsistent: 'has a copy of a generated value that does not match',
 }

@@ -1,7 +1,9 @@
 /** Records one run: the operator's requests, the workload's changes and the timeline. It derives the states to compare from them. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
+import { type DetourKind, detourOfSkips } from './detour.js'
 import type { Hooks } from './faults/fault.js'
+import { type Creation, creationsOf, deletionsOf, transientsOf } from './lifetimes.js'
 import type { StoredEvent } from './observer.js'
 import type { State } from './oracle.js'
 import { type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
@@ -26,6 +28,7 @@ export class RunLog implements Recording {
   readonly #testbed: Testbed
   readonly #signal: AbortSignal
   readonly #excused = new Set<string | undefined>()
+  readonly #detours: { readonly kind: DetourKind; readonly change: number; readonly offset: number }[] = []
 
   constructor(testbed: Testbed, signal: AbortSignal) {
     this.#testbed = testbed
@@ -61,6 +64,10 @@ export class RunLog implements Recording {
     this.#excused.add(metadata.uid)
   }
 
+  detour(kind: DetourKind): void {
+    this.#detours.push({ kind, change: this.changes.length, offset: this.events.length })
+  }
+
   /** Passes a request through the injector's hooks. */
   protected async *relay(injector: Hooks, request: ClientRequest, raw: ApiRequest, send: Send): AsyncGenerator<ApiFrame> {
     if (request.isIncidental) return yield* send(raw)
@@ -93,17 +100,22 @@ export class RunLog implements Recording {
   }
 
   state(): State {
-    const { events } = this
-    const late = new Set(
-      events.slice(this.faultOffset ?? events.length).flatMap(({ type, object }) => (type === 'ADDED' ? object.metadata.uid : [])),
-    )
-    const deleted = events.flatMap(({ type, object }) => (type === 'DELETED' && !late.has(object.metadata.uid) ? [object] : []))
+    const rollback = this.#detours.find(({ kind }) => kind === 'rollback')
+    const skipped = this.#detours.flatMap(({ kind, change }) => (kind === 'skip' ? change : []))
+    const detour = { ...detourOfSkips(this, skipped, this.#testbed.read), hasRolledBack: rollback !== undefined }
+    const deleted = deletionsOf(this, this.faultOffset, rollback?.offset)
     const objects = this.#testbed.observer.objects()
-    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted) }
+    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted), detour }
     const updates = this.writes.flatMap(({ event: { type, previous, object } }) =>
       type === 'MODIFIED' && previous ? [{ before: previous, after: object }] : [],
     )
-    return { objects, deleted, updates }
+    return { objects, deleted, updates, detour, created: creationsOf(this), transient: this.#transients() }
+  }
+
+  /** An operator rightly creates what an outdated state asks for. After a skip, that work goes on in the next change. */
+  #transients(): Creation[] {
+    const outdated = this.#detours.flatMap(({ kind, change }) => (kind === 'skip' ? [change, change + 1] : change))
+    return transientsOf(this, this.faultOffset).filter(({ change }) => !outdated.includes(change))
   }
 
   /** An owner is deleted before its dependents, so one pass finds them all. */

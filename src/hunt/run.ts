@@ -334,6 +334,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   }
 
   hurry(): Promise<void> {
+    this.detour('skip')
     return this.#hurry.request()
   }
 }

@@ -228,7 +228,7 @@ export interface HuntPlan {
 export interface Difference {
   /** Such as 'ConfigMap default/web'. `*` stands for a generated name. */
   readonly object: string
-  readonly type: 'missing' | 'extra' | 'changed' | 'recreated' | 'regenerated' | 'inconsistent'
+  readonly type: 'missing' | 'extra' | 'changed' | 'recreated' | 'regenerated' | 'inconsistent' | 'transient'
   /** Values are JSON text. An absent value means an absent field. */
   readonly fields: readonly { readonly path: string; readonly expected?: string; readonly actual?: string }[]
 }

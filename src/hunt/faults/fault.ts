@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
+import type { DetourKind } from '../detour.js'
 import type { Recording } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
 import { type Testbed, untilIdle } from '../testbed.js'
@@ -83,6 +84,8 @@ export interface RunControl extends Recording {
   hold(work: Promise<unknown>): void
   /** Skips the waits and the check before the next change. Resolves once that change is stored. */
   hurry(): Promise<void>
+  /** Declares that the fault changes what the operator sees in the current change, so that some differences are right. */
+  detour(kind: DetourKind): void
   /** This object, its dependents and all pods may be created again, and generated values may change. */
   excuse(object: KubeObject): void
 }

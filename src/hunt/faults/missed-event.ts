@@ -93,6 +93,7 @@ class Outage implements Injector {
 
   async beforeChange(): Promise<void> {
     const run = this.#run
+    if (this.isActive()) run.detour('skip')
     if (run.changes.length + 1 !== this.#point.change) return
     this.#unfreeze = await freezeWatches(run, { verb: ['watch'] })
     run.acted("The operator's watches stopped delivering events")

@@ -107,6 +107,7 @@ function inject(point: StalePoint, run: RunControl): Injector {
     run.acted(`Killed the operator. Its cached reads${which} now show the state right ${point.view ?? 'after'} change ${point.change}`)
     if (isConsistent) unfilled = new Set(reads.map(({ collection }) => collection))
     isStale = true
+    run.detour('rollback')
     await run.testbed.operator.crash('killed to restart with a stale view')
     await untilReconciled(run)
     if ((await heal()) > 0) hidden = view.hidden

@@ -24,6 +24,7 @@ export async function freezeWatches(run: RunControl, requests: RequestSelector):
   const heal = await run.inject({ type: 'view-frozen' }, requests)
   const offset = run.events.length
   return async () => {
+    run.detour('lag')
     const watches = allWatches(run).filter(({ qualified }) => requests.resource?.includes(qualified) ?? true)
     const events = countVisible(run.events.slice(offset), watches)
     // The API server applies selectors, but its hits include bookmarks and leases. So both must have seen an effect.

@@ -1,0 +1,67 @@
+/** Some faults take the operator through other states than the runs without faults. This defines what may rightly differ afterwards. */
+import type { KubeObject } from '../api/meta/object.js'
+import { describeObject } from '../chaos/invariants/cluster-state.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
+import { editedPaths, targetsOf } from './faults/changes.js'
+import type { FieldReader } from './fields.js'
+import type { State } from './oracle.js'
+import type { Recording } from './recording.js'
+import type { Difference } from './types.js'
+
+/** The operator may have acted on a cache that was behind, never seen the state of the current change, or returned to an earlier state. */
+export type DetourKind = 'lag' | 'skip' | 'rollback'
+
+export interface Detour {
+  /** Set if a state was skipped: the objects that were deleted since. */
+  readonly deletedSinceSkip?: ReadonlySet<string>
+  /** The skipped changes created their objects or were undone, so the operator had nothing to update. */
+  readonly hasSkippedUpdate?: boolean
+  readonly hasRolledBack?: boolean
+}
+
+export function detourOfSkips(run: Recording, skipped: readonly number[], read: FieldReader): Detour {
+  const [first] = skipped
+  if (first === undefined) return {}
+  const deleted = run.events.slice(run.changes[first - 1]?.offset).filter(({ type }) => type === 'DELETED')
+  const span = [...skipped, Math.max(...skipped) + 1].flatMap((change) => targetsOf(run, change, read))
+  const hasSkippedUpdate = targetsOf(run, first, read).every((target) => {
+    const { object } = span.findLast(({ key }) => key === target.key) ?? target
+    const remaining = editedPaths({ ...target, object }, read)
+    return !editedPaths(target, read).some((path) => remaining.includes(path))
+  })
+  return { deletedSinceSkip: new Set(deleted.map(({ object }) => describeObject(object))), hasSkippedUpdate }
+}
+
+const claimId = (namespace: string | undefined, name: string): string =>
+  describeObject({ kind: 'PersistentVolumeClaim', metadata: { name, ...(namespace && { namespace }) } })
+
+/** The claims that a StatefulSet made for this pod. */
+function claimsOf(object: KubeObject): string[] {
+  const { name, namespace } = object.metadata
+  if (object.kind !== 'Pod') return []
+  const volumes: readonly { persistentVolumeClaim?: { claimName: string } }[] = (object as Unstructured).spec?.volumes ?? []
+  return volumes.flatMap(({ persistentVolumeClaim: claim }) =>
+    claim?.claimName.endsWith(`-${name}`) ? claimId(namespace, claim.claimName) : [],
+  )
+}
+
+/** The claims and volumes that `reference` retains from pods which the `actual` run never had. */
+export function leftoversOf(reference: State, actual: State): KubeObject[] {
+  const deleted = actual.detour?.deletedSinceSkip
+  if (!deleted) return []
+  const needed = new Set([...reference.objects.flatMap(claimsOf), ...actual.objects.map(describeObject), ...deleted])
+  const claims = new Set(reference.deleted.flatMap(claimsOf).filter((id) => !needed.has(id)))
+  return reference.objects.filter((object) => {
+    const claim = object.kind === 'PersistentVolume' && (object as Unstructured).spec?.claimRef
+    return claims.has(claim ? claimId(claim.namespace, claim.name) : describeObject(object))
+  })
+}
+
+/** Whether a field only records that an update took place, like the time in an annotation that restarts pods. */
+export function isTraceOfUpdate(
+  { hasSkippedUpdate, hasRolledBack }: Detour,
+  { path, expected, actual }: Difference['fields'][number],
+): boolean {
+  const stamp = (hasSkippedUpdate && !actual && expected) || (hasRolledBack && !expected && actual) || ''
+  return /^status\.|metadata\.annotations\./.test(path) && stamp.includes('<time>')
+}

@@ -1,0 +1,65 @@
+/** Derives from a recording what its last state does not show: the objects that were deleted, and those that came and went. */
+import type { KubeObject } from '../api/meta/object.js'
+import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { eventsOf, type Recording, type Write } from './recording.js'
+
+/** An object that the operator created. */
+export interface Creation {
+  readonly change: number
+  readonly object: KubeObject
+}
+
+const uidOf = ({ object }: { readonly object: KubeObject }): string | undefined => object.metadata.uid
+const isCreation = ({ event }: Write): boolean => event.type === 'ADDED'
+const creationOf = ({ change, event }: Write): Creation => ({ change, object: event.object })
+
+export const creationsOf = ({ writes }: Recording): Creation[] => writes.filter(isCreation).map(creationOf)
+
+/** The uids of the objects that were created after the fault, and are pods or were gone within the same change. */
+function shortLived(run: Recording, faultOffset: number): Set<string | undefined> {
+  const added = new Set(run.events.slice(faultOffset).filter(({ type }) => type === 'ADDED'))
+  const inChange = (change: number): (string | undefined)[] => {
+    const events = eventsOf(run, change)
+    const gone = new Set(events.filter(({ type }) => type === 'DELETED').map(uidOf))
+    return events.filter((event) => added.has(event) && (event.object.kind === 'Pod' || gone.has(uidOf(event)))).map(uidOf)
+  }
+  return new Set(Array.from({ length: run.changes.length + 1 }, (_, change) => inChange(change)).flat())
+}
+
+/** The deletions that can have lost data. From `rollbackOffset` on, a workload that still exists may roll its pods. */
+export function deletionsOf(run: Recording, faultOffset = run.events.length, rollbackOffset = run.events.length): KubeObject[] {
+  const brief = shortLived(run, faultOffset)
+  const byOperator = new Set(run.writes.filter(({ request }) => request.verb.startsWith('delete')).map(({ event }) => uidOf(event)))
+  const gone = new Set<string | undefined>()
+  return run.events.flatMap(({ type, object }, i) => {
+    const { uid, deletionTimestamp, ownerReferences: [owner] = [] } = object.metadata
+    if (type === 'DELETED' || deletionTimestamp) gone.add(uid)
+    const isRolled = object.kind === 'Pod' && owner?.apiVersion === 'apps/v1' && !gone.has(owner.uid) && !byOperator.has(uid)
+    return type !== 'DELETED' || brief.has(uid) || (isRolled && i >= rollbackOffset) ? [] : [object]
+  })
+}
+
+/**
+ * What the operator created after the fault, and was gone within the same change. Pods and Jobs are meant to be run again. And any
+ * operator creates a dependent again if it learns of that deletion before it learns of the owner's.
+ */
+export function transientsOf(run: Recording, faultOffset = run.events.length): Creation[] {
+  const brief = shortLived(run, faultOffset)
+  const hadOwners = ({ event }: Write): boolean => {
+    const owners = new Set<string | undefined>(event.object.metadata.ownerReferences?.map(({ uid }) => uid))
+    return !run.events.slice(0, run.events.indexOf(event)).some((earlier) => earlier.type === 'DELETED' && owners.has(uidOf(earlier)))
+  }
+  return run.writes
+    .filter((write) => isCreation(write) && brief.has(uidOf(write.event)) && !['Pod', 'Job'].includes(write.event.object.kind))
+    .filter(hadOwners)
+    .map(creationOf)
+}
+
+/** Whether a run without faults creates such an object in the same change or at its start, so that this one is only a retry. */
+export function isRetry({ change, object }: Creation, references: readonly (readonly Creation[])[]): boolean {
+  const names = references.map((creations) =>
+    creations.filter((one) => [0, change].includes(one.change) && one.object.kind === object.kind).map((one) => describeObject(one.object)),
+  )
+  const isGenerated = (id: string): boolean => names.some((others) => !others.includes(id))
+  return names.flat().some((id) => id === describeObject(object) || isGenerated(id))
+}

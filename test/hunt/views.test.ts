@@ -1,0 +1,51 @@
+/** Faults that span changes, on one workload: each shows its own bug, and the correct operator passes them all. */
+import { join } from 'node:path'
+import t from 'tap'
+import { openTestbed } from '../../src/hunt/drivers/testbed.js'
+import { resolveSettings } from '../../src/hunt/options.js'
+import { Baseline } from '../../src/hunt/search/baseline.js'
+import { Job } from '../../src/hunt/search/job.js'
+import { outcomeByEffects } from '../../src/hunt/search/tester.js'
+import { readWorkload } from '../../src/hunt/workload.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { operators } from './fixtures.js'
+
+t.setTimeout(600_000)
+const apply = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'demo' }, data: { size: '1', color: 'red' } }
+const patch = (data) => ({ patch: 'configmap/demo', merge: { data } })
+const steps = [
+  { apply },
+  patch({ color: 'blue' }),
+  patch({ size: '3' }),
+  { wait: 'secret/demo', field: 'metadata.labels.size', equals: '3' },
+  patch({ size: '2' }),
+  { delete: 'configmap/demo' },
+  { apply },
+]
+const bugs = [
+  [/^Restart after change 2 .* from before/, 'Secret default/demo: recreated'],
+  [/\(change 3\) through change 4/, 'Secret default/demo: metadata.labels.size'],
+  [/^Slow response/, 'CreatedAfterFinalizing'],
+]
+
+for (const mode of ['buggy', 'correct'])
+  t.test(`the ${mode} operator`, async (t) => {
+    const command = [process.execPath, join(operators, 'sizer.mjs'), mode]
+    const settings = resolveSettings({ command, workload: steps, settleMs: 160, recoveryMs: 300 })
+    const testbed = await openTestbed(settings, createSystemClock())
+    t.teardown(() => testbed.cluster.stop().finally(() => testbed.operator.stop()))
+    const baseline = new Baseline(testbed)
+    const job = new Job({ ...testbed, workload: await readWorkload(steps, { readManifests: (objects) => objects }) }, baseline, undefined)
+    baseline.add(await job.runner.record())
+    const plans = await job.plans(() => {})
+    async function test(plan) {
+      const run = await job.runner.attempt(plan, { mayBeShort: true })
+      return baseline.symptoms(run).join() || outcomeByEffects(run).outcome
+    }
+    for (const [title, symptom] of bugs)
+      t.equal(await test(plans.find(({ description }) => title.test(description))), mode === 'buggy' ? symptom : 'passed', title.source)
+    if (mode === 'buggy') return
+    const missed = (through) => test({ point: { fault: 'missed-event', change: 5, through } })
+    t.equal(await missed(5), 'passed', 'a deletion that waits for its finalizer can be missed')
+    t.equal(await missed(6), 'not-reached', 'a span that it cuts short does not pass')
+  })
