@@ -101,7 +101,9 @@ async function openWithWorkload(settings: Settings, inputs: Inputs, clock: Clock
   const plan = only && 'point' in only && !isExplorePlan(only) ? only : undefined
   if (workload && plan?.sampleChanges)
     throw new CodedError('InvalidPlan', 'Cannot read the plan: it has sampleChanges, so it needs --sample and no workload')
-  const testbed = await openTestbed(settings, clock, secrets)
+  // A chaos plan can hang an actor, and with it all others on its thread.
+  const isolated = only && !('point' in only) && { cluster: { sharedThreads: [], ...settings.cluster } }
+  const testbed = await openTestbed({ ...settings, ...isolated }, clock, secrets)
   try {
     const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster, settings.ignore, plan ?? earlier) : { steps: [] })
     return { ...testbed, workload: withoutChanges(whole, plan?.omitChanges ?? []) }

@@ -87,10 +87,26 @@ function stableValue(value: unknown, path: string): unknown {
   return typeof value === 'string' ? withoutGenerated(value.replace(/kube-api-access-\w{5}/, 'kube-api-access-*')) : value
 }
 
+/** By mask, whether it hides a path. Every version of an object has the same hundreds of paths. */
+const knownPaths = new Map<string, Map<string, boolean>>()
+const knownPathsMax = 20_000
+
+function maskFor(globs: readonly string[]): (path: string) => boolean {
+  const key = JSON.stringify(globs)
+  const known = knownPaths.get(key) ?? new Map<string, boolean>()
+  knownPaths.set(key, known)
+  if (known.size > knownPathsMax) known.clear()
+  return (path) => {
+    if (!known.has(path)) known.set(path, bookkeeping.test(path) || globs.some((glob) => matchesGlob(glob, path)))
+    return known.get(path) === true
+  }
+}
+
 function flatten(object: KubeObject, ignored: readonly string[], exact: boolean): Fields {
   const fields = new Map<string, string>()
+  const isMasked = maskFor(ignored)
   function visit(value: unknown, path: string): void {
-    if (value === null || value === undefined || bookkeeping.test(path) || ignored.some((glob) => matchesGlob(glob, path))) return
+    if (value === null || value === undefined || isMasked(path)) return
     if (typeof value === 'object')
       for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
     else if (exact) fields.set(path, JSON.stringify(value))

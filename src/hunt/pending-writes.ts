@@ -9,9 +9,9 @@ const componentWaitMs = 10_000
 /** For a container to exit, which it may never do. A simulated one takes less than a second by default. */
 const containerWaitMs = 2_000
 
-/** `events` are those of one run, and `actors` names the cluster's components. Each wait counts from the object's last write. */
+/** `events` holds each object's last event in one run, and `actors` names the cluster's components. Each wait counts from the object's last write. */
 export function hasPendingWrite(events: readonly StoredEvent[], actors: readonly string[], nowMs: number, isSimulated = false): boolean {
-  const latest = [...new Map(events.map((event) => [event.key, event])).values()].filter(({ type }) => type !== 'DELETED')
+  const latest = events.filter(({ type }) => type !== 'DELETED')
   const warned = warnedUids(latest.map(({ object }) => object))
   return latest.some((event) => {
     const object = event.object as Unstructured
@@ -20,7 +20,7 @@ export function hasPendingWrite(events: readonly StoredEvent[], actors: readonly
     if (object.apiVersion !== 'v1' || object.kind !== 'Pod')
       return isUnobserved(object) && actors.includes(`${object.kind.toLowerCase()}-controller`)
     if (!object.spec.nodeName) return isNewToScheduler(object) && actors.includes('scheduler')
-    return (isSimulated && awaitsProbe(object)) || ageMs < kubeletWaitMs(object)
+    return (isSimulated && (awaitsProbe(object) || isLeaving(object))) || ageMs < kubeletWaitMs(object)
   })
 }
 
@@ -41,6 +41,8 @@ function awaitsProbe({ status }: Unstructured): boolean {
   const containers: ContainerStatus[] = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
   return status?.phase === 'Running' && containers.some(({ state, ready }) => state?.running && !ready)
 }
+
+const isLeaving = ({ metadata }: Unstructured): boolean => Boolean(metadata.deletionTimestamp && !metadata.finalizers?.length)
 
 function kubeletWaitMs({ metadata, status }: Unstructured): number {
   const isInitializing = status?.initContainerStatuses?.some(({ state }: { state?: { running?: object } }) => state?.running)

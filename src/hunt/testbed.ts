@@ -56,13 +56,18 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     const stepMs = idleMs < longIdleMs ? tickMs : longTickMs
     await sleep(clock, stepMs, signal)
     const isLast = goalMs !== undefined && idleMs + stepMs >= goalMs
-    if ((isLast || idleMs === drainAfterMs) && !operator.isBusy()) await drainActors(testbed, () => seen !== observer.lastChange)
-    if (seen !== observer.lastChange || operator.isStarting()) {
+    const hasChanged = (): boolean => seen !== observer.lastChange
+    let isBusy = hasChanged() || operator.isStarting() || operator.isBusy()
+    if (!isBusy && (isLast || idleMs === drainAfterMs)) {
+      await drainActors(testbed, hasChanged)
+      isBusy = operator.isBusy()
+    }
+    if (hasChanged() || operator.isStarting()) {
       longestMs = Math.max(longestMs, idleMs)
       seen = observer.lastChange
       idleMs = 0
       goalMs = undefined
-    } else if (!operator.isBusy()) {
+    } else if (!isBusy) {
       idleMs += stepMs
       goalMs ??= neededMs()
       if (idleMs >= goalMs) return longestMs
@@ -89,7 +94,8 @@ export async function untilKubernetesRests(
   signal: AbortSignal,
 ): Promise<boolean> {
   const isPending = (): boolean => {
-    const events = observer.events.filter(({ object }) => object.kind !== 'Pod' || read(object))
+    const latest = [...new Map(observer.events.map((event) => [event.key, event])).values()]
+    const events = latest.filter(({ object }) => object.kind !== 'Pod' || read(object))
     return hasPendingWrite(events, system.supervisor.names(), clock.monotonic(), simulatesPods(settings))
   }
   if (!isPending()) return false

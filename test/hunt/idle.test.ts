@@ -34,6 +34,32 @@ t.test('an operator that keeps changing an object never settles', async (t) => {
     )
 })
 
+t.test('a change that is still passing from actor to actor is not rest', async (t) => {
+  let [now, handled] = [0, 0]
+  const observer = { catchUp: async () => {}, lastChange: undefined }
+  const clock = {
+    monotonic: () => now,
+    after(delayMs, fire) {
+      now += delayMs
+      queueMicrotask(fire)
+      return { cancel() {} }
+    },
+  }
+  // It gets no CPU before the wait is almost over, and then handles one message each time that it is waited for.
+  const health = async () => {
+    if (now >= 500 && handled < 4 && ++handled === 4) observer.lastChange = { timeMs: now }
+    return { handled, mailbox: 0 }
+  }
+  const supervisor = { names: () => ['apiserver'], incarnation: () => ({ ready: Promise.resolve(), health }) }
+  const operator = { isStarting: () => false, isBusy: () => false }
+  await untilIdle(
+    { clock, observer, operator, settings: { timeoutMs: 60_000 }, system: { supervisor } },
+    () => 500,
+    new AbortController().signal,
+  )
+  t.equal(now, 1_000)
+})
+
 t.test('how long a write by Kubernetes is awaited', async (t) => {
   const actors = ['scheduler', 'deployment-controller', 'job-controller']
   let isSimulated = false
@@ -58,7 +84,7 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   t.equal(waitMs(pod(bound)), 10_000, 'starting')
   t.equal(waitMs(pod(bound), warning), 0, 'cannot start')
   t.equal(waitMs(pod(bound, { initContainerStatuses: [{ state: { running: {} } }] })), 2_000, 'initializing')
-  t.equal(waitMs(pod(bound), pod(bound, running)), 0, 'started')
+  t.equal(waitMs(pod(bound, running)), 0, 'started')
   t.equal(waitMs(pod(bound, running, { deletionTimestamp: 'now' })), 2_000, 'terminating')
   t.equal(waitMs(pod(bound, running, ofJob)), 2_000, "a Job's running pod")
   t.equal(waitMs(pod(bound, { phase: 'Succeeded' }, ofJob)), 0, "a Job's finished pod")
@@ -67,6 +93,7 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   isSimulated = true
   t.equal(waitMs(probed(false)), 10_000, 'a simulated container before its probe')
   t.equal(waitMs(probed(true)), 0, 'and after it')
+  t.equal(waitMs(pod(bound, running, { deletionTimestamp: 'now' })), 10_000, 'a simulated pod is sure to stop')
   t.equal(waitMs(deployment), 10_000, 'a changed Deployment')
   t.equal(waitMs({ ...deployment, status: { observedGeneration: 2 } }), 0, 'an observed Deployment')
   t.equal(waitMs({ ...deployment, kind: 'DaemonSet' }), 0, 'its controller is disabled')

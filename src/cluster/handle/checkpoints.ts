@@ -111,7 +111,7 @@ export class Checkpoints {
     const { snapshot: before } = await this.#keyspace.read(signal)
     const isLost = ({ spec, metadata }: Unstructured) =>
       rebooted.includes(spec.nodeName) || (this.#changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges
-    const plan = planRestore(saved.snapshot, before, isLost, newUid)
+    const plan = planRestore(saved.snapshot, before, isLost, newUid, (pod) => this.#resumes(pod, before))
     await this.#restore(reset, plan, before)
     if (plan.writes.length === 0) return
     const rerun = [...plan.rerun, ...(await this.#repair(reset, before))]
@@ -125,8 +125,17 @@ export class Checkpoints {
       if (saved.snapshot.has(key) && isEndpointsKey(key)) saved.snapshot.set(key, item)
   }
 
+  /** In a hunt, a simulated node takes a ready pod back with its address and status, instead of starting it again. */
+  #resumes(pod: Unstructured, current: Snapshot): boolean {
+    const { settings, supervisor } = this.#cluster
+    const { nodeName, restartPolicy } = pod.spec
+    if (!settings.isForHunt || !isReady(pod) || restartPolicy !== 'Always' || pod.metadata.deletionTimestamp) return false
+    const runtime = decode(current.get(prefixes.nodes + nodeName))?.status?.nodeInfo?.containerRuntimeVersion
+    return Boolean(runtime?.startsWith('troupe-sim:') && supervisor.incarnation(`kubelet-${nodeName}`)?.isReady)
+  }
+
   async #restore({ saved, progress, signal }: Reset, plan: RestorePlan, before: Snapshot): Promise<void> {
-    const removed = removedPods(before, plan.saved)
+    const removed = removedPods(before, plan.saved, (pod) => this.#resumes(pod, before))
     for (const [kubelet, uids] of removed)
       if (this.#cluster.supervisor.incarnation(kubelet))
         this.#connection.context.actor<KubeletProtocol>(kubelet).cast('discardPods', { uids })
@@ -150,7 +159,13 @@ export class Checkpoints {
       const disturbed = disturbedKeys(reset.saved.snapshot, current).join()
       if (disturbed === '' || disturbed === previous || repairs === repairsMax) return rerun
       previous = disturbed
-      const plan = planRestore(reset.saved.snapshot, current, () => false, newUid)
+      const plan = planRestore(
+        reset.saved.snapshot,
+        current,
+        () => false,
+        newUid,
+        (pod) => this.#resumes(pod, current),
+      )
       const writes = plan.writes.filter(({ operation: { type, key } }) => type !== 'put' || !isEndpointsKey(key) || !current.has(key))
       await this.#restore(reset, { ...plan, writes }, current)
       rerun.push(...plan.rerun)
@@ -218,12 +233,14 @@ export class Checkpoints {
   }
 }
 
-/** The UIDs of the bound pods that a reset removes, by the name of their kubelet. */
-function removedPods(before: Snapshot, saved: Snapshot): Map<string, string[]> {
+/** The UIDs of the bound pods that a reset removes, or replaces with one that resumes, by the name of their kubelet. */
+function removedPods(before: Snapshot, saved: Snapshot, resumes: (pod: Unstructured) => boolean): Map<string, string[]> {
   const removed = new Map<string, string[]>()
   for (const [key, item] of before) {
-    const pod = key.startsWith(prefixes.pods) && !saved.has(key) ? decode(item) : undefined
+    const pod = key.startsWith(prefixes.pods) ? decode(item) : undefined
     if (!pod?.spec.nodeName) continue
+    const successor = decode(saved.get(key))
+    if (successor && (successor.metadata.uid === pod.metadata.uid || !resumes(successor))) continue
     const kubelet = `kubelet-${pod.spec.nodeName}`
     removed.set(kubelet, [...(removed.get(kubelet) ?? []), pod.metadata.uid ?? ''])
   }

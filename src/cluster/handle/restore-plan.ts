@@ -9,7 +9,7 @@ export interface RestorePlan {
   readonly writes: readonly Write[]
   /** The checkpoint, with the new UIDs of the pods that run again. */
   readonly saved: Snapshot
-  /** Those pods, as the checkpoint has them. */
+  /** Those that do not resume, as the checkpoint has them. */
   readonly rerun: readonly Unstructured[]
   /** Whether a deleted object returns with its old UID. */
   readonly revives: boolean
@@ -20,12 +20,13 @@ export interface RestorePlan {
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
-/** `isLost` tells whether a pod's containers were lost or changed, which the store may not show. */
+/** `isLost` tells whether a pod's containers were lost or changed, which the store may not show. A pod that `resumes` keeps its status. */
 export function planRestore(
   checkpoint: Snapshot,
   current: Snapshot,
   isLost: (pod: Unstructured) => boolean,
   newUid: () => string,
+  resumes: (pod: Unstructured) => boolean = () => false,
 ): RestorePlan {
   // A kubelet cannot take a pod back to an earlier state. Such a pod gets a new UID and runs again.
   const uids = new Map<string, string>()
@@ -48,8 +49,8 @@ export function planRestore(
     let previous = false
     if (object && key.startsWith(prefixes.pods) && !isTerminal(object)) {
       if (isSameObject) previous = true
-      else rerun.push(object)
-      value = encode({ ...object, status: isSameObject ? liveObject?.status : pendingStatus(object) })
+      else if (!resumes(object)) rerun.push(object)
+      if (isSameObject || !resumes(object)) value = encode({ ...object, status: isSameObject ? liveObject?.status : pendingStatus(object) })
     } else if (!isSameObject && !key.startsWith(prefixes.events)) revives = true
     if (!live || Buffer.compare(live.value, value) !== 0)
       writes.push({ operation: { type: 'put', key, value, previous }, bytes: value.length + (live?.value.length ?? 0) })

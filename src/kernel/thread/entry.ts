@@ -26,7 +26,7 @@ import { currentRegistrar, type RunActor, type WorkerSlot } from './shared-worke
 import { createFatalFaultInjector } from './thread-faults.js'
 import { nameThread } from './thread-name.js'
 import { createTraceStream, type TraceStream } from './trace-stream.js'
-import { beat, publishCurrentMessage } from './vital-signs.js'
+import { beat, publishCurrentMessage, recentMemory } from './vital-signs.js'
 
 /** Runs `behaviour` as the actor that the host started this thread for. */
 export async function runActor<P extends Protocol, Config, Ports>(behaviour: Behaviour<P, Config, Ports>, ports: Ports): Promise<void> {
@@ -139,7 +139,7 @@ class WorkerActor {
         await this.#actor?.stop()
         this.#exit(0)
       },
-      health: () => ({ ...(this.#actor?.health() ?? healthBeforeStart), heapBytes: process.memoryUsage().heapUsed }),
+      health: () => ({ ...(this.#actor?.health() ?? healthBeforeStart), heapBytes: recentMemory().heapUsed }),
       inspect: () => this.#actor?.inspect(),
       deadLetters: () => this.#actor?.deadLetters() ?? { counts: {}, recent: [] },
       metrics: () => this.#actor?.metrics() ?? '',

@@ -36,10 +36,16 @@ function beatOne(cells: Int32Array): void {
   Atomics.store(cells, 2, Math.round(memory.external / 1024))
 }
 
-/** Records a heartbeat for every actor in this thread. */
-export function beatNow(): void {
+/** Measuring takes several system calls, so the actors of a thread share one reading for a while. */
+export function recentMemory(): { readonly heapUsed: number } {
   const at = performance.now()
   if (at - memory.at >= memoryPeriodMs) memory = { at, ...process.memoryUsage() }
+  return memory
+}
+
+/** Records a heartbeat for every actor in this thread. */
+export function beatNow(): void {
+  recentMemory()
   for (const cells of beating) beatOne(cells)
 }
 

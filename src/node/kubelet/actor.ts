@@ -20,7 +20,7 @@ import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, ipv4Range } from '../network/ipam.js'
 import type { Runtime, RuntimeEvent, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { Attachments } from './attachments.js'
-import { type KubeletConfig, reservedAddresses } from './config.js'
+import { type KubeletConfig, reservedAddresses, skipsWaits } from './config.js'
 import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
 import { PreparedClaims } from './dra/prepared-claims.js'
@@ -227,6 +227,7 @@ class Kubelet {
     podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: remove })
     context.spawn('pods', () => podInformer.run())
     await unlessStopped(podInformer.synced(), context)
+    if (this.#manager) this.#manager.resumesPods = skipsWaits(config)
     // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
     const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)

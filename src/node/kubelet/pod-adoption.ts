@@ -141,6 +141,6 @@ function termination(terminated: NonNullable<ContainerStatus['state']>['terminat
   }
 }
 
-function idOf(text: string | undefined): string {
+export function idOf(text: string | undefined): string {
   return text?.replace(/^[a-z-]+:\/\//, '') ?? ''
 }

@@ -6,6 +6,7 @@ import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { admitPod, checkResizeFits, type Rejection } from './admission.js'
 import { gatedRejection, gatedResize, visiblePod } from './gated-features.js'
 import type { KubeletParts } from './parts.js'
+import { resumeContainers } from './pod-resumption.js'
 import type { PodState, ResizeRefusal } from './pod-state.js'
 import { PodWorker } from './pod-worker.js'
 import { allocatedPod } from './resize.js'
@@ -23,8 +24,12 @@ export interface PodManagerOptions {
 
 export class PodManager {
   readonly workers = new Map<string, PodWorker>()
+  /** A new pod that is already running was restored by a reset. Otherwise, it has lost its containers. */
+  resumesPods = false
   /** Pods that the cached Node rejects. They are checked again once the Node has been read afresh. */
   readonly #rechecking = new Map<string, Pod>()
+  /** Running pods that wait for a removed pod to give up their address and container ids. */
+  readonly #resuming = new Map<string, Pod>()
   readonly #options: Omit<PodManagerOptions, 'found'>
   /** The sandboxes and containers that no worker has adopted yet. */
   #found: RuntimeState
@@ -42,6 +47,7 @@ export class PodManager {
     const worker = this.workers.get(uid)
     if (worker) worker.dispatch({ type: 'spec', pod })
     else if (this.#rechecking.has(uid)) this.#rechecking.set(uid, pod)
+    else if (this.#resuming.has(uid) || (this.resumesPods && pod.status?.phase === 'Running')) this.#resume(uid, pod)
     else if (!this.#admit(pod)) this.#startWorker(pod, undefined)
     else {
       this.#rechecking.set(uid, pod)
@@ -56,6 +62,7 @@ export class PodManager {
   /** Handles a pod that is gone from the API. */
   remove(uid: string): void {
     this.#rechecking.delete(uid)
+    this.#resuming.delete(uid)
     this.workers.get(uid)?.dispatch({ type: 'gone' })
   }
 
@@ -118,7 +125,19 @@ export class PodManager {
     )
   }
 
-  #startWorker(pod: Pod, rejection: Rejection | undefined): void {
+  #resume(uid: string, pod: Pod): void {
+    this.#resuming.set(uid, pod)
+    if ([...this.workers.values()].some(({ state }) => (state.gone || state.discarded) && state.ip === pod.status?.podIP)) return
+    this.#resuming.delete(uid)
+    this.#startWorker(pod, undefined, resumeContainers(this.#options.parts, pod))
+  }
+
+  #forget(uid: string): void {
+    this.workers.delete(uid)
+    for (const waiting of [...this.#resuming]) this.#resume(...waiting)
+  }
+
+  #startWorker(pod: Pod, rejection: Rejection | undefined, resumed?: RuntimeState): void {
     if (this.#isFrozen) return
     const { parts, info } = this.#options
     const uid = pod.metadata.uid ?? ''
@@ -127,7 +146,7 @@ export class PodManager {
       sandboxes: found.sandboxes.filter(({ config }) => config.uid !== uid),
       containers: found.containers.filter(({ podUid }) => podUid !== uid),
     }
-    const worker = new PodWorker({ parts, pod, found, info, forgotten: () => void this.workers.delete(uid) })
+    const worker = new PodWorker({ parts, pod, found: resumed ?? found, info, forgotten: () => this.#forget(uid) })
     this.workers.set(uid, worker)
     worker.dispatch(rejection ? { type: 'rejected', ...rejection } : { type: 'spec', pod })
   }

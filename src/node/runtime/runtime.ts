@@ -436,6 +436,8 @@ export interface Runtime {
   readonly simulation?: {
     exit(id: string, code: number, reason: string): boolean
     writeLog(id: string, text: string): boolean
+    /** Adds a sandbox whose containers are already running, and lists them. Their scripts begin again. */
+    resume(sandbox: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState
   }
   info(): Promise<RuntimeInfo>
   /** Lists this node's sandboxes and containers, including stopped ones that have not been removed. */
@@ -527,3 +529,9 @@ export type StreamingRequest =
       readonly tty: boolean
     }
   | { readonly type: 'portForward'; readonly id: string; readonly ports: readonly number[] }
+
+export interface ResumedContainer {
+  readonly id: string
+  readonly startedAt: number
+  readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'command' | 'args' | 'logPath' | 'labels'>
+}

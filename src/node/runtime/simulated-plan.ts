@@ -28,7 +28,11 @@ export const briefDurations: Durations = { pull: [1, 1], sandbox: [5, 5], start:
 
 const secondsPerUnit = new Map(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))
 
-export function planContainer(config: ContainerConfig, random: Random, durations: Durations = usualDurations): ContainerPlan {
+export function planContainer(
+  config: Pick<ContainerConfig, 'image' | 'command' | 'args' | 'labels' | 'runsToCompletion'>,
+  random: Random,
+  durations: Durations = usualDurations,
+): ContainerPlan {
   const { labels } = config
   const argv = [...config.command, ...config.args]
   const number = (key: string) => (labels[key] === undefined || Number.isNaN(Number(labels[key])) ? undefined : Number(labels[key]))

@@ -14,9 +14,11 @@ import type {
   ContainerConfig,
   ContainerState,
   PulledImage,
+  ResumedContainer,
   Runtime,
   RuntimeEvent,
   RuntimeInfo,
+  RuntimeState,
   SandboxConfig,
   Session,
 } from './runtime.js'
@@ -72,7 +74,11 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
   const node = new SimulatedNode(options)
   const { sandboxes, runs, listeners } = node.machine
   return {
-    simulation: { exit: (id, code, reason) => node.exit(id, code, reason), writeLog: (id, text) => node.writeLog(id, text) },
+    simulation: {
+      exit: (id, code, reason) => node.exit(id, code, reason),
+      writeLog: (id, text) => node.writeLog(id, text),
+      resume: (sandbox, containers) => node.resume(sandbox, containers),
+    },
     info: async () => infoOf(options),
     list: async () => ({ sandboxes: [...sandboxes.values()].map((each) => ({ ...each })), containers: [...runs.values()].map(describe) }),
     watch(listener) {
@@ -192,15 +198,30 @@ class SimulatedNode {
   }
 
   async startContainer(id: string): Promise<void> {
-    const clock = this.#clock
     const run = this.find(id)
     await this.#pause(run.plan.startMs)
     if (run.state.type !== 'created' || !this.machine.runs.has(id)) return
-    run.state = { type: 'running', startedAt: clock.now() }
+    this.#begin(run, this.#clock.now())
+  }
+
+  resume(config: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState {
+    const sandbox: Sandbox = { id: this.#newId(), config, createdAt: this.#clock.now(), ready: true }
+    this.machine.sandboxes.set(sandbox.id, sandbox)
+    for (const { id, startedAt, config } of containers) {
+      const plan = planContainer({ ...config, runsToCompletion: false }, this.#random, this.#durations)
+      const run: Run = { id, sandbox, config, createdAt: startedAt, plan, state: { type: 'created' }, waiting: [] }
+      this.machine.runs.set(id, run)
+      this.#begin(run, startedAt)
+    }
+    return { sandboxes: [{ ...sandbox }], containers: this.#runsIn(sandbox.id).map(describe) }
+  }
+
+  #begin(run: Run, startedAt: number): void {
+    run.state = { type: 'running', startedAt }
     this.machine.logs.delete(run.config.logPath)
-    this.writeLog(id, `${run.config.name} of ${run.sandbox.config.name} started`)
+    this.writeLog(run.id, `${run.config.name} of ${run.sandbox.config.name} started`)
     this.#emit(run)
-    if (run.plan.runMs !== undefined) run.timer = clock.after(run.plan.runMs, () => this.#exit(run, run.plan.code))
+    if (run.plan.runMs !== undefined) run.timer = this.#clock.after(run.plan.runMs, () => this.#exit(run, run.plan.code))
   }
 
   exit(id: string, code: number, reason: string): boolean {
