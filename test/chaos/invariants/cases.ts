@@ -414,6 +414,11 @@ export const cases: Readonly<Record<string, Case>> = {
   NoHotLoop: {
     rightly: (s) => {
       for (let i = 0; i < 300; i++) s.pod('a', { labels: { count: String(i) } }).pass(1000)
+      for (let i = 0; i < 6; i++) {
+        const labels = { count: String(i) }
+        s.pod('b', { labels, managedFields: [{ manager: 'kubelet', subresource: 'status' }] })
+        s.pod('b', { labels, managedFields: [{ manager: 'kubelet' }] })
+      }
     },
     planted: {
       'a loop': [

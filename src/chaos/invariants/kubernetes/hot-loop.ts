@@ -35,12 +35,16 @@ export const hotLoop: Invariant = {
   },
 }
 
-/** Reports whether two versions differ only in resourceVersion and managedFields. The API server never stores an identical object. */
+/**
+ * Reports whether two versions differ only in resourceVersion and the times in managedFields. Other changes to managedFields count as
+ * changes: an old client drops the `subresource` of each entry, which turns its no-op update into a write.
+ */
 function isEmptyWrite(object: KubeObject, previous: KubeObject): boolean {
   return object.metadata.uid === previous.metadata.uid && isSame(withoutBookkeeping(object), withoutBookkeeping(previous))
 }
 
 function withoutBookkeeping(object: KubeObject): unknown {
-  const { resourceVersion: _, managedFields: __, ...metadata } = object.metadata
-  return { ...object, metadata }
+  const { resourceVersion: _, managedFields, ...metadata } = object.metadata
+  const entries: readonly object[] = Array.isArray(managedFields) ? managedFields : []
+  return { ...object, metadata, managers: entries.map((entry) => ({ ...entry, time: undefined })) }
 }
