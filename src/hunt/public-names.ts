@@ -29,11 +29,18 @@ export class PublicNames {
     const [before, after] = [text.slice(Math.max(0, start - contextLength), start), text.slice(end, end + contextLength)]
     const part = text.slice(start, end)
     if (fieldPath.test(before)) return true
-    const word = `${/[\w.-]*$/.exec(before)?.[0]}${part}${/^[\w.-]*[\w-]/.exec(after)?.[0] ?? ''}`
-    if (word !== part) return this.has(word) || this.has(word.replace(/-$/, ''))
+    const [head, tail] = [/[\w.-]*$/.exec(before)?.[0] ?? '', /^[\w.-]*[\w-]/.exec(after)?.[0] ?? '']
+    if (head || tail) return this.#isInLongerName(head, part, tail)
     const scope = /([\w.-]+)\/$/.exec(before) ?? /\b(?!Secret )([A-Z]\w+) $/.exec(before)
     const name = /^\/([\w.-]*[\w-])/.exec(after)
     return this.#isReference(scope?.[1], part) || this.#isReference(part, name?.[1])
+  }
+
+  /** The name can be a part of the word, as in a finalizer, a host name or a file name. */
+  #isInLongerName(head: string, part: string, tail: string): boolean {
+    const heads = [...head.matchAll(/^|(?<=[._-])/g)].map(({ index }) => head.slice(index))
+    const tails = [...tail.matchAll(/[._-]|$/g)].map(({ index }) => tail.slice(0, index))
+    return heads.some((left) => tails.some((right) => left + right !== '' && this.has(left + part + right)))
   }
 
   #isReference(scope = '', name = ''): boolean {

@@ -9,7 +9,7 @@ import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } 
 
 const ownStyle = `
 section{margin-top:28px;padding:0 20px 16px;border:1px solid var(--line);border-radius:8px}
-section h2{margin-top:16px}h3{margin:16px 0 4px;font-size:15px}h2,h3,.meta,li{overflow-wrap:anywhere}pre{margin:4px 0}a{color:var(--bad)}
+section h2{margin-top:16px}h3{margin:16px 0 4px;font-size:15px}h2,h3,.meta,li{overflow-wrap:anywhere}pre{margin:4px 0;white-space:pre-wrap;overflow-wrap:anywhere}a{color:var(--bad)}
 .expected{color:var(--good)}.actual{color:var(--bad)}tr.fault{background:var(--shade);font-weight:600}tr.workload{background:var(--card)}
 h4{margin:10px 0 4px}p,h4{overflow-wrap:anywhere}.entry{color:var(--warn)}
 .findings li{margin:8px 0;padding:8px 12px;border-left:3px solid var(--bad);background:var(--card)}.findings a{font-weight:600}.findings p{margin:0}

@@ -13,6 +13,8 @@ const isSecretField = (object: string, path: string): boolean =>
 const mayBeInName = (key: string, value: string): boolean =>
   /^[A-Za-z][a-z]{0,15}$/.test(value) ||
   (/^[\w.-]+$/.test(value) && !/(pass(word|wd|phrase)?|pwd?|token|key|secret|cookie|credentials?)$/i.test(key))
+/** The Service Binding specification has a Secret name its product, as in "type: postgresql". */
+const isProductName = (key: string, value: string): boolean => ['type', 'provider'].includes(key) && /^[a-z]{1,16}$/.test(value)
 const namePath = /(\.(name|namespace|kind|instance)|Name)$/
 /** The other fields of an Explanation hold names and keywords. */
 const causeTexts = ['message', 'reason', 'value']
@@ -29,6 +31,7 @@ export class SecretValues {
     if (apiVersion !== 'v1' || kind !== 'Secret') return
     for (const [key, encoded] of Object.entries<string>(Object(data))) {
       const text = textOfBase64(encoded ?? '').trim()
+      if (isProductName(key, text)) continue
       // Output is kept line by line, and a compared value is JSON text.
       const forms = [text, ...text.split(/\r?\n/)].filter(({ length }) => length >= lengthMin)
       for (const form of forms.flatMap((one) => [one, JSON.stringify(one).slice(1, -1)]))

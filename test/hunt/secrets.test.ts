@@ -3,7 +3,15 @@ import t from 'tap'
 import { SecretValues } from '../../src/hunt/secrets.js'
 
 const secrets = new SecretValues()
-const values = { type: 'postgres', password: 'postgres', token: 'x7k2m9q4', other: 'm9q4-tail', mode: 'service', state: 'created' }
+const values = {
+  type: 'postgres',
+  provider: 'vendor',
+  password: 'postgres',
+  token: 'x7k2m9q4',
+  other: 'm9q4-tail',
+  mode: 'service',
+  state: 'created',
+}
 const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]))
 for (const [apiVersion, kind, name] of [
   ['v1', 'Secret', 'login'],
@@ -18,6 +26,9 @@ for (const [text, masked = text] of [
   ['apply postgrescluster/postgres'],
   ['serviceaccounts "postgres-server" not found, so wait for postgres-server.'],
   ['spec.postgres.version and status.service differ'],
+  ['finalizers.postgresclusters.postgres.example.com postgres-server.default.svc postgrescluster_controller.go'],
+  ['image: vendor/db'],
+  ['login-postgres.txt', 'login-<secret>.txt'],
   ['password=postgres', 'password=<secret>'],
   ['spec.password: "postgres"', 'spec.password: "<secret>"'],
   ['The password is postgres.', 'The password is <secret>.'],
