@@ -3,9 +3,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
+import { Baseline, SharedBaseline } from '../../src/hunt/explore/baseline.js'
 import { Explorer } from '../../src/hunt/explore/explorer.js'
 import { readSample } from '../../src/hunt/explore/sample.js'
 import { resolveSettings } from '../../src/hunt/options.js'
+import { RepairTimer } from '../../src/hunt/search/repair-timer.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
@@ -16,6 +18,13 @@ const samples = { plain: gadget({ greeting: 'hello' }), pods: gadget({ image: 'a
 const rollback = 'Set spec.image to "registry.invalid/troupe-missing-image", then roll back'
 
 const planted = [
+  {
+    bug: 'silent-policy',
+    sample: 'pods',
+    point: 'Set spec.startOrder to "Parallel"',
+    check: 'UpdateIgnored',
+    symptom: 'StatefulSet default/demo: spec.podManagementPolicy',
+  },
   { bug: 'ignored-field', point: 'Set spec.greeting to "hello-one"', check: 'NoEffect', symptom: 'spec.greeting: NoEffect' },
   { bug: 'zero-crash', point: 'Set spec.replicas to 0', check: 'OperatorFailed', symptom: 'spec.replicas: OperatorFailed' },
   { bug: 'create-only', point: 'Set spec.logLevel to "debug"', check: 'UpdateDiffers', symptom: 'ConfigMap default/demo: data.logLevel' },
@@ -37,14 +46,23 @@ const planted = [
 ]
 
 /** Returns a function that tests the point with a description. Points go through JSON, as in a plan file. */
-async function start(t, bugs) {
+async function start(t, bugs, { repairTimeoutMs = 150, learned = {} } = {}) {
   const command = [interpreter, '-S', join(dir, 'gadget.py'), ...bugs]
-  const settings = resolveSettings({ command, sample: samples.plain, manifests: join(dir, 'crd.yaml'), settleMs: 160, recoveryMs: 150 })
+  const settings = resolveSettings({
+    command,
+    sample: samples.plain,
+    manifests: join(dir, 'crd.yaml'),
+    settleMs: 160,
+    recoveryMs: 150,
+    repairTimeoutMs,
+  })
   const testbed = await openTestbed(settings, createSystemClock())
   t.teardown(() => testbed.cluster.stop())
   const [explorers, planned] = [{}, {}]
-  for (const [name, object] of Object.entries(samples))
-    explorers[name] = new Explorer(testbed, await readSample(object, { readManifests }), settings.settleMs)
+  for (const [name, object] of Object.entries(samples)) {
+    learned[name] ??= { settleMs: settings.settleMs, timer: new RepairTimer(settings), ofSample: new SharedBaseline() }
+    explorers[name] = new Explorer(testbed, await readSample(object, { readManifests }), learned[name])
+  }
   return async (description, sample = 'plain') => {
     planned[sample] ??= await explorers[sample].plans()
     const { plans } = planned[sample]
@@ -75,6 +93,7 @@ t.test('the correct operator', { ...needsPython }, async (t) => {
     { title: 'a field that acts in one mode only', point: 'Set spec.quorum to 2' },
     { title: 'a field that acts on deletion only', point: 'Set spec.keepBackup to true' },
     { title: 'a random password', point: 'Set spec.passwordLength to 9' },
+    { title: 'a trigger that the operator clears', point: 'Set spec.triggerBackup to true' },
     { title: 'a claim that is kept', point: 'Set spec.cache to true' },
     {
       title: 'a change that the operator refuses',
@@ -88,4 +107,19 @@ t.test('the correct operator', { ...needsPython }, async (t) => {
     if (note) t.match(notes.join('\n'), note)
     if (point === rollback) t.match(notes.join('\n'), /blocked a StatefulSet's rollback/)
   }
+})
+
+t.test('a change that is applied on a timer, with a baseline from another cluster', { ...needsPython }, async (t) => {
+  const options = { repairTimeoutMs: 60_000, learned: {} }
+  const learn = t.capture(Baseline, 'learn', Baseline.learn)
+  const [first, second] = [await start(t, ['on-timer'], options), await start(t, ['on-timer'], options)]
+  const results = await Promise.all([first('Set spec.greeting to "hello-one"'), second('Set spec.logLevel to "debug"')])
+  t.match(results, [{ outcome: 'passed' }, { outcome: 'passed' }])
+  t.equal(learn.calls.length, 1)
+})
+
+t.test('an update that needs the application is not checked on simulated pods', { ...needsPython }, async (t) => {
+  const test = await start(t, ['create-only', 'calls-application', 'sticky-labels'])
+  t.match(await test('Set spec.logLevel to "debug"'), { outcome: 'not-reached', notes: [/may need real pods.*set the log level/] })
+  t.match(await test('Set spec.labels to {"example.com/explored":"one"}'), { outcome: 'failed' }, 'an error of every pass excuses nothing')
 })

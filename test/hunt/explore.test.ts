@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
+import { configChangedInPlace } from '../../src/hunt/explore/application.js'
 import { changesOf, fieldsMax, fieldsOf, safeEdits, whyUnobservable } from '../../src/hunt/explore/changes.js'
 import { basicContext, widerContexts } from '../../src/hunt/explore/contexts.js'
 import { edited, mergePatchOf } from '../../src/hunt/explore/edits.js'
@@ -74,6 +75,31 @@ t.test('contexts', async (t) => {
   t.same(edited({ spec: {} }, basicContext(port)).spec, { tls: { issuer: 'explored-one', enabled: true }, enableTls: true })
   const wider = new Set(widerContexts(port).flatMap((edits) => edits.map(({ path }) => path.at(-1))))
   t.same([wider.has('enableCache'), wider.has('paused')], [true, false], 'no context pauses the operator')
+})
+
+t.test('a missing section is also added with one of its fields', async (t) => {
+  const root = rootOf({ probe: object({ delay: integer, period: integer }) })
+  const { plans } = await planPoints({ object: gadget({}), root, admit: async (one) => one }, { ignore: [] })
+  t.same(
+    plans.slice(0, 2).map(({ description }) => description),
+    ['Set spec.probe to {"delay":2}', 'Set spec.probe.delay to 2'],
+  )
+})
+
+t.test('a string can select a section', async (t) => {
+  const root = rootOf({ storageType: { ...string, description: 'Either Disk or Memory.' }, memory: object({ limit: integer }) })
+  t.same(widerContexts(['spec', 'memory', 'limit'].reduce(childOf, root))[0], [{ path: ['spec', 'storageType'], value: 'Memory' }])
+})
+
+t.test('configuration that changes under a running pod', async (t) => {
+  const state = (level, uid) => ({
+    objects: [
+      ...['used', 'unused'].map((name) => ({ kind: 'ConfigMap', metadata: { name, uid: name }, data: { level } })),
+      { kind: 'Pod', metadata: { uid }, spec: { volumes: [{ configMap: { name: 'used' } }] } },
+    ],
+  })
+  const changed = [state('b', 'old'), state('b', 'new'), state('a', 'old')].map((after) => configChangedInPlace(state('a', 'old'), after))
+  t.same(changed, [['ConfigMap used'], [], []])
 })
 
 t.test('a safe change avoids what is immutable, pauses, or names another object', async (t) => {

@@ -87,6 +87,19 @@ export class Baseline {
   }
 }
 
+/** The first job that needs the baseline learns it. Each comparison also has a creation from its own cluster, whose keys and addresses differ. */
+export class SharedBaseline {
+  #learning: Promise<Baseline> | undefined
+
+  get(testbed: Testbed, subject: Subject, settleMs: number): Promise<Baseline> {
+    this.#learning ??= Baseline.learn(testbed, subject, settleMs).catch((error: unknown) => {
+      this.#learning = undefined
+      throw error
+    })
+    return this.#learning
+  }
+}
+
 /** Without pods an application is not ready, although the operator has done all its work. */
 function isScaledToZero(snapshot: Snapshot, usual: Snapshot): boolean {
   const count = ({ objects }: Snapshot, kinds: readonly string[]): number => objects.filter(({ kind }) => kinds.includes(kind)).length

@@ -3,11 +3,11 @@ import { basicContext } from './contexts.js'
 import type { Edit } from './edits.js'
 import { ancestorsOf, childrenOf, type Field, isCount, isEmbedded, isNamed, isPause, isReference, isScalar } from './field.js'
 import { badValue, isImage, shapeValues } from './shapes.js'
-import { edgeValues, usualValues } from './values.js'
+import { edgeValues, requiredPart, usualValues } from './values.js'
 
 export interface Change {
   readonly field: Field
-  readonly type: 'usual' | 'edge' | 'remove' | 'bad'
+  readonly type: 'usual' | 'edge' | 'remove' | 'bad' | 'section'
   /** The first that is valid is tested. For a usual change, the others are tried if it has no effect. */
   readonly values: readonly unknown[]
   /** Lower is more promising. */
@@ -51,9 +51,18 @@ function changesOfField(field: Field): Change[] {
     ...further.map((value) => ({ type: 'edge' as const, values: [value], rank: base + 1.5 })),
     ...edgeValues(field).map((value, i) => ({ type: 'edge' as const, values: [value], rank: base + (isSet ? 1.5 : 2.5) + i })),
     { type: 'remove', values: isSet && !field.isRequired ? [undefined] : [], rank: base + 1.2 },
+    { type: 'section', values: isSet ? [] : partialSections(field), rank: base + 1.8 },
     { type: 'bad', values: bad === undefined ? [] : [bad], rank: base + 0.5 },
   ]
   return changes.filter(({ values }) => values.length > 0).map((change) => ({ ...change, field }))
+}
+
+/** The object with one of its numbers. An operator may default the others only if the whole object is absent. */
+function partialSections(field: Field): object[] {
+  if (field.schema.type !== 'object' || isEmbedded(field) || shapeValues(field)) return []
+  const children = childrenOf(field)
+  const number = children.find(({ schema, isRequired }) => schema.type === 'integer' && !isRequired)
+  return number && children.length > 1 ? usualValues(number).map((value) => ({ ...requiredPart(field), [number.name]: value })) : []
 }
 
 /** Edits that are likely to give the operator work, and unlikely to be refused. `canPull`: whether any image can be pulled. */

@@ -4,6 +4,7 @@ import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type FieldReader, orderKey } from '../fields.js'
 import { Oracle, type State } from '../oracle.js'
+import { symptomsOf } from '../symptoms.js'
 import type { Difference } from '../types.js'
 import type { Edit } from './edits.js'
 import { isRefusal } from './health.js'
@@ -24,12 +25,6 @@ const immutable: Readonly<Record<string, RegExp>> = {
 }
 const isNote = (path: string): boolean => /(^|\.)metadata\.(annotations|labels)\./.test(path)
 const isTime = ({ expected, actual }: FieldDifference): boolean => (expected ?? actual) === '"<time>"'
-
-export function symptomsOf(differences: readonly Difference[]): string[] {
-  return differences.flatMap(({ object, type, fields }) =>
-    type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`,
-  )
-}
 
 function withFields(differences: readonly Difference[], keep: (field: FieldDifference, of: Difference) => boolean): Difference[] {
   return differences
@@ -82,6 +77,15 @@ export class Comparer {
     ).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
+  }
+
+  /** The immutable fields in which `updated` is like the creations `before` and not those `after`. None if the update changed any object. */
+  unapplied(before: readonly Snapshot[], after: readonly Snapshot[], updated: Snapshot, edit: Edit): Difference[] {
+    if (this.effects(before, updated, edit).some((one) => !this.#isOwn(one))) return []
+    const changed = this.#differences(after, updated).filter(({ type }) => type === 'changed')
+    const all = withFields(changed, ({ path }, of) => /^spec\.(?!volumeName)/.test(path) && Boolean(immutable[kindOf(of)]?.test(path)))
+    // Claims only repeat their template.
+    return all.some((one) => kindOf(one) === 'StatefulSet') ? all.filter((one) => kindOf(one) !== 'PersistentVolumeClaim') : all
   }
 
   /** The objects that the operator has made. */

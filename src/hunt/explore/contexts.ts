@@ -58,8 +58,11 @@ export function widerContexts(field: Field): Edit[][] {
   const set = (fields: readonly Field[], pick: (one: Field) => unknown): Edit[] =>
     fields.map((one) => ({ path: one.path, value: pick(one) })).filter(({ value }, i) => value !== undefined && value !== fields[i]?.value)
   const on = set(flags, onValue)
+  const sections = ancestorsOf(field).map(({ name }) => name.toLowerCase())
   const contexts = [
     on,
+    // `storageType: Ephemeral` selects the section `ephemeral`.
+    set([...choices, ...plain], (one) => usualValues(one).find((value) => sections.includes(String(value).toLowerCase()))),
     ...Array.from({ length: choicesMax }, (_, i) => set(choices, (one) => usualValues(one)[i])).map((edits) =>
       edits.length ? [...edits, ...on] : [],
     ),

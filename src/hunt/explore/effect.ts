@@ -1,10 +1,10 @@
 /** Checks that a field has an effect. It is reported only if no value has one, in any context, at any time in the object's life. */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { symptomsOf } from '../symptoms.js'
 import { whyUnobservable } from './changes.js'
-import { symptomsOf } from './compare.js'
 import { widerContexts } from './contexts.js'
 import { describeEdit, type Edit, edited, overlap } from './edits.js'
-import type { Experiment, Round } from './experiment.js'
+import type { Experiment, Round, Stages } from './experiment.js'
 import { effectiveValue, isCount, isNamed } from './field.js'
 import { type ExploreOutcome, failed, fieldProblem, notReached } from './outcome.js'
 import { safeChanges } from './sample-changes.js'
@@ -26,8 +26,11 @@ export async function checkEffect(experiment: Experiment): Promise<ExploreOutcom
   if (await actsDuringLife(experiment, edits.slice(0, 2))) return passed
   const reason = whyUnobservable(field)
   if (reason) return notReached(`the effect of ${name}`, reason)
-  const last = await experiment.round(['ab'])
-  if (showsEffect(experiment, last)) return passed
+  const hasActed = ({ a, ab }: Stages): boolean =>
+    Boolean(a && ab && differs(experiment, [a, ...experiment.created('a')], ab, point, false))
+  // A waits too, so that what time alone changes is no effect.
+  const last = await experiment.round({ stages: ['a', 'ab'], isFinal: true, isEnough: hasActed })
+  if (showsEffect(experiment, last) || hasActed(last.at)) return passed
   if (!last.at.b) return notReached(`the effect of ${name}`, 'a run did not finish')
   const message = `No value of ${name} changed any object. If that is intended, add --ignore ${bench.subject.object.kind}:${name}`
   return failed(fieldProblem(name, { check: 'NoEffect', message }, last.forward))
@@ -100,12 +103,12 @@ async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
     return passed
   const scales = ({ objects }: Snapshot): unknown[] =>
     (objects as Unstructured[]).filter(({ kind }) => kind === 'Deployment' || kind === 'StatefulSet').map(({ spec }) => spec.replicas)
-  function isIgnored({ at: { a, b } }: Round): boolean {
+  function isIgnored({ a, b }: Stages): boolean {
     if (!a || !b || bench.baseline.refusal(b, a)) return false
     return scales(a).includes(effectiveValue(field)) && scales(b).length >= scales(a).length && !scales(b).includes(0)
   }
-  if (!experiment.rounds.every(isIgnored)) return passed
-  const last = await experiment.round(['b'])
+  if (!experiment.rounds.every(({ at }) => isIgnored(at))) return passed
+  const last = await experiment.round({ stages: ['b'], isFinal: true, isEnough: (at) => !isIgnored(at) })
   const message = `The schema allows 0 for ${name}, but with it no Deployment or StatefulSet has 0 replicas`
-  return isIgnored(last) ? failed(fieldProblem(name, { check: 'ZeroIgnored', message }, last.backward ?? last.forward)) : passed
+  return isIgnored(last.at) ? failed(fieldProblem(name, { check: 'ZeroIgnored', message }, last.backward ?? last.forward)) : passed
 }

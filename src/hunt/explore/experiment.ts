@@ -1,5 +1,6 @@
 /** The runs of one point. A is the sample in the point's context, and B is A with the point's change. */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
 import type { Testbed } from '../testbed.js'
 import type { Baseline } from './baseline.js'
 import { describeEdit, dotted, edited } from './edits.js'
@@ -10,12 +11,13 @@ import { runTrial, type Snapshot, type Trial, type Version } from './trial.js'
 
 /** The versions that the object has had: 'ab' was created as A and updated to B. */
 export type Stage = 'a' | 'ab' | 'aba' | 'b' | 'ba'
+export type Stages = { readonly [stage in Stage]?: Snapshot | undefined }
 
 /** The runs A, B, A and B, A. A rollback, or a crash in the first run, has no second. */
 export interface Round {
   readonly forward: Trial
   readonly backward: Trial | undefined
-  readonly at: Readonly<Record<Stage, Snapshot | undefined>>
+  readonly at: Stages
 }
 
 interface Bench {
@@ -23,10 +25,19 @@ interface Bench {
   readonly subject: Subject
   readonly baseline: Baseline
   readonly settleMs: number
+  readonly timer: RepairTimer
+  /** Whether a finding has these symptoms. */
+  isKnown(symptoms: readonly string[]): boolean
 }
 
-/** As for a fault, a confirming run allows three times the recovery time. */
-const confirmationFactor = 3
+/** More time at some stages of a round. */
+interface Patience {
+  readonly stages: readonly Stage[]
+  /** Allows the whole repair timeout, instead of the operator's known period. */
+  readonly isFinal?: boolean
+  /** Ends a wait. For the stages that have not waited, it gets those of the previous round. */
+  isEnough(at: Stages): boolean
+}
 
 export class Experiment {
   readonly bench: Bench
@@ -48,15 +59,20 @@ export class Experiment {
     this.b = edited(this.a, [point])
   }
 
-  /** The operator gets time to recover at the `patient` stages. */
-  async round(patient: readonly Stage[] = []): Promise<Round> {
-    const { subject, baseline, testbed } = this.bench
+  async round(patience?: Patience): Promise<Round> {
+    const { subject, baseline, testbed, timer } = this.bench
+    const { recoveryMs } = testbed.settings
+    const patienceMs = recoveryMs + (patience?.isFinal ? repairTimeoutOf(testbed.settings) : timer.waitMs)
+    const latest = { ...this.rounds.at(-1)?.at }
     const [apply, patch, change] = [`apply ${subject.ref}`, `patch ${subject.ref}`, describeEdit(this.point)]
     const undo = `${patch}: undo the change of ${this.name}`
     const version = (stage: Stage, description: string): Version => ({
       description,
       object: stage.endsWith('a') ? this.a : this.b,
-      patienceMs: patient.includes(stage) ? confirmationFactor * testbed.settings.recoveryMs : 0,
+      ...(patience?.stages.includes(stage) && {
+        patienceMs,
+        isEnough: (now: Snapshot) => patience.isEnough(Object.assign(latest, { [stage]: now })),
+      }),
     })
     const forward = await this.trial([version('a', apply), version('ab', `${patch}: ${change}`), version('aba', undo)])
     const isDone = this.point.check === 'rollback' || baseline.crashOf(forward)
@@ -64,6 +80,8 @@ export class Experiment {
     const [[a, ab, aba], [b, ba]] = [forward.snapshots, backward?.snapshots ?? []]
     const round = { forward, backward, at: { a, ab, aba, b, ba } }
     this.rounds.push(round)
+    const lateMs = Math.max(forward.lateMs, backward?.lateMs ?? 0) - recoveryMs
+    if (lateMs > 0 && patience?.isEnough(round.at)) timer.observe(lateMs)
     return round
   }
 

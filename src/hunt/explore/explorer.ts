@@ -1,8 +1,10 @@
 /** --explore: tests changes to a sample that are generated from its CRD's schema. See docs/guides/hunt-explore.md. */
+import type { RepairTimer } from '../search/repair-timer.js'
 import type { Testbed } from '../testbed.js'
-import { Baseline } from './baseline.js'
+import { configChangedInPlace } from './application.js'
+import type { SharedBaseline } from './baseline.js'
 import { checkEffect } from './effect.js'
-import { Experiment } from './experiment.js'
+import { Experiment, type Stages } from './experiment.js'
 import { type ExploreOutcome, notReached } from './outcome.js'
 import { type ExplorePlans, isIgnored, planPoints } from './plans.js'
 import type { ExplorePoint } from './point.js'
@@ -10,17 +12,23 @@ import type { Sample } from './sample.js'
 import { findSubject, type Subject } from './subject.js'
 import { checkUpdates } from './updates.js'
 
+/** What all jobs of a hunt have learned. */
+interface Shared {
+  readonly settleMs: number
+  readonly timer: RepairTimer
+  readonly ofSample: SharedBaseline
+}
+
 export class Explorer {
   readonly #testbed: Testbed
   readonly #sample: Sample
-  readonly #settleMs: number
+  readonly #shared: Shared
   #subject: Subject | undefined
-  #baseline: Baseline | undefined
 
-  constructor(testbed: Testbed, sample: Sample, settleMs: number) {
+  constructor(testbed: Testbed, sample: Sample, shared: Shared) {
     this.#testbed = testbed
     this.#sample = sample
-    this.#settleMs = settleMs
+    this.#shared = shared
   }
 
   /** The same for the same sample and CRD, with the most promising points first. */
@@ -29,10 +37,11 @@ export class Explorer {
   }
 
   /** A failure is confirmed by further runs. Rejects with 'WorkloadFailed' if the unchanged sample does not work. */
-  async test(point: ExplorePoint): Promise<ExploreOutcome> {
+  async test(point: ExplorePoint, isKnown: (symptoms: readonly string[]) => boolean = () => false): Promise<ExploreOutcome> {
     const subject = await this.#findSubject()
-    this.#baseline ??= await Baseline.learn(this.#testbed, subject, this.#settleMs)
-    const experiment = new Experiment({ testbed: this.#testbed, subject, baseline: this.#baseline, settleMs: this.#settleMs }, point)
+    const { settleMs, timer, ofSample } = this.#shared
+    const baseline = await ofSample.get(this.#testbed, subject, settleMs)
+    const experiment = new Experiment({ testbed: this.#testbed, subject, baseline, settleMs, timer, isKnown }, point)
     const result = await decide(experiment)
     return { ...result, notes: [...(result.notes ?? []), ...experiment.notes] }
   }
@@ -54,15 +63,17 @@ async function decide(experiment: Experiment): Promise<ExploreOutcome> {
   const { forward, backward, at } = experiment.rounds.at(-1) ?? first
   const [stopped] = [forward, backward].flatMap((trial) => trial?.error ?? [])
   if (stopped) return notReached(name, stopped)
-  if (!at.a || !bench.baseline.isWorking(at.a)) {
+  const isWorking = ({ a }: Stages): boolean => a !== undefined && bench.baseline.isWorking(a)
+  if (!isWorking(at)) {
     // The operator may only have been slower than with the unchanged sample.
-    const { a } = (await experiment.round(['a'])).at
-    if (!a || !bench.baseline.isWorking(a))
-      return notReached(name, 'the fields around it do not work with generated values; set them in the sample')
-    return (await checkUpdates(experiment, experiment.rounds.at(-1) ?? first)) ?? checkEffect(experiment)
+    const again = await experiment.round({ stages: ['a'], isEnough: isWorking })
+    if (!isWorking(again.at)) return notReached(name, 'the fields around it do not work with generated values; set them in the sample')
+    return (await checkUpdates(experiment, again)) ?? checkEffect(experiment)
   }
   if (experiment.point.otherValues && at.b && !bench.baseline.isWorking(at.b))
     experiment.notes.add(`The generated value of ${name} does not work, so only the recovery from it was checked.`)
+  for (const config of at.a && at.ab ? configChangedInPlace(at.a, at.ab) : [])
+    experiment.notes.add(`An update changed ${config}, and its pods were not restarted. Check that the application reloads it.`)
   if (!at.ab && !at.b) experiment.notes.add(`A change of ${name} was rejected: ${forward.rejection?.slice(0, 200)}`)
   return checkEffect(experiment)
 }

@@ -127,7 +127,8 @@ class Selector {
       valid.push(value)
     }
     if (isRejected) return 'rejected'
-    const pair = [before, first].sort().join()
+    // Canonical JSON does not tell a missing object from an empty one, but an operator can.
+    const pair = [before, first, type === 'section'].sort().join()
     if (first === undefined || this.#pairs.has(pair)) return 'redundant'
     this.#pairs.add(pair)
     const [value, ...otherValues] = valid

@@ -4,7 +4,7 @@ import type { Unstructured } from '../../cluster/handle/kinds.js'
 
 type Condition = { readonly type: string; readonly status: string }
 
-const ofKind = (objects: readonly KubeObject[], kind: string): Unstructured[] =>
+export const ofKind = (objects: readonly KubeObject[], kind: string): Unstructured[] =>
   objects.filter((one) => one.kind === kind) as Unstructured[]
 const isFine = ({ status }: Unstructured): boolean =>
   status?.phase === 'Succeeded' || status?.conditions?.some(({ type, status }: Condition) => type === 'Ready' && status === 'True')

@@ -15,14 +15,17 @@ export interface Version {
   readonly description: string
   /** Absent to delete the object. */
   readonly object?: Unstructured
-  /** Further idle time to allow after it. */
+  /** Further time to allow after it, unless `isEnough` for the cluster at rest. */
   readonly patienceMs?: number
+  isEnough?(snapshot: Snapshot): boolean
 }
 
 export interface Snapshot {
   readonly objects: readonly KubeObject[]
   /** Whether the API server rejected a write of the operator as invalid since the previous version. */
   readonly hasInvalidWrite: boolean
+  /** The operator's last lines. */
+  readonly output: readonly string[]
 }
 
 export interface Trial {
@@ -40,6 +43,8 @@ export interface Trial {
   readonly error: string | undefined
   /** It ended early, and the operator had waited for a CPU for longer than it ran. */
   readonly isStarved: boolean
+  /** How far into a version's further time an object still changed. */
+  readonly lateMs: number
 }
 
 const pollMs = 50
@@ -47,7 +52,7 @@ const pollMs = 50
 const runSettleMs = 40
 
 export async function runTrial(testbed: Testbed, subject: Subject, settleMs: number, versions: readonly Version[]): Promise<Trial> {
-  const { cluster, observer } = testbed
+  const { observer, operator, clock } = testbed
   const snapshots: Snapshot[] = []
   const result = {
     start: [] as readonly KubeObject[],
@@ -55,28 +60,36 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     isUnfinished: false,
     hasForcedRollback: false,
     isStarved: false,
+    lateMs: 0,
   }
-  async function step({ object, patienceMs = 0 }: Version, previous: Unstructured | undefined, options: NamespaceOptions): Promise<void> {
+  async function step(
+    { object, patienceMs = 0, isEnough }: Version,
+    previous: Unstructured | undefined,
+    options: NamespaceOptions,
+  ): Promise<void> {
     if (result.rejection !== undefined) return
     if (!previous) result.start = observer.objects()
     const offset = run.timeline.length
-    try {
-      if (!object) await cluster.delete(subject.object, { ...options, wait: false })
-      else if (previous) await cluster.client.patch(object, mergePatchOf(previous, object), options)
-      else await cluster.apply([...subject.others, object], options)
-    } catch (error) {
-      if (!isRejection(error)) throw error
-      result.rejection = messageOf(error)
-      return
+    result.rejection = await write(testbed, subject, [previous, object], options)
+    if (result.rejection !== undefined) return
+    let snapshot = await rest(offset)
+    const began = clock.monotonic()
+    while (!isEnough?.(snapshot) && clock.monotonic() < began + patienceMs) {
+      const hasChanged = await untilChange(testbed, began + patienceMs, run.signal)
+      if (hasChanged) result.lateMs = Math.max(result.lateMs, clock.monotonic() - began)
+      snapshot = await rest(offset)
     }
-    const outcome = await settle(testbed, settleMs + patienceMs, run.signal).catch((error: unknown) => {
+    snapshots.push(snapshot)
+  }
+  async function rest(offset: number): Promise<Snapshot> {
+    const outcome = await settle(testbed, settleMs, run.signal).catch((error: unknown) => {
       result.isStarved = codeOf(error) === 'NotSettled' && testbed.operator.isStarved()
       throw error
     })
     result.isUnfinished ||= outcome.isUnfinished
     result.hasForcedRollback ||= outcome.hasForcedRollback
     const hasInvalidWrite = run.timeline.slice(offset).some(({ source, message }) => source === 'operator' && /: (400|422)$/.test(message))
-    snapshots.push({ objects: observer.objects(), hasInvalidWrite })
+    return { objects: observer.objects(), hasInvalidWrite, output: [...operator.output] }
   }
   const steps = versions.map(
     (version, i): Step => ({
@@ -90,6 +103,31 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
   const isCutShort = snapshots.length < versions.length && result.rejection === undefined
   const error = isCutShort ? (run.failures[0]?.message ?? 'the run ended early') : undefined
   return { ...result, run, snapshots, error }
+}
+
+/** Returns the reason if it is rejected. */
+async function write(
+  { cluster }: Testbed,
+  subject: Subject,
+  [previous, object]: readonly (Unstructured | undefined)[],
+  options: NamespaceOptions,
+): Promise<string | undefined> {
+  try {
+    if (!object) await cluster.delete(subject.object, { ...options, wait: false })
+    else if (previous) await cluster.client.patch(object, mergePatchOf(previous, object), options)
+    else await cluster.apply([...subject.others, object], options)
+    return undefined
+  } catch (error) {
+    if (!isRejection(error)) throw error
+    return messageOf(error)
+  }
+}
+
+/** False at the deadline. */
+async function untilChange({ observer, clock }: Testbed, deadline: number, signal: AbortSignal): Promise<boolean> {
+  const seen = observer.lastChange
+  while (seen === observer.lastChange && clock.monotonic() < deadline) await sleep(clock, pollMs, signal)
+  return seen !== observer.lastChange
 }
 
 /** Waits for the operator and for pods, in turns. */

@@ -1,13 +1,16 @@
 /** Checks that the operator survives a change, and that an update ends like a creation with the same spec. */
+
+import { symptomsOf } from '../symptoms.js'
+import { newConnectionError } from './application.js'
 import { isCreateOnly } from './changes.js'
-import { symptomsOf } from './compare.js'
-import { dotted } from './edits.js'
-import type { Experiment, Round, Stage } from './experiment.js'
-import { isPause, isReference } from './field.js'
-import { type ExploreOutcome, failed, fieldProblem, type Problem } from './outcome.js'
+import { dotted, valueAt } from './edits.js'
+import type { Experiment, Round, Stage, Stages } from './experiment.js'
+import { ancestorsOf, isPause, isReference } from './field.js'
+import { type ExploreOutcome, failed, fieldProblem, notReached, type Problem } from './outcome.js'
 import type { Snapshot } from './trial.js'
 
 type Update = Exclude<Stage, 'a' | 'b'>
+type Mismatch = Omit<Problem, 'trial'>
 
 /** Undefined if nothing is wrong, or if more time or what further rounds show to be random explains it. */
 export async function checkUpdates(experiment: Experiment, first: Round): Promise<ExploreOutcome | undefined> {
@@ -17,17 +20,39 @@ export async function checkUpdates(experiment: Experiment, first: Round): Promis
     return again ? failed(again) : { outcome: 'unconfirmed', symptoms: crash.symptoms }
   }
   for (const stage of ['ab', 'ba', 'aba'] as const) {
-    if (!problemAt(experiment, first, stage)) continue
-    // The creation gets as much time as the update, to rule out what time alone changes.
-    const second = await experiment.round([stage, modelOf(stage)])
-    const problem = crashIn(experiment, second) ?? problemAt(experiment, second, stage)
-    if (!problem) continue
-    const earlier = problemAt(experiment, first, stage)?.symptoms ?? []
-    return problem.symptoms.some((symptom) => earlier.includes(symptom))
-      ? failed(problem)
-      : { outcome: 'unconfirmed', symptoms: problem.symptoms }
+    const outcome = await checkUpdate(experiment, first, stage)
+    if (outcome) return outcome
   }
   return undefined
+}
+
+/** The second round explains most differences. Only the third waits for a timer that is not known yet. */
+async function checkUpdate(experiment: Experiment, first: Round, stage: Update): Promise<ExploreOutcome | undefined> {
+  const isEnough = (at: Stages): boolean => !mismatchAt(experiment, at, stage)
+  let problem = problemAt(experiment, first, stage)
+  for (const isFinal of [false, true]) {
+    if (!problem) return undefined
+    if (experiment.bench.isKnown(problem.symptoms)) return failed(problem)
+    // The creation gets as much time as the update, to rule out what time alone changes.
+    const round = await experiment.round({ stages: [stage, modelOf(stage)], isFinal, isEnough })
+    const crash = crashIn(experiment, round)
+    if (crash) return { outcome: 'unconfirmed', symptoms: crash.symptoms }
+    problem = problemAt(experiment, round, stage)
+  }
+  if (!problem) return undefined
+  const earlier = problemAt(experiment, first, stage)?.symptoms ?? []
+  if (!problem.symptoms.some((symptom) => earlier.includes(symptom))) return { outcome: 'unconfirmed', symptoms: problem.symptoms }
+  return needsApplication(experiment, stage) ?? failed(problem)
+}
+
+/** A simulated pod answers no request. */
+function needsApplication(experiment: Experiment, stage: Update): ExploreOutcome | undefined {
+  const { cluster, observer } = experiment.bench.testbed
+  const updated = experiment.rounds.at(-1)?.at[stage]
+  const error = updated && newConnectionError([...experiment.created('a'), ...experiment.created('b')], updated)
+  if (!error || cluster.runtime.name !== 'sim') return undefined
+  const line = observer.secrets.mask(error).trim().slice(0, 400)
+  return notReached(`an update of ${experiment.name}`, `it may need real pods, because the operator logged: ${line}`)
 }
 
 const modelOf = (stage: Update): 'a' | 'b' => (stage === 'ab' ? 'b' : 'a')
@@ -43,25 +68,49 @@ function crashIn({ bench, name, point }: Experiment, { forward, backward }: Roun
 }
 
 function problemAt(experiment: Experiment, round: Round, stage: Update): Problem | undefined {
-  const { at } = round
-  const [reached, trial] = [at[stage], stage === 'ba' ? round.backward : round.forward]
-  const check = checkAt(experiment, round, stage)
-  if (!reached || !trial || !check) return undefined
-  const differences = experiment.bench.baseline.comparer.traces(experiment.created(modelOf(stage)), reached, stage === 'ab' ? at.a : at.b)
+  const trial = stage === 'ba' ? round.backward : round.forward
+  const mismatch = mismatchAt(experiment, round.at, stage)
+  return trial && mismatch && { ...mismatch, trial }
+}
+
+function mismatchAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | undefined {
+  return traceAt(experiment, at, stage) ?? (stage === 'ab' ? ignoredUpdate(experiment, at) : undefined)
+}
+
+/** An operator need not change what Kubernetes makes immutable, but the user must learn that the update did nothing. */
+function ignoredUpdate(experiment: Experiment, { a, ab, b }: Stages): Mismatch | undefined {
+  const { bench, field, point, name } = experiment
+  const { baseline } = bench
+  if (!a || !ab || !b || !point.otherValues || !baseline.isWorking(a) || baseline.refusal(ab, a)) return undefined
+  if ([field, ...ancestorsOf(field)].some(isCreateOnly)) return undefined
+  const differences = baseline.comparer.unapplied(experiment.created('a'), [...experiment.created('b'), b], ab, point)
+  if (differences.length === 0) return undefined
+  const message = `${name} acts only at creation, but an update is accepted without a warning. Apply it, report it, or make the field immutable`
+  // All fields of a claim template have one cause.
+  const symptoms = differences.flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path.split('.', 2).join('.')}`))
+  return { failure: { check: 'UpdateIgnored', message }, differences, symptoms: [...new Set(symptoms)] }
+}
+
+function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | undefined {
+  const [reached, model] = [at[stage], at[modelOf(stage)]]
+  const check = checkAt(experiment, at, stage)
+  if (!reached || !model || !check) return undefined
+  const created = [...experiment.created(modelOf(stage)), model]
+  const differences = experiment.bench.baseline.comparer.traces(created, reached, stage === 'ab' ? at.a : at.b)
   if (differences.length === 0) return undefined
   const message = {
     UpdateDiffers: `An update of ${experiment.name} does not end like a creation with the new value`,
     NotReverted: `Changing ${experiment.name} back does not end like a creation with the old value`,
     NotRecovered: `The operator does not recover when the bad value of ${experiment.name} is rolled back`,
   }[check]
-  return { failure: { check, message }, differences, symptoms: symptomsOf(differences), trial }
+  return { failure: { check, message }, differences, symptoms: symptomsOf(differences) }
 }
 
 /** Undefined where a correct operator need not end like a creation. */
-function checkAt(experiment: Experiment, { at }: Round, stage: Update): 'UpdateDiffers' | 'NotReverted' | 'NotRecovered' | undefined {
+function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiffers' | 'NotReverted' | 'NotRecovered' | undefined {
   const { baseline } = experiment.bench
   const [before, after] = [{ ab: at.a, ba: at.b, aba: at.ab }[stage], at[stage]]
-  if (!at.a || !before || !after || !baseline.isWorking(at.a)) return undefined
+  if (!at.a || !before || !after || !baseline.isWorking(at.a) || isTrigger(experiment, at)) return undefined
   // An operator can refuse the way back from a version that works, as with a scale-down. It must leave one that does not work.
   const refusal = baseline.refusal(after, before)
   if (stage === 'aba' && !baseline.isWorking(before) && (!refusal || experiment.point.check === 'rollback')) return 'NotRecovered'
@@ -69,6 +118,12 @@ function checkAt(experiment: Experiment, { at }: Round, stage: Update): 'UpdateD
   if (refusal) experiment.notes.add(`The operator refused a change of ${experiment.name}: ${refusal.slice(0, 200)}`)
   if (refusal || isCreateOnly(experiment.field)) return undefined
   return stage === 'ab' ? 'UpdateDiffers' : 'NotReverted'
+}
+
+/** The operator clears the field once it has acted, so there is nothing to undo. */
+function isTrigger({ point, a: { kind, metadata } }: Experiment, { ab }: Stages): boolean {
+  const stored = ab?.objects.find((one) => one.kind === kind && one.metadata.name === metadata.name)
+  return point.value === true && stored !== undefined && !valueAt(stored, point.path)
 }
 
 /** A paused operator, or one that waits for a missing object, rightly creates less than an update leaves in place. */

@@ -1,4 +1,5 @@
 /** The fault-free runs of one workload, on any of the clusters, and what they show to be a symptom in another run. */
+import { SharedBaseline } from '../explore/baseline.js'
 import { Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
 import type { Moment } from '../run-options.js'
@@ -22,6 +23,8 @@ export class Baseline {
   /** The changes before which a run must not start, because the operator then acts differently. */
   readonly unusableCheckpoints = new Set<number>()
   readonly timer: RepairTimer
+  /** For --explore. */
+  readonly ofSample = new SharedBaseline()
   oracle: Oracle
   readonly #config: Config
   /** What varies although the references may agree on it, such as a list whose order one fault changed in some runs only. */

@@ -28,7 +28,7 @@ export class Job {
 
   get #explore(): Explorer {
     if (!this.#sample) throw new CodedError('InvalidOption', 'Cannot start the hunt: a plan from --explore needs the same --sample')
-    this.#explorer ??= new Explorer(this.runner.testbed, this.#sample, this.runner.baseline.settleMs)
+    this.#explorer ??= new Explorer(this.runner.testbed, this.#sample, this.runner.baseline)
     return this.#explorer
   }
 
@@ -52,7 +52,9 @@ export class Job {
   async test(plan: AnyPlan, context: TestContext): Promise<Tested> {
     const { secrets } = this.runner.testbed.observer
     try {
-      const tested = await (isExplorePlan(plan) ? this.#explore.test(plan.point) : new Tester(this.runner, plan, context).test())
+      const tested = await (isExplorePlan(plan)
+        ? this.#explore.test(plan.point, context.isKnown)
+        : new Tester(this.runner, plan, context).test())
       return {
         ...tested,
         notes: (tested.notes ?? []).map((note) => secrets.mask(note)),

@@ -28,6 +28,8 @@ spec:
                 passwordLength: { type: integer, minimum: 8, maximum: 64 }
                 keepBackup: { type: boolean }
                 cache: { type: boolean }
+                triggerBackup: { type: boolean }
+                startOrder: { type: string, enum: [OrderedReady, Parallel], default: OrderedReady }
                 zone: { type: string, pattern: "^[a-z]{2}-[A-Z]$" }
                 tier:
                   type: string

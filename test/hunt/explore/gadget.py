@@ -8,6 +8,7 @@ import queue
 import ssl
 import sys
 import threading
+import time
 
 BUGS = sys.argv[1:]
 GADGETS = "/apis/example.com/v1/namespaces/default/gadgets"
@@ -20,6 +21,7 @@ cluster = config["clusters"][0]["cluster"]
 tls = ssl.create_default_context(cadata=base64.b64decode(cluster["certificate-authority-data"]).decode())
 headers = {"Authorization": "Bearer " + config["users"][0]["user"]["token"], "Content-Type": "application/json"}
 wakeups = queue.Queue()
+due = {}
 
 
 def connect():
@@ -43,6 +45,14 @@ def put(collection, gadget, body, suffix="", **metadata):
     return call("POST", collection, body)
 
 
+def is_due(gadget):
+    generation = gadget["metadata"]["generation"]
+    if generation not in due:
+        due[generation] = time.monotonic() + 2
+        threading.Timer(2.05, wakeups.put, [None]).start()
+    return time.monotonic() >= due[generation]
+
+
 def sync_config(gadget, name, spec):
     """Returns a refusal, or None."""
     old = call("GET", f"{CORE}configmaps/{name}")
@@ -56,7 +66,10 @@ def sync_config(gadget, name, spec):
     labels = spec.get("labels", {})
     if old and "sticky-labels" in BUGS:
         labels = {**old["metadata"].get("labels", {}), **labels}
-    if old and "create-only" in BUGS:
+    is_new_level = old and old["data"]["logLevel"] != data["logLevel"]
+    if "calls-application" in BUGS:
+        print(time.time(), "cannot", "set the log level:" if is_new_level else "read metrics:", "connection refused", flush=True)
+    if is_new_level and ("create-only" in BUGS or ("on-timer" in BUGS and not is_due(gadget))):
         data["logLevel"] = old["data"]["logLevel"]
     refusal = "the zone cannot be changed" if old and old["data"]["zone"] != data["zone"] else None
     if refusal:
@@ -90,7 +103,8 @@ def sync_pods(gadget, name, spec):
         return False
     pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "app", "image": spec["image"]}]}}
     replicas = (spec.get("replicas") or 1) if "zero-as-unset" in BUGS else spec.get("replicas", 1)
-    return is_ready(put(STATEFUL_SETS, gadget, {"spec": {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": pod}}))
+    policy = current["spec"]["podManagementPolicy"] if current else spec["startOrder"]
+    return is_ready(put(STATEFUL_SETS, gadget, {"spec": {"replicas": replicas, "podManagementPolicy": policy, "selector": {"matchLabels": {"app": name}}, "template": pod}}))
 
 
 def reconcile(gadget):
@@ -102,7 +116,13 @@ def reconcile(gadget):
         return call("PUT", f"{GADGETS}/{name}", {**gadget, "metadata": {**metadata, "finalizers": []}})
     if "finalizers" not in metadata:
         return call("PUT", f"{GADGETS}/{name}", {**gadget, "metadata": {**metadata, "finalizers": ["example.com/backup"]}})
+    if spec.pop("triggerBackup", False):
+        put(CORE + "configmaps", gadget, {}, suffix="-backup")
+        return call("PUT", f"{GADGETS}/{name}", gadget)
     refusal = sync_config(gadget, name, spec)
+    pods = call("GET", f"{STATEFUL_SETS}/{name}")
+    if pods and pods["spec"]["podManagementPolicy"] != spec["startOrder"] and "silent-policy" not in BUGS:
+        refusal = "the start order cannot be changed"
     sync_extras(gadget, name, spec)
     old = gadget.get("status", {})
     status = {

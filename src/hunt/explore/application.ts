@@ -1,0 +1,32 @@
+/** What depends on the application in the pods, which API objects do not show. */
+import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import { ofKind } from './pods.js'
+import type { Snapshot } from './trial.js'
+
+const unreachable =
+  /\bdial (tcp|udp)|no such host|connection refused|(failed to|could not|cannot|unable to) connect|ECONNREFUSED|ENOTFOUND|UnknownHost/i
+/** Times, addresses and request ids differ between repeats of a message. */
+const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
+
+/** A failed connection that the operator logged for an update, and for no creation. */
+export function newConnectionError(created: readonly Snapshot[], updated: Snapshot): string | undefined {
+  const errors = ({ output }: Snapshot): string[] => output.filter((line) => unreachable.test(line))
+  const usual = new Set(created.flatMap(errors).map(withoutNumbers))
+  return errors(updated).findLast((line) => !usual.has(withoutNumbers(line)))
+}
+
+/** The ConfigMaps that changed under a pod that mounts them and kept running. */
+export function configChangedInPlace(before: Snapshot, after: Snapshot): string[] {
+  const old = new Map(['Pod', 'ConfigMap'].flatMap((kind) => ofKind(before.objects, kind)).map((one) => [one.metadata.uid, one]))
+  const mounted = ofKind(after.objects, 'Pod')
+    .filter(({ metadata }) => old.has(metadata.uid))
+    .flatMap(({ metadata, spec }) =>
+      (spec.volumes ?? []).map(({ configMap }: { configMap?: { name: string } }) => `${metadata.namespace}/${configMap?.name}`),
+    )
+  return ofKind(after.objects, 'ConfigMap')
+    .filter(
+      ({ metadata, data }) => mounted.includes(`${metadata.namespace}/${metadata.name}`) && !isSame(data, old.get(metadata.uid)?.['data']),
+    )
+    .map(describeObject)
+}
