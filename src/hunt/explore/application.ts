@@ -1,6 +1,7 @@
 /** What depends on the application in the pods, which API objects do not show. */
 import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import type { Testbed } from '../testbed.js'
 import { ofKind } from './pods.js'
 import type { Snapshot } from './trial.js'
 
@@ -9,11 +10,14 @@ const unreachable =
 /** Times, addresses and request ids differ between repeats of a message. */
 const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
 
+/** A simulated pod answers no request. With real pods, a failed connection excuses nothing. */
+export const connectionErrorsOf = ({ cluster, operator }: Testbed): string[] =>
+  cluster.runtime.name === 'sim' ? operator.output.filter((line) => unreachable.test(line)) : []
+
 /** A failed connection that the operator logged for an update, and for no creation. */
 export function newConnectionError(created: readonly Snapshot[], updated: Snapshot): string | undefined {
-  const errors = ({ output }: Snapshot): string[] => output.filter((line) => unreachable.test(line))
-  const usual = new Set(created.flatMap(errors).map(withoutNumbers))
-  return errors(updated).findLast((line) => !usual.has(withoutNumbers(line)))
+  const usual = new Set(created.flatMap(({ connectionErrors }) => connectionErrors).map(withoutNumbers))
+  return updated.connectionErrors.findLast((line) => !usual.has(withoutNumbers(line)))
 }
 
 /** The ConfigMaps that changed under a pod that mounts them and kept running. */

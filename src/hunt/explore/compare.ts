@@ -72,8 +72,13 @@ export class Comparer {
     const bySpec = new Set(
       (origin ? this.#differences(created, origin) : []).flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path}`)),
     )
-    const all = withFields(this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)), (field, of) =>
-      isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
+    // A pass that cannot reach the application may end before it writes the status.
+    const isStatusStale = [...created, reached].some(({ connectionErrors }) => connectionErrors.length > 0)
+    const all = withFields(
+      this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)),
+      (field, of) =>
+        !(isStatusStale && this.#isOwn(of) && field.path.startsWith('status.')) &&
+        isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
     ).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all

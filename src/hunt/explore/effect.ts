@@ -26,22 +26,23 @@ export async function checkEffect(experiment: Experiment): Promise<ExploreOutcom
   if (await actsDuringLife(experiment, edits.slice(0, 2))) return passed
   const reason = whyUnobservable(field)
   if (reason) return notReached(`the effect of ${name}`, reason)
-  const hasActed = ({ a, ab }: Stages): boolean =>
-    Boolean(a && ab && differs(experiment, [a, ...experiment.created('a')], ab, point, false))
-  // A waits too, so that what time alone changes is no effect.
-  const last = await experiment.round({ stages: ['a', 'ab'], isFinal: true, isEnough: hasActed })
-  if (showsEffect(experiment, last) || hasActed(last.at)) return passed
+  const last = await experiment.round({ stages: ['ab'], isFinal: true, isEnough: (at) => hasUpdateActed(experiment, at) })
+  if (showsEffect(experiment, last)) return passed
   if (!last.at.b) return notReached(`the effect of ${name}`, 'a run did not finish')
   const message = `No value of ${name} changed any object. If that is intended, add --ignore ${bench.subject.object.kind}:${name}`
   return failed(fieldProblem(name, { check: 'NoEffect', message }, last.forward))
 }
 
-function showsEffect(experiment: Experiment, { at: { a, ab, b }, backward }: Round): boolean {
+function showsEffect(experiment: Experiment, { at, backward }: Round): boolean {
+  const { b } = at
   // Whatever rejects a value has read it.
   if (!b && backward?.rejection !== undefined) return true
-  if (a && ab && differs(experiment, [a], ab, experiment.point, true)) return true
+  if (hasUpdateActed(experiment, at)) return true
   return b !== undefined && differs(experiment, experiment.created('a'), b, experiment.point, false)
 }
+
+const hasUpdateActed = (experiment: Experiment, { a, ab }: Stages): boolean =>
+  Boolean(a && ab && differs(experiment, [a], ab, experiment.point, true))
 
 /** A refusal is an effect too. */
 function differs(

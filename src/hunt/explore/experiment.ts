@@ -35,7 +35,7 @@ interface Patience {
   readonly stages: readonly Stage[]
   /** Allows the whole repair timeout, instead of the operator's known period. */
   readonly isFinal?: boolean
-  /** Ends a wait. For the stages that have not waited, it gets those of the previous round. */
+  /** Ends a wait. For the stages still to come, it gets those of the previous round. */
   isEnough(at: Stages): boolean
 }
 
@@ -69,10 +69,8 @@ export class Experiment {
     const version = (stage: Stage, description: string): Version => ({
       description,
       object: stage.endsWith('a') ? this.a : this.b,
-      ...(patience?.stages.includes(stage) && {
-        patienceMs,
-        isEnough: (now: Snapshot) => patience.isEnough(Object.assign(latest, { [stage]: now })),
-      }),
+      patienceMs: patience?.stages.includes(stage) ? patienceMs : 0,
+      isEnough: (now) => patience?.isEnough(Object.assign(latest, { [stage]: now })) ?? true,
     })
     const forward = await this.trial([version('a', apply), version('ab', `${patch}: ${change}`), version('aba', undo)])
     const isDone = this.point.check === 'rollback' || baseline.crashOf(forward)
@@ -90,6 +88,8 @@ export class Experiment {
     if (trial.hasForcedRollback)
       this.notes.add("Hunt deleted pods that blocked a StatefulSet's rollback, which Kubernetes leaves to the user.")
     if (trial.isUnfinished) this.notes.add('Some pods were still starting or stopping at the time limit. Raise --timeout.')
+    if (trial.snapshots.some(({ connectionErrors }) => connectionErrors.length > 0))
+      this.notes.add("Where the operator logged failed connections, its resource's status was not compared: simulated pods do not answer.")
     return trial
   }
 

@@ -7,6 +7,7 @@ import type { NamespaceOptions } from '../../cluster/handle/options.js'
 import { Run } from '../run.js'
 import { type Testbed, untilIdle } from '../testbed.js'
 import type { Step } from '../workload.js'
+import { connectionErrorsOf } from './application.js'
 import { mergePatchOf } from './edits.js'
 import { hasPodInTransit, podsBlockingRollback } from './pods.js'
 import { isRejection, type Subject } from './subject.js'
@@ -24,8 +25,8 @@ export interface Snapshot {
   readonly objects: readonly KubeObject[]
   /** Whether the API server rejected a write of the operator as invalid since the previous version. */
   readonly hasInvalidWrite: boolean
-  /** The operator's last lines. */
-  readonly output: readonly string[]
+  /** In the operator's last lines of output, if pods are simulated. */
+  readonly connectionErrors: readonly string[]
 }
 
 export interface Trial {
@@ -52,7 +53,7 @@ const pollMs = 50
 const runSettleMs = 40
 
 export async function runTrial(testbed: Testbed, subject: Subject, settleMs: number, versions: readonly Version[]): Promise<Trial> {
-  const { observer, operator, clock } = testbed
+  const { observer, clock } = testbed
   const snapshots: Snapshot[] = []
   const result = {
     start: [] as readonly KubeObject[],
@@ -89,7 +90,7 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     result.isUnfinished ||= outcome.isUnfinished
     result.hasForcedRollback ||= outcome.hasForcedRollback
     const hasInvalidWrite = run.timeline.slice(offset).some(({ source, message }) => source === 'operator' && /: (400|422)$/.test(message))
-    return { objects: observer.objects(), hasInvalidWrite, output: [...operator.output] }
+    return { objects: observer.objects(), hasInvalidWrite, connectionErrors: connectionErrorsOf(testbed) }
   }
   const steps = versions.map(
     (version, i): Step => ({

@@ -45,12 +45,11 @@ async function checkUpdate(experiment: Experiment, first: Round, stage: Update):
   return needsApplication(experiment, stage) ?? failed(problem)
 }
 
-/** A simulated pod answers no request. */
 function needsApplication(experiment: Experiment, stage: Update): ExploreOutcome | undefined {
-  const { cluster, observer } = experiment.bench.testbed
+  const { observer } = experiment.bench.testbed
   const updated = experiment.rounds.at(-1)?.at[stage]
   const error = updated && newConnectionError([...experiment.created('a'), ...experiment.created('b')], updated)
-  if (!error || cluster.runtime.name !== 'sim') return undefined
+  if (!error) return undefined
   const line = observer.secrets.mask(error).trim().slice(0, 400)
   return notReached(`an update of ${experiment.name}`, `it may need real pods, because the operator logged: ${line}`)
 }
