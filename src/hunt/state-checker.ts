@@ -6,7 +6,7 @@ import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
 import { isRepairable, symptomsOf } from './symptoms.js'
 import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
-import type { Difference, Point } from './types.js'
+import type { Difference, Failure, Point } from './types.js'
 
 interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
   readonly signal: AbortSignal
@@ -14,6 +14,8 @@ interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
   /** Those of the earlier stages. */
   readonly states: readonly State[]
   readonly points: readonly Point[]
+  /** No repair undoes these. */
+  readonly failures: readonly Failure[]
   isFaultActive(): boolean
   needsCheckpoint(): boolean
 }
@@ -72,6 +74,7 @@ export class StateChecker {
   /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */
   async #awaitRepair(signal: AbortSignal): Promise<boolean> {
     const { clock, observer, settings } = this.#testbed
+    if (this.#run.failures.length > 0) return false
     const differences = this.compare()
     if (differences.length === 0 || this.#run.faultOffset === undefined || !differences.every(isRepairable)) return false
     const [symptoms, began, lastChange] = [symptomsOf(differences), clock.monotonic(), observer.lastChange]
