@@ -39,11 +39,9 @@ t.test('a hunt that runs out of time does not pass', { ...needsPython }, async (
   t.match(textReport(result), / (\d+) of \1 points untested.*inconclusive/s)
 })
 
-t.test('a pod that becomes ready only in the longer run is no finding', { ...needsPython }, async (t) => {
-  const containers = [
-    { name: 'main', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 5, periodSeconds: 1 } },
-  ]
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow' }, spec: { containers } }
+t.test('a pod that completes only in the longer run is no finding', { ...needsPython }, async (t) => {
+  const containers = [{ name: 'main', image: 'busybox', command: ['sleep', '5'] }]
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow' }, spec: { restartPolicy: 'Never', containers } }
   const plan = { name: 'long', duration: '8s', steps: [{ fault: { type: 'pause', actors: ['operator'] }, for: '1s' }] }
   const result = await hunt({ ...small, workload: [{ apply: [widget, pod] }], plan })
   t.equal(result.verdict, 'passed', textReport(result))

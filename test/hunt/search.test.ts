@@ -58,10 +58,9 @@ t.test('an interrupted hunt writes its reports and resumes', { ...needsPython },
 })
 
 t.test("a sample's workload waits for pods that are slow to become ready", { ...needsPython }, async (t) => {
-  const containers = [
-    { name: 'main', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 3, periodSeconds: 1 } },
-  ]
-  const sample = [{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow' }, spec: { containers } }, createApp().apply]
+  const containers = [{ name: 'main', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 } } }]
+  const metadata = { name: 'slow', annotations: { 'troupe.dev/start-seconds': '3' } }
+  const sample = [{ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } }, createApp().apply]
   const plan = { kind: 'HuntPlan', point: { fault: 'restart', change: 1 } }
   const { findings, varying } = await hunt({ ...base, workload: undefined, sample, command: app('new-password'), plan })
   t.ok(findings[0].timeline.find(({ source }) => source === 'fault').atMs >= 2_000, 'the restart comes after the first probe')
