@@ -66,6 +66,8 @@ export class Operator {
   readonly #host: OperatorHost
   readonly #senders = new WeakMap<ClientRequest, RunningProcess>()
   readonly #leaders = new WeakSet<RunningProcess>()
+  /** The watches that have been opened since a process last started. */
+  readonly #watched = new Set<string>()
   #awaited = new Set<string>()
   #awaitedSince = 0
   #listener: OperatorListener | undefined
@@ -178,6 +180,11 @@ export class Operator {
     return (this.#awaited.size > 0 || isElecting) && silentMs < Math.max(rewatchMsMin, this.#settings.recoveryMs)
   }
 
+  /** A client may start a cache only at its first read, and sleep until it is filled. So a new cache is a sign of work. */
+  get caches(): number {
+    return this.#watched.size
+  }
+
   isBusy(): boolean {
     return this.replicas.some(({ open, process }) => [...open].some(({ isStream }) => !isStream) || process?.isRunnable() === true)
   }
@@ -248,6 +255,7 @@ export class Operator {
     const child = await this.#host.start(replica.index, onOutput, signal)
     replica.process = child
     this.#starts++
+    this.#watched.clear()
     if (child.pid !== undefined && incarnation.isReady) actor.cast('started', { pid: child.pid, replica: replica.index })
     this.#listener?.onStart()
     return child
@@ -263,6 +271,7 @@ export class Operator {
     if (!replica.isConnected && !this.leader()) this.awaitWatches(this.startupWatches ?? [])
     replica.isConnected = true
     this.hasWatched ||= request.verb === 'watch'
+    if (request.verb === 'watch') this.#watched.add(request.label)
     if (request.isWrite) this.#lastWriter = replica
     if (request.isWrite && !this.#leaders.has(process)) this.standbyWrites.add(request.label)
     replica.open.add(request)

@@ -16,6 +16,8 @@ export interface State {
   /** See transientsOf(). */
   readonly transient?: readonly Creation[]
   readonly detour?: Detour
+  /** The operator has logged that it cannot reach the application in simulated pods. */
+  readonly missesApplication?: boolean
   /** The operator's updates so far. Absent if generated values may change. */
   readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
@@ -23,6 +25,7 @@ export interface State {
 const absent: Group = { count: 0, fields: new Map() }
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
 const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
+const isCustom = ({ apiVersion }: KubeObject): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
 
 export class Oracle {
@@ -63,6 +66,11 @@ export class Oracle {
     )
   }
 
+  /** Whether the operator cannot reach its application even without faults. */
+  get missesApplication(): boolean {
+    return this.#runs.some((states) => states.some((state) => state.missesApplication))
+  }
+
   compare(stage: number, state: State): Difference[] {
     const actual = this.#group(state.objects)
     return [
@@ -97,6 +105,8 @@ export class Oracle {
 
   #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>): Difference[] {
     const samples = this.#expected(stage, state)
+    // A pass that cannot reach the application may end before it writes the status, which then depends on a race.
+    const stale = state.missesApplication && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
       .filter((object) => actual.has(object) || !isOfCheck({ object }))
@@ -113,7 +123,7 @@ export class Oracle {
               id,
               alike.map((group) => group.fields),
               found.fields,
-            ).filter((field) => !isTraceOfUpdate(state.detour ?? {}, field))
+            ).filter((field) => !isTraceOfUpdate(state.detour ?? {}, field) && !(stale.includes(id) && field.path.startsWith('status.')))
         const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
         const deleted = found.count > 0 ? deletions(state, id) : 0
         const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)

@@ -8,7 +8,10 @@ import type { StateChecker } from './state-checker.js'
 import { symptomsOf } from './symptoms.js'
 import type { Step } from './workload.js'
 
-type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & { readonly checker: StateChecker }
+type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & {
+  readonly checker: StateChecker
+  readonly faultOffset: number | undefined
+}
 
 /** Returns the time that it took. Throws 'WorkloadFailed'. */
 export async function runStep(step: Step, run: StepRun, test: RunOptions['test'], stopped: AbortSignal): Promise<number> {
@@ -22,7 +25,7 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
   async function giveUp({ recoveryMs, stepMs, repairMs }: NonNullable<typeof test>): Promise<void> {
     await checker.untilIdle(() => recoveryMs + stepMs + 2 * run.settleMs, signal)
     overdueAt = clock.monotonic()
-    await sleep(clock, repairMs([...symptomsOf(checker.compare()), 'WorkloadFailed']), signal)
+    if (run.faultOffset !== undefined) await sleep(clock, repairMs([...symptomsOf(checker.compare()), 'WorkloadFailed']), signal)
     over.abort()
   }
   if (test && 'point' in test.plan) run.track(giveUp(test))

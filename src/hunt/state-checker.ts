@@ -1,5 +1,6 @@
 /** Waits until a run is at rest, gives the operator time to repair what is wrong, and compares the state with the oracle's. */
 import { sleep } from '../base/clock.js'
+import { connectionErrorsOf } from './connection-errors.js'
 import type { State } from './oracle.js'
 import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
 import type { RunLog } from './run-log.js'
@@ -19,6 +20,9 @@ interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
   isFaultActive(): boolean
   needsCheckpoint(): boolean
 }
+
+/** The operator's pass may go on after its last write. A change that came during it would be a fault of its own. */
+const passEndMs = 100
 
 export class StateChecker {
   /** The last state that was compared. */
@@ -138,7 +142,7 @@ export class StateChecker {
       this.#run.needsCheckpoint() ||
       (points.length > 0 && (this.#run.points.length > 1 || this.#run.faultOffset === undefined))
       ? settleMs
-      : 0
+      : passEndMs
   }
 
   recordDifferences(): void {
@@ -151,7 +155,7 @@ export class StateChecker {
   }
 
   state(): State {
-    const state = this.#run.state()
+    const state = { ...this.#run.state(), missesApplication: connectionErrorsOf(this.#testbed).length > 0 }
     return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
   }
 }

@@ -50,13 +50,13 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
   const { observer, operator, clock, settings } = testbed
   const began = clock.monotonic()
   await observer.catchUp()
-  let [seen, idleMs, longestMs] = [observer.lastChange, 0, 0]
+  let [seen, caches, idleMs, longestMs] = [observer.lastChange, operator.caches, 0, 0]
   let goalMs: number | undefined
   while (!isEnough()) {
     const stepMs = idleMs < longIdleMs ? tickMs : longTickMs
     await sleep(clock, stepMs, signal)
     const isLast = goalMs !== undefined && idleMs + stepMs >= goalMs
-    const hasChanged = (): boolean => seen !== observer.lastChange
+    const hasChanged = (): boolean => seen !== observer.lastChange || caches !== operator.caches
     let isBusy = hasChanged() || operator.isStarting() || operator.isBusy()
     if (!isBusy && (isLast || idleMs === drainAfterMs)) {
       await drainActors(testbed, hasChanged)
@@ -65,6 +65,7 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     if (hasChanged() || operator.isStarting()) {
       longestMs = Math.max(longestMs, idleMs)
       seen = observer.lastChange
+      caches = operator.caches
       idleMs = 0
       goalMs = undefined
     } else if (!isBusy) {

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { connectionErrorsOf } from '../../src/hunt/connection-errors.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { Oracle } from '../../src/hunt/oracle.js'
 
@@ -121,4 +122,23 @@ t.test('generated values', async (t) => {
   t.same(types(objects(7), [{ before: objects(6)[0], after: objects(7)[0] }]), ['regenerated Secret a'])
   t.same(types(objects(7, 8), []), ['inconsistent Thing a'])
   t.same(types(objects(7, 8), undefined), [], 'after drift, they are excused')
+})
+
+t.test('a status is excused only while the operator misses its application, as it does without faults', async (t) => {
+  const state = (ready, missesApplication) => ({
+    objects: [{ ...thing({ ready }), spec: { size: ready } }, job({ ready })],
+    deleted: [],
+    missesApplication,
+  })
+  const differing = (inReference, inRun) =>
+    new Oracle([[state(1, inReference)]], createFieldReader([]))
+      .compare(0, state(2, inRun))
+      .flatMap(({ object, fields }) => fields.map(({ path }) => `${object} ${path}`))
+  t.same(differing(true, true), ['Job a status.ready', 'Thing a spec.size'])
+  for (const paths of [differing(false, true), differing(true, false)]) t.ok(paths.includes('Thing a status.ready'))
+
+  const output = ['dial tcp 10.96.0.7:80: i/o timeout', 'dial tcp: lookup telemetry.example.com: no such host', 'connected to 10.96.0.7']
+  const errors = (name) =>
+    connectionErrorsOf({ cluster: { runtime: { name } }, operator: { output }, observer: { objects: () => [service('10.96.0.7')] } })
+  t.same([errors('sim'), errors('oci')], [output.slice(0, 1), []])
 })

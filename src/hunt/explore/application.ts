@@ -1,18 +1,11 @@
 /** What depends on the application in the pods, which API objects do not show. */
 import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import { isSame } from '../../chaos/invariants/kubernetes/same.js'
-import type { Testbed } from '../testbed.js'
 import { ofKind } from './pods.js'
 import type { Snapshot } from './trial.js'
 
-const unreachable =
-  /\bdial (tcp|udp)|no such host|connection refused|(failed to|could not|cannot|unable to) connect|ECONNREFUSED|ENOTFOUND|UnknownHost/i
 /** Times, addresses and request ids differ between repeats of a message. */
 const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
-
-/** A simulated pod answers no request. With real pods, a failed connection excuses nothing. */
-export const connectionErrorsOf = ({ cluster, operator }: Testbed): string[] =>
-  cluster.runtime.name === 'sim' ? operator.output.filter((line) => unreachable.test(line)) : []
 
 /** A failed connection that the operator logged for an update, and for no creation. */
 export function newConnectionError(created: readonly Snapshot[], updated: Snapshot): string | undefined {

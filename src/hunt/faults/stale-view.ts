@@ -109,7 +109,7 @@ function inject(point: StalePoint, run: RunControl): Injector {
     isStale = true
     run.detour('rollback')
     await run.testbed.operator.crash('killed to restart with a stale view')
-    await untilReconciled(run)
+    await untilStaleWorkIsDone(run, run.testbed.settings.settleMs)
     if ((await heal()) > 0) hidden = view.hidden
     isStale = false
     run.acted('The view caught up')
@@ -127,17 +127,6 @@ function inject(point: StalePoint, run: RunControl): Injector {
     async afterWorkload() {
       if (point.through === undefined) await restart()
     },
-  }
-}
-
-/** A client may start a cache only at its first read, and sleep until it is filled. Several such pauses look like an idle operator. */
-async function untilReconciled(run: RunControl): Promise<void> {
-  const { operator, settings } = run.testbed
-  const watched = new Set<string>()
-  for (let known = -1; known < watched.size; ) {
-    known = watched.size
-    await untilStaleWorkIsDone(run, settings.settleMs)
-    for (const label of operator.watches()) watched.add(label)
   }
 }
 

@@ -92,6 +92,7 @@ export class Search {
       broken: [...broken.values()].map((text) => testbed.observer.secrets.mask(text)),
       kinds: oracle.kinds(),
       varying: varying.length,
+      missesApplication: oracle.missesApplication,
     })
     const deployed = settings.chart ?? settings.deployment
     const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? began)

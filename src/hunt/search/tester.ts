@@ -78,8 +78,8 @@ export class Tester {
       if (!this.#hasActed(first)) {
         if (symptoms.length === 0) continue
         if (tested.outcome === 'not-reached') tested = { outcome: 'not-reached', symptoms }
-        if (first.start) this.#distrust(first.start.change)
-        else await this.#runner.learnAgain(first.compared)
+        if (first.start && first.changes.length < first.start.change) this.#distrust(first.start.change)
+        else if (!first.start) await this.#runner.learnAgain(first.compared)
         continue
       }
       const result = symptoms.length === 0 ? outcomeByEffects(first) : (this.#join(first, symptoms) ?? (await this.#confirm(first)))

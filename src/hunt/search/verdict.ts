@@ -28,6 +28,8 @@ export interface HuntFacts {
   readonly kinds: readonly string[]
   /** The number of values that vary without faults. */
   readonly varying: number
+  /** See Oracle.missesApplication. */
+  readonly missesApplication: boolean
 }
 
 /** `reasons` are the required obligations that are unmet, also in a hunt that failed. */
@@ -130,7 +132,7 @@ function ofEffects(settings: Settings, { points, derived }: HuntFacts): Obligati
   })
 }
 
-function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying }: HuntFacts): string[] {
+function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying, missesApplication }: HuntFacts): string[] {
   const inherited = points.filter(({ outcome, fault, effects }) => outcome === 'passed' && fault !== 'explore' && !effects).length
   const short = points.filter(({ isShort }) => isShort).length
   return [
@@ -143,6 +145,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
     settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
     ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
+    ...(missesApplication ? ['the status of custom resources while the operator logs failed connections to those pods'] : []),
     ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
     ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
   ]

@@ -68,7 +68,7 @@ def sync_config(gadget, name, spec):
         labels = {**old["metadata"].get("labels", {}), **labels}
     is_new_level = old and old["data"]["logLevel"] != data["logLevel"]
     if "calls-application" in BUGS:
-        print(time.time(), "cannot", "set the log level:" if is_new_level else "read metrics:", "connection refused", flush=True)
+        print(time.time(), "cannot", "set the log level:" if is_new_level else "read metrics:", "dial tcp demo.default.svc:80: connection refused", flush=True)
     if is_new_level and ("create-only" in BUGS or ("on-timer" in BUGS and not is_due(gadget))):
         data["logLevel"] = old["data"]["logLevel"]
     refusal = "the zone cannot be changed" if old and old["data"]["zone"] != data["zone"] else None
