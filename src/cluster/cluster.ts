@@ -40,8 +40,8 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
 }
 
 /**
- * A temporary cluster for many short runs. Its simulated pods skip their waits, its store does not sync, and its controllers share a thread
- * and keep running between runs. Not public.
+ * A temporary cluster for many short runs. Its simulated pods skip their waits, its store does not sync, and its controllers keep
+ * running between runs. Not public.
  */
 export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolean): Promise<Cluster> {
   return startOnBestRuntime({ spares: 0, ...options }, { isForHunt: true, skipsMinReady }, () => {})

@@ -314,7 +314,7 @@ function adminBinding(user: string): object {
   }
 }
 
-/** The actor restarts in every run and crash. On the controllers' thread, that needs neither a new thread nor a new compilation. */
+/** The actor restarts in every run and crash. On the scheduler's thread, that needs neither a new thread nor a new compilation. */
 function supervisorSpec({ command, cluster }: Settings): SupervisorSpec {
   const shared = cluster?.sharedThreads === undefined && { placement: { type: 'shared', thread: controlPlaneThread } as const }
   const start = { role: 'external', name: operatorName, entry: 'external', config: { command }, ...shared }

@@ -35,7 +35,7 @@ export function withPlacement(
     throw new CodedError('InvalidOption', message, { details: { option: 'sharedThreads' } })
   }
   const isLarge = nodes.length > isolatedNodesMax && sharedThreads?.length !== 0
-  const shared = [...(sharedThreads ?? (isForHunt ? ['controller', 'scheduler'] : [])), ...(isLarge ? nodeRoles : [])]
+  const shared = [...(sharedThreads ?? (isForHunt ? ['scheduler'] : [])), ...(isLarge ? nodeRoles : [])]
   let nodeActors = 0
   return mapWorkers(tree, (given) => {
     const { start } = given
