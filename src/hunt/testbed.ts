@@ -40,6 +40,8 @@ const longTickMs = 100
 const drainAfterMs = 100
 /** An operator that polls keeps the actors at work for ever. */
 const drainRoundsMax = 8
+/** Jobs compete for the CPUs, so an operator that mostly waits for one gets more time. */
+const starvedTimeoutsMax = 3
 
 /**
  * Waits until no compared field has changed for `neededMs()`, which is evaluated again after each change. Time counts only while the
@@ -75,7 +77,8 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
       continue
     }
     // A repair on a timer may come after a pause that is longer than the timeout.
-    if (clock.monotonic() - began > settings.timeoutMs + 2 * Math.max(idleMs, longestMs)) throw notSettled(testbed, began)
+    const timeouts = (clock.monotonic() - began - 2 * Math.max(idleMs, longestMs)) / settings.timeoutMs
+    if (timeouts > 1 && (timeouts > starvedTimeoutsMax || !operator.isStarved())) throw notSettled(testbed, began)
   }
   return longestMs
 }

@@ -10,6 +10,7 @@ import { RepairTimer } from './repair-timer.js'
 
 /** The first runs wait longer, to discover an operator that pauses between its writes. */
 const firstRunFactor = 4
+export const referenceRuns = 3
 const pauseMargin = 1.5
 /** Each failure adds a reference until there are this many, since a few runs can agree on a random choice. */
 const referencesEnough = 6
@@ -62,8 +63,9 @@ export class Baseline {
   }
 
   add(run: Run, lingered?: Moment): void {
-    // After a long stay, a pause is more likely a timer's than part of the work.
-    for (const [stage, ms] of lingered ? [] : run.checker.pausesMs) this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
+    // A longer settle time would catch longer pauses of a timer or back-off, and grow with each reference.
+    for (const [stage, ms] of this.references.length < referenceRuns ? run.checker.pausesMs : [])
+      this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
     if (lingered && !this.hasLingered(lingered)) this.#lingeredMs.set(lingered.stage, lingered.afterMs)
     this.references.push(run)
     this.addVarying([])

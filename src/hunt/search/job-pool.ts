@@ -4,10 +4,10 @@ import { messageOf } from '../../base/errors.js'
 import type { Settings } from '../options.js'
 import type { Machine } from '../ports.js'
 import type { Testbed } from '../testbed.js'
-import { Baseline } from './baseline.js'
+import { Baseline, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import { jobsFor, reasonForOneJob } from './job-count.js'
-import { needForNetwork, type Runners, recordFirst, referenceRuns, type Trial, tryIsolation, trySharing } from './job-trial.js'
+import { needForNetwork, type Runners, recordFirst, type Trial, tryIsolation, trySharing } from './job-trial.js'
 
 export interface PoolOptions {
   readonly settings: Settings

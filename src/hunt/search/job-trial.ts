@@ -8,10 +8,10 @@ import { Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
 import { symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
+import { referenceRuns } from './baseline.js'
 import { findCallback } from './job-count.js'
 import { isReferenceFailure, type Runner } from './runner.js'
 
-export const referenceRuns = 3
 /** A failure can be the machine's, and a random value can disagree by chance. */
 const attemptsMax = { failure: 2, disagreement: 3 }
 const pollMs = 20

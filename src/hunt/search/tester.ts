@@ -78,6 +78,7 @@ export class Tester {
       if (!this.#hasActed(first)) {
         if (symptoms.length === 0) continue
         if (tested.outcome === 'not-reached') tested = { outcome: 'not-reached', symptoms }
+        if (first.doubt) continue
         if (first.start && first.changes.length < first.start.change) this.#distrust(first.start.change)
         else if (!first.start) await this.#runner.learnAgain(first.compared)
         continue
