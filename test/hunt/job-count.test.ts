@@ -4,8 +4,8 @@ import { findCallback, jobsFor, reasonForOneJob } from '../../src/hunt/search/jo
 
 t.test('cores and memory bound the jobs', async (t) => {
   const jobs = (cores, gibibytes, settings = {}) => jobsFor({ cores, freeBytes: gibibytes * 2 ** 30 }, settings)
-  t.same([jobs(2, 16), jobs(64, 256), jobs(0.2, 16), jobs(8, 2), jobs(8, -1)], [6, 8, 1, 3, 1])
-  t.same([jobs(8, 4, { cluster: { nodes: 100 } }), jobs(8, 4, { replicas: 5 })], [1, 3])
+  t.same([jobs(2, 16), jobs(64, 256), jobs(0.2, 16), jobs(8, 2), jobs(8, -1)], [6, 8, 1, 5, 1])
+  t.same([jobs(8, 4, { cluster: { nodes: 100 } }), jobs(8, 4, { replicas: 5 })], [1, 4])
 })
 
 t.test('what jobs could share by accident means one job', async (t) => {

@@ -9,7 +9,7 @@ import { hunt, textReport } from '../../src/entry/hunt.js'
 import { readMachine } from '../../src/hunt/drivers/machine.js'
 import { jobsFor } from '../../src/hunt/search/job-count.js'
 import { findTool } from '../../src/kernel/drivers/host-tools.js'
-import { base, interpreter, needsPython, python, widget } from './fixtures.js'
+import { base, interpreter, needsPython, operators, python, widget } from './fixtures.js'
 
 t.setTimeout(900_000)
 const canIsolate = findTool('ip') && spawnSync('unshare', [process.getuid?.() === 0 ? '-nm' : '-Urnm', 'true']).status === 0
@@ -43,6 +43,15 @@ assert os.getuid() == ${process.getuid()} and len("{job}") == 5 and os.path.exis
 t.test('a port that is taken on the machine is free in every job, also in one that opens later', { ...needs }, async (t) => {
   const options = { jobs: 4, faults: ['lost-response', 'crash-after'] }
   t.match(await huntWith(t, `metrics = socket.create_server(${(await listen(t)).address})`, options), { jobs: 4, notes: /port was in use/ })
+})
+
+t.test('replicas with one fixed port each get a loopback', { ...needs }, async (t) => {
+  const { server, address } = await listen(t)
+  server.close()
+  const prelude = `metrics = socket.create_server(${address})
+import sys; sys.argv.append("none")
+source = open(${JSON.stringify(join(operators, '../leader-operator.py'))}).read()`
+  t.match(await huntWith(t, prelude, { jobs: 1, replicas: 2, inCluster: true, faults: ['hand-over'] }), { notes: /port was in use/ })
 })
 
 t.test('an operator that calls a mock keeps the network, even if it ignores errors', { ...needsRoom }, async (t) => {

@@ -9,7 +9,7 @@ import type { Testbed } from '../testbed.js'
 const jobsPerCore = 3
 /** All gateways and oracles share one thread. */
 const jobsMax = 8
-const mebibytes = { cluster: 450, node: 30, replica: 120 }
+const mebibytes = { cluster: 250, node: 30, replica: 120 }
 /** These name a port or a file, which two clusters cannot share. */
 const exclusiveOptions = ['port', 'etcdPort', 'advertiseAddress', 'kubeconfig', 'backup', 'federation'] as const
 
