@@ -20,6 +20,7 @@ export interface Step {
 
 /** Of a workload that is made from a sample. */
 interface Generated {
+  readonly object: Unstructured
   readonly changes: readonly SampleChange[]
   /** The API server's reasons, by the step's description. Runs add to it. */
   readonly rejections: ReadonlyMap<string, string>

@@ -1,5 +1,6 @@
 /** The workload that --sample makes, and replaying it. No operator runs here. */
 import t from 'tap'
+import { endsAtRefusal } from '../../src/hunt/explore/refused-changes.js'
 import { withSampleChanges } from '../../src/hunt/explore/sample-result.js'
 import { sampleWorkload } from '../../src/hunt/explore/sample-workload.js'
 import { readPlan } from '../../src/hunt/search/plans.js'
@@ -83,6 +84,17 @@ t.test('a rejected way back is noted, and the workload goes on', async (t) => {
   }
   t.same(sizes, [1, 2, 2, undefined, 1])
   t.match(resultOf(workload, []).notes, [/set spec.size to 1" was rejected.*self >= oldSelf/])
+})
+
+t.test('no fault defers another change until one that the operator refuses', async (t) => {
+  const workload = await sampleWorkload(app, cluster)
+  const states = Array.from({ length: 11 }, (_, change) => ({
+    objects: [{ ...app.objects[0], status: { phase: [3, 8].includes(change) ? 'Refused' : 'Ready' } }],
+  }))
+  const dropped = (fault, span, of = workload) =>
+    [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((change) => endsAtRefusal(of, states, { fault, change, through: change + span }))
+  t.same([dropped('missed-event', 1), dropped('early-change', 0), dropped('missed-event', 0)], [[2], [2], []])
+  t.same(dropped('missed-event', 1, { steps: workload.steps }), [], "a user's own workload keeps its points")
 })
 
 t.test('plans and results replay their own changes', async (t) => {

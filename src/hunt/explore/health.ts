@@ -17,11 +17,11 @@ const isSubject = (subject: Unstructured, { kind, metadata }: Pick<KubeObject, '
 
 export const isRefusal = (text: string): boolean => refusalWords.test(wordsOf(text).replace(negation, '')) && !transient.test(text)
 
-const statusOf = (subject: Unstructured, { objects }: Snapshot): unknown =>
+const statusOf = (subject: Unstructured, { objects }: Pick<Snapshot, 'objects'>): unknown =>
   (objects.find((one) => isSubject(subject, one)) as Unstructured | undefined)?.status
 
 /** The problems that the operator reports in the object's status and events. */
-export function complaints(subject: Unstructured, snapshot: Snapshot): string[] {
+export function complaints(subject: Unstructured, snapshot: Pick<Snapshot, 'objects'>): string[] {
   const events = (snapshot.objects as Unstructured[]).filter(
     ({ kind, involvedObject: about }) => kind === 'Event' && about && isSubject(subject, { kind: about.kind, metadata: about }),
   )

@@ -29,7 +29,7 @@ export async function sampleWorkload(
   }
   const patches = changes.map((edit, i) => patchStep(subject, edited(object, changes.slice(0, i)), edit, rejections))
   const remove: Step = { description: `delete ${ref}`, names: [object.metadata.name], run: (one, options) => one.delete(object, options) }
-  return { steps: [create, ...patches, remove, { ...create }], waitsForPods: true, generated: { changes, rejections } }
+  return { steps: [create, ...patches, remove, { ...create }], waitsForPods: true, generated: { object, changes, rejections } }
 }
 
 /** A dry run shows neither the operator's webhooks nor rules for updates. A rejection in some runs only still shows, as another spec. */

@@ -1,6 +1,7 @@
 /** One cluster of a hunt. */
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { Explorer } from '../explore/explorer.js'
+import { endsAtRefusal } from '../explore/refused-changes.js'
 import type { Sample } from '../explore/sample.js'
 import { candidatesOf } from '../faults/catalog.js'
 import type { Testbed } from '../testbed.js'
@@ -38,7 +39,8 @@ export class Job {
     const { references, oracle } = baseline
     const { faults, random, seed, explore } = testbed.settings
     const [first, ...others] = references
-    const candidates = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: oracle.varying, note }) : []
+    const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: oracle.varying, note }) : []
+    const candidates = all.filter(({ point }) => !endsAtRefusal(testbed.workload, first?.states ?? [], point))
     const withFaults = random ? randomPlans(candidates, random, seed) : candidates.map((one) => planOfAll([one]))
     if (random) note(`${withFaults.length} random runs from ${candidates.length} points, with seed ${seed}.`)
     const { plans = [], notes = [] } = explore ? await this.#explore.plans() : {}
