@@ -68,10 +68,16 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const clock = createSystemClock()
   const began = clock.monotonic()
   const secrets = new SecretValues()
+  let manifests: ReturnType<typeof readManifests> | undefined
   const pool = new JobPool({
     settings,
     machine: readMachine(),
-    openTestbed: (job) => openWithWorkload(settingsOfJob(settings, job), { ...inputs, earlier }, clock, secrets),
+    async openTestbed(job) {
+      // The first cluster reports errors by file. The others share one parse, which takes seconds for large CRDs.
+      if (job > 1) manifests ??= readManifests(settings.manifests ?? [])
+      const own = { ...settingsOfJob(settings, job), ...(manifests && { manifests: await manifests }) }
+      return openWithWorkload(own, { ...inputs, earlier }, clock, secrets)
+    },
     createJob: (testbed, baseline) => new Job(testbed, baseline, inputs.sample),
   })
   const search = new Search(pool, { settings, clock, began, fingerprint, only: inputs.only, earlier, accepted, choices })

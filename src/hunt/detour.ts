@@ -4,7 +4,6 @@ import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { editedPaths, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
-import type { State } from './oracle.js'
 import type { Recording } from './recording.js'
 import type { Difference } from './types.js'
 
@@ -45,8 +44,10 @@ function claimsOf(object: KubeObject): string[] {
   )
 }
 
+type Objects = { readonly objects: readonly KubeObject[]; readonly deleted: readonly KubeObject[]; readonly detour?: Detour }
+
 /** The claims and volumes that `reference` retains from pods which the `actual` run never had. */
-export function leftoversOf(reference: State, actual: State): KubeObject[] {
+export function leftoversOf(reference: Objects, actual: Objects): KubeObject[] {
   const deleted = actual.detour?.deletedSinceSkip
   if (!deleted) return []
   const needed = new Set([...reference.objects.flatMap(claimsOf), ...actual.objects.map(describeObject), ...deleted])

@@ -4,6 +4,7 @@ import { groupKindOf } from '../chaos/invariants/cluster-state.js'
 import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-values.js'
 import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
 import { matchesGlob } from '../kernel/faults.js'
+import { digestOf } from './digest.js'
 import { isRecord } from './options.js'
 
 /** Dotted path to JSON text. */
@@ -107,7 +108,9 @@ function flatten(object: KubeObject, ignored: readonly string[], exact: boolean)
   const isMasked = maskFor(ignored)
   function visit(value: unknown, path: string): void {
     if (value === null || value === undefined || isMasked(path)) return
-    if (typeof value === 'object')
+    // A CRD's schema can have more fields than all other objects together.
+    if (path.endsWith('.schema.openAPIV3Schema')) fields.set(path, `"<digest ${digestOf(value)}>"`)
+    else if (typeof value === 'object')
       for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
     else if (exact) fields.set(path, JSON.stringify(value))
     else if (path.endsWith('.observedGeneration')) fields.set(path, value === object.metadata.generation ? '"<current>"' : '"<outdated>"')

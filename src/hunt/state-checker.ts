@@ -138,11 +138,10 @@ export class StateChecker {
     if (differences.length > 0) return settleMs + (differences.some(isRepairable) ? test.recoveryMs : 0)
     const points = this.#run.points.filter(({ change }) => change === this.#run.changes.length)
     if (this.#run.faultOffset === undefined && points.some((point) => 'request' in point)) return test.dueMs
-    return this.isRecovering ||
-      this.#run.needsCheckpoint() ||
-      (points.length > 0 && (this.#run.points.length > 1 || this.#run.faultOffset === undefined))
-      ? settleMs
-      : passEndMs
+    // A fault begins at rest, so that a whole run and one from a checkpoint are alike.
+    const isNear = points.length > 0 || this.#run.points.some(({ change }) => change === this.#run.changes.length + 1)
+    const isPending = this.#run.points.length > 1 || this.#run.faultOffset === undefined
+    return this.isRecovering || this.#run.needsCheckpoint() || (isNear && isPending) ? settleMs : passEndMs
   }
 
   recordDifferences(): void {

@@ -30,5 +30,12 @@ t.test('a finding is accepted, and then fixed', { ...needsPython }, async (t) =>
     [[id, 'Known', undefined]],
   )
   t.match(read('hunt.xml'), 'failures="0" errors="0"')
+
+  // An earlier result with one open point gives a partial hunt that does not depend on the machine's speed.
+  const saved = JSON.parse(read('hunt-results/hunt-result.json'))
+  saved.points.find(({ outcome }) => outcome === 'passed').outcome = 'skipped'
+  writeFileSync(join(dir, 'hunt-results/hunt-result.json'), JSON.stringify(saved))
+  const partial = await sh(`${command('--jobs 1 --workload steps.yaml --resume --budget 1ms')} half-created`)
+  t.match(partial.stdout, /Checked: 2 of 3 points \(66%\).*passed: 0 findings and 1 accepted/s)
   t.match((await sh(command('--jobs 1 --workload steps.yaml'))).stdout, `Stale entry: ${id}`)
 })

@@ -142,3 +142,13 @@ t.test('a status is excused only while the operator misses its application, as i
     connectionErrorsOf({ cluster: { runtime: { name } }, operator: { output }, observer: { objects: () => [service('10.96.0.7')] } })
   t.same([errors('sim'), errors('oci')], [output.slice(0, 1), []])
 })
+
+t.test("a CRD's schema is compared as one field", async (t) => {
+  const state = (type) => {
+    const versions = [{ schema: { openAPIV3Schema: { properties: { size: { type } } } } }]
+    return { objects: [{ ...builtin('CustomResourceDefinition', 'a'), spec: { versions } }], deleted: [] }
+  }
+  const oracle = new Oracle([[state('string')]], createFieldReader([]))
+  const paths = (type) => oracle.compare(0, state(type)).flatMap(({ fields }) => fields.map(({ path }) => path))
+  t.same([paths('string'), paths('integer')], [[], ['spec.versions.0.schema.openAPIV3Schema']])
+})

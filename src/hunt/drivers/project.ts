@@ -39,7 +39,8 @@ async function readProject(root: string, crdFolder: string): Promise<Project> {
     return []
   }
   const sampleFolder = join(root, 'config/samples')
-  const resources = (await resourcesOf(join(root, 'PROJECT')).catch(skip)).filter(isRecord)
+  const listed: unknown[] = await resourcesOf(join(root, 'PROJECT')).catch(skip)
+  const resources = listed.filter(isRecord)
   const definitions = await readManifests(filesIn(crdFolder, false).filter(isManifest))
   const managerFiles = filesIn(join(root, 'config/manager'), false).filter((path) => /^(manager|deployment)\./.test(basename(path)))
   return {

@@ -7,7 +7,7 @@ import type { StoredEvent } from '../observer.js'
 import type { Learned } from './fault.js'
 
 /** Values are JSON text, and '' for an absent field. */
-export interface Edit {
+interface Edit {
   readonly path: string
   readonly before: string
   readonly after: string

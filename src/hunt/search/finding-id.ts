@@ -1,7 +1,9 @@
 /** A finding's id: the class of its fault and a digest of its symptoms. Users keep ids in files, so the same input must keep its id. */
+
+import { digestOf } from '../digest.js'
 import { orderKey } from '../fields.js'
 import type { PointKind } from '../types.js'
-import { type AnyPlan, digestOf, isExplorePlan, titleOf } from './plans.js'
+import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
 
 /** One bug usually shows under all faults of a class. Any other fault is a class of its own. */
 const classes: Readonly<Record<string, readonly PointKind[]>> = {

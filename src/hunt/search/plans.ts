@@ -1,9 +1,9 @@
 /** Plans as data: their ids, the workload that they run, and reading them from a file. */
 import { CodedError } from '../../base/errors.js'
-import { createRandom } from '../../base/random.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
+import { digestOf } from '../digest.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { faults } from '../faults/catalog.js'
 import { isAtLeast } from '../faults/fault.js'
@@ -23,10 +23,6 @@ export type AnyPlan = FaultPlan | ExplorePlan
 export type Title = Required<Pick<PointResult, 'id' | 'fault' | 'description'>>
 
 export const isExplorePlan = (plan: AnyPlan): plan is ExplorePlan => 'point' in plan && plan.point.fault === 'explore'
-
-/** Twelve hexadecimal digits that depend only on the value. */
-export const digestOf = (value: unknown): string =>
-  [...createRandom(JSON.stringify(value)).bytes(6)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
 
 export function titleOf(plan: AnyPlan): Title {
   if (!('point' in plan)) return { id: digestOf(plan), fault: 'plan', description: `Chaos plan "${plan.name}"` }

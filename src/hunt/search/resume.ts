@@ -1,9 +1,9 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
 import { CodedError } from '../../base/errors.js'
+import { digestOf } from '../digest.js'
 import { sampleChangesProblem } from '../explore/point.js'
 import { isRecord, namedFaults, type Settings } from '../options.js'
 import type { HuntResult, ReportedResult } from '../types.js'
-import { digestOf } from './plans.js'
 
 /** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */
 const free: readonly (keyof Settings)[] = [

@@ -1,8 +1,9 @@
 /** Decides which points get a short run: from a checkpoint before the faulted change, until that change has converged. */
+
+import type { Plan } from '../../chaos/plan/plan.js'
 import type { Recording } from '../recording.js'
 import type { Testbed } from '../testbed.js'
-import type { HuntFault } from '../types.js'
-import type { FaultPlan } from './plans.js'
+import type { HuntFault, HuntPlan } from '../types.js'
 
 /** These test what the operator keeps in memory from one change to the next. */
 const memoryFaults: readonly HuntFault[] = ['restart', 'hand-over', 'deposed-leader']
@@ -13,7 +14,7 @@ export function allowsShortRuns({ settings, workload, cluster }: Testbed): boole
   return !wholeRuns && !check && !reset && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
 }
 
-export function needsWholeRun(plan: FaultPlan, references: readonly Recording[]): boolean {
+export function needsWholeRun(plan: HuntPlan | Plan, references: readonly Recording[]): boolean {
   if (!('point' in plan)) return true
   const { point } = plan
   if (point.change === 0 || memoryFaults.includes(point.fault)) return true
