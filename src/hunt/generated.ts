@@ -66,13 +66,13 @@ export class GeneratedValues {
     )
   }
 
-  /** The values that the operator replaced, although it never does without faults. */
-  regenerated(updates: readonly IdentifiedUpdate[]): Difference[] {
+  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones. */
+  regenerated(updates: readonly IdentifiedUpdate[], assigned: ReadonlySet<string | undefined>): Difference[] {
     const found = new Map<string, Difference>()
     for (const update of updates) {
       const { id, before, after } = update
       const fields = this.#replaced(update)
-        .filter((path) => !this.#renewed.has(nameOf({ id, path })))
+        .filter((path) => !this.#renewed.has(nameOf({ id, path })) && !assigned.has(after.get(path)))
         .map((path) => ({ path, expected: before.get(path) ?? '', actual: after.get(path) ?? '' }))
       if (fields.length > 0) found.set(id, { object: id, type: 'regenerated', fields })
     }

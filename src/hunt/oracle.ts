@@ -1,6 +1,7 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type Detour, isTraceOfUpdate, leftoversOf } from './detour.js'
 import type { FieldReader, Fields } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
@@ -76,7 +77,7 @@ export class Oracle {
     return [
       ...this.#compareGroups(stage, state, actual),
       ...this.#transients(stage, state),
-      ...this.#generated.regenerated(this.#updates(state)),
+      ...this.#generated.regenerated(this.#updates(state), assignedValues(state)),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
     ]
   }
@@ -188,6 +189,14 @@ export class Oracle {
     const anonymous = withName(object, '*')
     return object.metadata.generateName || this.#randomNames.has(anonymous) ? anonymous : id
   }
+}
+
+/** The names and addresses that Kubernetes has given to pods and Services, as JSON text. */
+function assignedValues({ objects, deleted }: State): Set<string> {
+  const values = ([...objects, ...deleted] as Unstructured[]).flatMap(({ kind, metadata, spec, status }) =>
+    kind === 'Pod' ? [metadata.name, status?.podIP] : kind === 'Service' ? [spec?.clusterIP] : [],
+  )
+  return new Set(values.filter(Boolean).map((value) => JSON.stringify(value)))
 }
 
 function isSameGroup({ count, fields }: Group, other: Group = absent): boolean {

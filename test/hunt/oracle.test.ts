@@ -152,3 +152,11 @@ t.test("a CRD's schema is compared as one field", async (t) => {
   const paths = (type) => oracle.compare(0, state(type)).flatMap(({ fields }) => fields.map(({ path }) => path))
   t.same([paths('string'), paths('integer')], [[], ['spec.versions.0.schema.openAPIV3Schema']])
 })
+
+t.test("a pod's new name in a status is not a regenerated value", async (t) => {
+  const state = (head, updates) => ({ objects: [thing({ head }), builtin('Pod', 'head-new')], deleted: [], updates })
+  const oracle = new Oracle([[state('x', [])], [state('y', [])]], createFieldReader([]))
+  const types = (head) =>
+    oracle.compare(0, state(head, [{ before: thing({ head: 'old' }), after: thing({ head }) }])).map(({ type }) => type)
+  t.same([types('head-new'), types('invented')], [[], ['regenerated']])
+})

@@ -58,6 +58,8 @@ export class JobPool {
       onRun(baseline.references.length)
       baseline.add(await recordFirst(this.jobs[0].runner))
     }
+    // New clusters agree on what they count up, such as pod addresses. Only a second run on one of them shows that it varies.
+    if (new Set(baseline.references.map((run) => run.testbed)).size === baseline.references.length) await this.jobs[0].runner.learnAgain()
     if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
   }
 

@@ -211,7 +211,8 @@ export class Search {
     const { clock, began, settings } = this.#options
     const now = clock.monotonic()
     const hasRate = this.#tested > 0 && this.#testingEnded === undefined
-    const byRate = hasRate ? ((now - (this.#testingBegan ?? now)) / this.#tested) * (this.#total - this.#tested) : Number.POSITIVE_INFINITY
+    const done = this.#tested + this.#running.size / 2
+    const byRate = hasRate ? ((now - (this.#testingBegan ?? now)) / done) * (this.#total - done) : Number.POSITIVE_INFINITY
     return Math.max(0, Math.round(Math.min(byRate, began + settings.budgetMs - now)))
   }
 }

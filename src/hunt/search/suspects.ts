@@ -1,4 +1,5 @@
 /** Confirming symptoms can take minutes. One point does it, and other points with the same symptoms wait for its result without a job. */
+import { findingId } from './finding-id.js'
 import type { AnyPlan } from './plans.js'
 
 export interface Waiting {
@@ -11,23 +12,22 @@ interface Claim {
   readonly waiting: Waiting[]
 }
 
-const keyOf = (symptoms: readonly string[]): string => JSON.stringify(symptoms)
-
 export class Suspects {
   readonly #claims = new Map<string, Claim>()
   readonly #haveWaited = new Set<AnyPlan>()
 
   /** False if another point is confirming these symptoms. A point waits only once. */
   claim(plan: AnyPlan, symptoms: readonly string[]): boolean {
-    const claim = this.#claims.get(keyOf(symptoms)) ?? { owner: plan, waiting: [] }
-    this.#claims.set(keyOf(symptoms), claim)
+    const id = findingId(plan, symptoms)
+    const claim = this.#claims.get(id) ?? { owner: plan, waiting: [] }
+    this.#claims.set(id, claim)
     return claim.owner === plan || this.#haveWaited.has(plan)
   }
 
   /** False if there is nothing to wait for, because the other point has ended. */
   wait(waiting: Waiting): boolean {
     this.#haveWaited.add(waiting.plan)
-    return this.#claims.get(keyOf(waiting.symptoms))?.waiting.push(waiting) !== undefined
+    return this.#claims.get(findingId(waiting.plan, waiting.symptoms))?.waiting.push(waiting) !== undefined
   }
 
   /** Ends the claims of a point, and returns the points that waited for it. */

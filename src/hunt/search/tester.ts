@@ -78,9 +78,7 @@ export class Tester {
       if (!this.#hasActed(first)) {
         if (symptoms.length === 0) continue
         if (tested.outcome === 'not-reached') tested = { outcome: 'not-reached', symptoms }
-        if (first.doubt) continue
-        if (first.start && first.changes.length < first.start.change) this.#distrust(first.start.change)
-        else if (!first.start) await this.#runner.learnAgain(first.compared)
+        if (!first.doubt) await this.#learnFromEarlyFailure(first)
         continue
       }
       const result = symptoms.length === 0 ? outcomeByEffects(first) : (this.#join(first, symptoms) ?? (await this.#confirm(first)))
@@ -89,6 +87,14 @@ export class Tester {
       else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
     }
     return tested
+  }
+
+  /** A run went wrong before its fault. Either something varies without faults, or the start from a checkpoint is the cause. */
+  async #learnFromEarlyFailure(run: Run): Promise<void> {
+    const { start, changes, compared } = run
+    if (!start || changes.length >= start.change) return void (await this.#runner.learnAgain(compared))
+    await this.#runner.control(compared)
+    if (this.#runner.baseline.symptoms(run).length > 0) this.#distrust(start.change)
   }
 
   #firstRun(round: number): Promise<Run> {
