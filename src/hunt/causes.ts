@@ -26,7 +26,7 @@ export async function explainRun(
     ...wrong.differences.map((difference) => ({
       key: difference.object,
       object: resolve(difference.object),
-      questions: questionsOf(difference),
+      questions: questionsOf(difference, events),
     })),
   ].filter((suspect): suspect is typeof suspect & Suspect => suspect.object !== undefined)
   const found = await explainSuspects({ transport: system.transport, clock }, suspects)
@@ -34,7 +34,9 @@ export async function explainRun(
   return new Map(suspects.flatMap(({ key, object }) => (byObject.has(object) ? [[key, byObject.get(object) as Explanation]] : [])))
 }
 
-function questionsOf({ type, fields: [first] }: Difference): Suspect['questions'] {
+function questionsOf({ object, type, fields: [first] }: Difference, events: readonly StoredEvent[]): Suspect['questions'] {
+  const deletion = type === 'recreated' && events.findLast((event) => event.type === 'DELETED' && describeObject(event.object) === object)
+  if (deletion) return [{ resourceVersion: String(deletion.object.metadata.resourceVersion) }, {}]
   if (!first || type === 'missing' || type === 'extra' || type === 'recreated') return [{}]
   // A Difference's path does not quote a key that has dots, so the field may not be found.
   return [{ field: first.path.replace(/\.(\d+)(?=\.|$)/g, '[$1]') }, latestWrite]

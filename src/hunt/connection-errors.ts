@@ -17,3 +17,14 @@ export function connectionErrorsOf({ cluster, operator, observer }: Testbed): st
   const addresses = errors.length > 0 ? ['.svc', ...(observer.objects() as Unstructured[]).flatMap(addressesOf)] : []
   return errors.filter((line) => addresses.some((address) => address && line.includes(address)))
 }
+
+type Logged = { readonly connectionErrors?: readonly string[] }
+
+/** Times, addresses and request ids differ between repeats of a message. */
+const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
+
+/** A failed connection that the operator logged in this state, and in none of the `usual` ones. */
+export function newConnectionError(usual: readonly Logged[], state: Logged): string | undefined {
+  const known = new Set(usual.flatMap(({ connectionErrors = [] }) => connectionErrors).map(withoutNumbers))
+  return state.connectionErrors?.findLast((line) => !known.has(withoutNumbers(line)))
+}

@@ -17,8 +17,8 @@ export interface State {
   /** See transientsOf(). */
   readonly transient?: readonly Creation[]
   readonly detour?: Detour
-  /** The operator has logged that it cannot reach the application in simulated pods. */
-  readonly missesApplication?: boolean
+  /** See connectionErrorsOf(). */
+  readonly connectionErrors?: readonly string[]
   /** The operator's updates so far. Absent if generated values may change. */
   readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
@@ -69,7 +69,7 @@ export class Oracle {
 
   /** Whether the operator cannot reach its application even without faults. */
   get missesApplication(): boolean {
-    return this.#runs.some((states) => states.some((state) => state.missesApplication))
+    return this.#runs.some((states) => states.some((state) => state.connectionErrors?.length))
   }
 
   compare(stage: number, state: State): Difference[] {
@@ -107,7 +107,7 @@ export class Oracle {
   #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>): Difference[] {
     const samples = this.#expected(stage, state)
     // A pass that cannot reach the application may end before it writes the status, which then depends on a race.
-    const stale = state.missesApplication && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
+    const stale = state.connectionErrors?.length && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
       .filter((object) => actual.has(object) || !isOfCheck({ object }))

@@ -154,7 +154,7 @@ export class StateChecker {
   }
 
   state(): State {
-    const state = { ...this.#run.state(), missesApplication: connectionErrorsOf(this.#testbed).length > 0 }
+    const state = { ...this.#run.state(), connectionErrors: connectionErrorsOf(this.#testbed) }
     return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
   }
 }

@@ -4,7 +4,7 @@ import { hasPendingWrite } from '../../src/hunt/pending-writes.js'
 import { untilIdle } from '../../src/hunt/testbed.js'
 
 /** The operator changes an object at the times for which `changesAt` holds. */
-async function wait(changesAt, neededMs) {
+async function wait(changesAt, neededMs, isStarved = false) {
   let now = 0
   const observer = { catchUp: async () => {}, lastChange: undefined }
   const clock = {
@@ -16,7 +16,7 @@ async function wait(changesAt, neededMs) {
       return { cancel() {} }
     },
   }
-  const operator = { isConnected: true, isStarting: () => false, isBusy: () => false }
+  const operator = { isConnected: true, isStarved: () => isStarved, isStarting: () => false, isBusy: () => false }
   const testbed = { clock, observer, operator, settings: { timeoutMs: 60_000 }, system: { supervisor: { names: () => [] } } }
   await untilIdle(testbed, () => neededMs, new AbortController().signal)
   return now
@@ -51,7 +51,7 @@ t.test('a change that is still passing from actor to actor is not rest', async (
     return { handled, mailbox: 0 }
   }
   const supervisor = { names: () => ['apiserver'], incarnation: () => ({ ready: Promise.resolve(), health }) }
-  const operator = { isStarting: () => false, isBusy: () => false }
+  const operator = { isStarved: () => false, isStarting: () => false, isBusy: () => false }
   await untilIdle(
     { clock, observer, operator, settings: { timeoutMs: 60_000 }, system: { supervisor } },
     () => 500,
@@ -99,4 +99,11 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   t.equal(waitMs({ ...deployment, kind: 'DaemonSet' }), 0, 'its controller is disabled')
   t.equal(waitMs(job), 10_000, 'a new Job')
   t.equal(waitMs({ ...job, spec: { suspend: true } }), 0, 'a suspended Job')
+})
+
+t.test('an operator that waits for a CPU gets three timeouts', async (t) => {
+  const busyUntil = (endMs) => (now) => now < endMs
+  await t.rejects(wait(busyUntil(100_000), 500), { code: 'NotSettled' })
+  await t.resolves(wait(busyUntil(100_000), 500, true))
+  await t.rejects(wait(busyUntil(200_000), 500, true), { code: 'NotSettled' })
 })

@@ -128,7 +128,7 @@ t.test('a status is excused only while the operator misses its application, as i
   const state = (ready, missesApplication) => ({
     objects: [{ ...thing({ ready }), spec: { size: ready } }, job({ ready })],
     deleted: [],
-    missesApplication,
+    connectionErrors: missesApplication ? ['connection refused'] : [],
   })
   const differing = (inReference, inRun) =>
     new Oracle([[state(1, inReference)]], createFieldReader([]))

@@ -65,6 +65,8 @@ t.test('drift edits', async (t) => {
     'a generated value is not edited',
   )
   t.same(editPatch(secret, 'data.app.conf'), { data: { 'app.conf': btoa('a-edited') } })
+  const scaled = (replicas) => editPatch({ kind: 'StatefulSet', spec: { replicas } }, 'spec.replicas').spec.replicas
+  t.same([3, 1, 0].map(scaled), [2, 0, 1], 'a StatefulSet gets no new member, whose claim would stay')
   t.equal(editPatch(secret, 'data.absent'), undefined)
   t.same(
     editablePaths({ apiVersion: 'v1', kind: 'Pod', metadata: {}, spec: { containers } }, () => true),

@@ -61,3 +61,11 @@ test('a repair that never comes is a finding', 'gives-up', 'a', {}, (t, { report
   t.match(report, /copy is missing.*longer than 600 ms, raise --repair-timeout.*\nfailed/s)
   t.notMatch(report, 'repairs some faults')
 })
+
+test('a repair that needs the application is inconclusive with simulated pods', 'needs-application', 'a', {}, (t, { report }) =>
+  t.match(report, /not-reached: .*may need real pods.*\ninconclusive/s),
+)
+
+test('a connection that also fails without faults excuses no missing object', 'always-misses-application', 'a', {}, (t, { report }) =>
+  t.match(report, /copy is missing.*\nfailed/s),
+)

@@ -4,15 +4,6 @@ import { isSame } from '../../chaos/invariants/kubernetes/same.js'
 import { ofKind } from './pods.js'
 import type { Snapshot } from './trial.js'
 
-/** Times, addresses and request ids differ between repeats of a message. */
-const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
-
-/** A failed connection that the operator logged for an update, and for no creation. */
-export function newConnectionError(created: readonly Snapshot[], updated: Snapshot): string | undefined {
-  const usual = new Set(created.flatMap(({ connectionErrors }) => connectionErrors).map(withoutNumbers))
-  return updated.connectionErrors.findLast((line) => !usual.has(withoutNumbers(line)))
-}
-
 /** The ConfigMaps that changed under a pod that mounts them and kept running. */
 export function configChangedInPlace(before: Snapshot, after: Snapshot): string[] {
   const old = new Map(['Pod', 'ConfigMap'].flatMap((kind) => ofKind(before.objects, kind)).map((one) => [one.metadata.uid, one]))

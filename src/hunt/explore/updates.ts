@@ -1,7 +1,7 @@
 /** Checks that the operator survives a change, and that an update ends like a creation with the same spec. */
 
+import { newConnectionError } from '../connection-errors.js'
 import { symptomsOf } from '../symptoms.js'
-import { newConnectionError } from './application.js'
 import { isCreateOnly } from './changes.js'
 import { dotted, valueAt } from './edits.js'
 import type { Experiment, Round, Stage, Stages } from './experiment.js'

@@ -33,6 +33,8 @@ export function editablePaths(object: KubeObject, isFixed: (path: string) => boo
 export function editPatch(object: KubeObject, path: string): object | undefined {
   const keys = leaves(object).find((one) => one.join('.') === path)
   function edited(value: unknown, [key, ...rest]: Keys, isInList: boolean): unknown {
+    // A new member leaves a claim behind, and an operator may rightly refuse to remove one that holds data.
+    if (key === undefined && object.kind === 'StatefulSet' && path === 'spec.replicas') return Math.abs(Number(value) - 1)
     if (key === undefined) return changed(value, object.kind === 'Secret' && path.startsWith('data.'))
     if (Array.isArray(value)) return value.with(Number(key), edited(value[Number(key)], rest, true))
     // A merge patch replaces a list, so its items must be whole.

@@ -1,9 +1,11 @@
 /** The fault-free runs of one workload, on any of the clusters, and what they show to be a symptom in another run. */
+
+import { newConnectionError } from '../connection-errors.js'
 import { SharedBaseline } from '../explore/baseline.js'
 import { Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
 import type { Moment } from '../run-options.js'
-import { symptomsOf } from '../symptoms.js'
+import { isRepairable, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Difference, Evidence, Failure } from '../types.js'
 import { RepairTimer } from './repair-timer.js'
@@ -90,6 +92,13 @@ export class Baseline {
 
   symptoms(run: Run): string[] {
     return [...new Set([...symptomsOf(this.#differences(run)), ...this.failures(run).map(({ check }) => check)])]
+  }
+
+  /** A line of output which shows that the operator needs its application, which is simulated, to repair what is wrong. */
+  blockedRepair(run: Run): string | undefined {
+    const isFinal = !this.#differences(run).every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
+    const usual = this.references.flatMap(({ states }) => states)
+    return isFinal || !run.compared ? undefined : newConnectionError(usual, run.compared.state)
   }
 
   evidence(run: Run): Evidence {

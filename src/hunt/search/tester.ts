@@ -83,7 +83,7 @@ export class Tester {
       }
       const result = symptoms.length === 0 ? outcomeByEffects(first) : (this.#join(first, symptoms) ?? (await this.#confirm(first)))
       if (!result) tested = { outcome: 'unconfirmed', symptoms }
-      else if (result.outcome !== 'not-reached') return result
+      else if (result.outcome !== 'not-reached' || result.isIdle === false) return result
       else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
     }
     return tested
@@ -127,11 +127,18 @@ export class Tester {
     const doubt = first.doubt ?? second.doubt
     if (doubt) this.#notes.push(doubt)
     if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
-    if (this.#isRepeated(first, second))
-      return { outcome: 'failed', symptoms: baseline.symptoms(second), evidence: baseline.evidence(second) }
+    if (this.#isRepeated(first, second)) return this.#outcomeOfRepeated(second)
     if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
     this.#distrust(first.start.change)
     return undefined
+  }
+
+  #outcomeOfRepeated(run: Run): Tested {
+    const { baseline, testbed } = this.#runner
+    const error = baseline.blockedRepair(run)
+    if (!error) return { outcome: 'failed', symptoms: baseline.symptoms(run), evidence: baseline.evidence(run) }
+    const reason = `the repair may need real pods, because the operator logged: ${testbed.observer.secrets.mask(error).slice(0, 400)}`
+    return { outcome: 'not-reached', symptoms: [reason, ...baseline.symptoms(run)], isIdle: false }
   }
 
   /** A run with a fault takes longer. An equally long run without one rules out what time alone changes. False if that run failed. */
@@ -176,7 +183,11 @@ export class Tester {
     return run.faultOffset !== undefined || (!('point' in this.#plan) && this.#runner.baseline.failures(run).length > 0)
   }
 
-  #repeat(options: AttemptOptions = {}): Promise<Run> {
-    return this.#runner.attempt(this.#plan, { isPatient: true, watchMs: this.#watchMs, ...options })
+  /** A race in an earlier change can keep a run from reaching its fault. */
+  async #repeat(options: AttemptOptions = {}): Promise<Run> {
+    for (let attempt = 1; ; attempt++) {
+      const run = await this.#runner.attempt(this.#plan, { isPatient: true, watchMs: this.#watchMs, ...options })
+      if (this.#hasActed(run) || attempt === attemptsMax) return run
+    }
   }
 }

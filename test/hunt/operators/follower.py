@@ -43,9 +43,14 @@ for line in send("GET", "?watch=1&fieldSelector=metadata.name%3Dsource"):
     value = json.loads(line)["object"]["data"]["value"]
     log(value)
     seen += value
+    if BEHAVIOUR == "always-misses-application":
+        print("repair: dial tcp db.default.svc:5433: connection refused", flush=True)
     try:
         reconcile(value)
     except OSError:
+        if BEHAVIOUR.endswith("application"):
+            print("repair: dial tcp db.default.svc:5432: connection refused", flush=True)
+            continue
         if BEHAVIOUR == "gives-up" or (BEHAVIOUR == "retries-if-it-saw-a" and "a" not in seen):
             continue
         if BEHAVIOUR == "retries-late":
