@@ -43,3 +43,9 @@ for (let run = 1; run <= runs; run++) {
     t.same([result.verdict, result.points.length], ['passed', 10], textReport(result))
   })
 }
+
+t.test('the repair of drift may leave the time of its update', { ...needsPython }, async (t) => {
+  const plan = { kind: 'HuntPlan', point: { fault: 'drift', change: 1, object: 'ConfigMap default/demo', field: 'data.color' } }
+  const result = await hunt({ ...base, command: app(), env: { STAMPS_UPDATES: '1' }, workload: [createApp()], plan })
+  t.equal(result.verdict, 'passed', textReport(result))
+})

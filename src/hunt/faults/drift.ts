@@ -85,6 +85,7 @@ function inject({ change, object: id, field }: DriftPoint, run: RunControl): Inj
       if (!object || (field && !patch)) return false
       isDone = true
       run.excuse(object)
+      run.detour('rollback')
       run.acted(`Another client ${field ? `changed ${field} of` : 'deleted'} ${describeObject(object)}`)
       const options = { signal: run.signal, timeoutMs: run.testbed.settings.timeoutMs }
       const offset = run.events.length

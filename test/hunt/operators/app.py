@@ -11,6 +11,7 @@ import time
 
 BUG = sys.argv[1] if len(sys.argv) > 1 else None
 CLOUD = os.environ.get("CLOUD")
+STAMPS_UPDATES = os.environ.get("STAMPS_UPDATES")
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
 SECRETS, CONFIG_MAPS, PODS = ("/api/v1/namespaces/default/" + plural for plural in ["secrets", "configmaps", "pods"])
 
@@ -108,6 +109,8 @@ def ensure_config(widget, password):
     if not current:
         call("POST", CONFIG_MAPS, body)
     elif current["data"] != body["data"] and BUG not in ["create-only", "split-password"]:
+        if STAMPS_UPDATES:
+            body["metadata"]["annotations"] = {"updatedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
         call("PUT", f"{CONFIG_MAPS}/{name}", body)
 
 
