@@ -32,6 +32,15 @@ t.test('one bug keeps its id', async (t) => {
   t.equal(id, 'interrupted-f7b4102b4844', "users' files hold ids of earlier releases")
   t.equal(findingId({ ...plan('api-error', { change: 4, request: 'create configmaps' }), omitChanges: [2] }, symptoms.toReversed()), id)
   t.equal(findingId(crash, [...symptoms, 'Pod default/a-0: status.phase', 'Secret default/a: data.key']), id)
+  for (const alike of [
+    [['PersistentVolumeClaim default/data-a-0: extra'], ['PersistentVolumeClaim default/data-a-12: extra']],
+    [
+      ['Pod default/a-0: spec.containers.0.image'],
+      ['Pod default/a-1: spec.containers.0.image', 'Pod default/a-2: spec.containers.0.image'],
+    ],
+    [['Service default/a: metadata.labels.rv'], ['Service default/b: metadata.labels.rv', 'Secret default/a: metadata.labels.rv']],
+  ])
+    t.equal(...alike.map((some) => findingId(crash, some)), alike[0][0])
 })
 
 t.test('another bug has another id', async (t) => {
@@ -39,6 +48,11 @@ t.test('another bug has another id', async (t) => {
     ...['crash-after', 'drift', 'conflict', 'stale-view', 'missed-event'].map((fault) => findingId(plan(fault), symptoms)),
     ...['Widget default/a: status.phase', 'Pod default/a-0: missing', 'OperatorFailed'].map((one) => findingId(crash, [...symptoms, one])),
     ...[symptoms[0], 'Pod default/a: status.phase', 'Pod default/b: status.phase', 'WorkloadFailed'].map((one) => findingId(crash, [one])),
+    ...['Pod default/a-0', 'Pod default/b-0', 'Service default/a-0', 'Service default/a-1'].map((one) =>
+      findingId(crash, [`${one}: extra`]),
+    ),
+    ...['labels.a', 'labels.b', 'annotations.a'].map((path) => findingId(crash, [`Service default/a: metadata.${path}`])),
+    ...['a', 'b'].map((name) => findingId(crash, [`Service default/${name}: spec.type`])),
     findingId(plan('crash-after', { request: 'delete pods' }), ['WorkloadFailed']),
     ...['tls', 'ui'].map((field) => findingId(plan('explore', { path: ['spec', field] }), symptoms)),
   ]

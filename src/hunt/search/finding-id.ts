@@ -25,7 +25,12 @@ function lastingSymptoms(symptoms: readonly string[]): string[] {
   const isOfNewObject = (symptom: string): boolean =>
     !symptom.endsWith(': recreated') && symptoms.includes(`${symptom.split(': ')[0]}: recreated`)
   const lasting = symptoms.filter((symptom) => !isOfNewObject(symptom) && !builtInStatus.test(symptom) && !symptom.endsWith(orderKey))
-  return [...new Set(lasting.length > 0 ? lasting : symptoms)].sort()
+  return [...new Set((lasting.length > 0 ? lasting : symptoms).map(withoutPlace))].sort()
+}
+
+/** The fault's place decides which member of a StatefulSet shows a bug, and which objects get a wrong label or annotation. */
+function withoutPlace(symptom: string): string {
+  return symptom.replace(/^((?:Pod|PersistentVolumeClaim) \S+-)\d+:/, '$1*:').replace(/^\S+ \S+(: metadata\.(labels|annotations)\.)/, '*$1')
 }
 
 /** Unrelated bugs share a symptom such as 'WorkloadFailed', so there the fault's target tells them apart. */
