@@ -36,7 +36,7 @@ for (const [title, options, code, message] of [
 
 t.test('a hunt that runs out of time does not pass', { ...needsPython }, async (t) => {
   const result = await hunt({ ...small, faults: widgetFaults, budgetMs: 1 })
-  t.match(textReport(result), / (\d+) of \1 points untested.*inconclusive/s)
+  t.match(textReport(result), / 11 of 11 points untested.*inconclusive/s)
 })
 
 t.test('a pod that completes only in the longer run is no finding', { ...needsPython }, async (t) => {
