@@ -11,6 +11,8 @@ import type { Difference } from './types.js'
 export type DetourKind = 'lag' | 'skip' | 'rollback'
 
 export interface Detour {
+  /** The first change whose state was skipped. */
+  readonly firstSkipped?: number
   /** Set if a state was skipped: the objects that were deleted since. */
   readonly deletedSinceSkip?: ReadonlySet<string>
   /** The skipped changes created their objects or were undone, so the operator had nothing to update. */
@@ -28,7 +30,7 @@ export function detourOfSkips(run: Recording, skipped: readonly number[], read: 
     const remaining = editedPaths({ ...target, object }, read)
     return !editedPaths(target, read).some((path) => remaining.includes(path))
   })
-  return { deletedSinceSkip: new Set(deleted.map(({ object }) => describeObject(object))), hasSkippedUpdate }
+  return { firstSkipped: first, deletedSinceSkip: new Set(deleted.map(({ object }) => describeObject(object))), hasSkippedUpdate }
 }
 
 const claimId = (namespace: string | undefined, name: string): string =>

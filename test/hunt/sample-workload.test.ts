@@ -95,6 +95,8 @@ t.test('no fault defers another change until one that the operator refuses', asy
     [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((change) => endsAtRefusal(of, states, { fault, change, through: change + span }))
   t.same([dropped('missed-event', 1), dropped('early-change', 0), dropped('missed-event', 0)], [[2], [2], []])
   t.same(dropped('missed-event', 1, { steps: workload.steps }), [], "a user's own workload keeps its points")
+  for (const state of states.slice(5)) state.connectionErrors = ['dial tcp db.default.svc:5432: connection refused']
+  t.same(dropped('missed-event', 1), [2, 4], 'or until the first one that needs the application')
 })
 
 t.test('plans and results replay their own changes', async (t) => {

@@ -66,6 +66,17 @@ test('a repair that needs the application is inconclusive with simulated pods', 
   t.match(report, /not-reached: .*may need real pods.*\ninconclusive/s),
 )
 
+for (const [title, point] of [
+  [
+    'a repair that needs the application, as a later change does',
+    { fault: 'lost-response', change: 1, request: 'patch configmaps', occurrence: 1 },
+  ],
+  ['work that is deferred until a change that needs the application', { fault: 'missed-event', change: 2, through: 3 }],
+])
+  test(`inconclusive: ${title}`, 'needs-application', 'abc', { faults: undefined, plan: { kind: 'HuntPlan', point } }, (t, { report }) =>
+    t.match(report, /not-reached: .*may need real pods.*\ninconclusive/s),
+  )
+
 test('a connection that also fails without faults excuses no missing object', 'always-misses-application', 'a', {}, (t, { report }) =>
   t.match(report, /copy is missing.*\nfailed/s),
 )

@@ -97,8 +97,12 @@ export class Baseline {
   /** A line of output which shows that the operator needs its application, which is simulated, to repair what is wrong. */
   blockedRepair(run: Run): string | undefined {
     const isFinal = !this.#differences(run).every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
-    const usual = this.references.flatMap(({ states }) => states)
-    return isFinal || !run.compared ? undefined : newConnectionError(usual, run.compared.state)
+    if (isFinal || !run.compared) return undefined
+    const { stage, state } = run.compared
+    // An error that only a later change causes without faults can block the work that a fault has deferred until then.
+    const last = state.detour?.firstSkipped ?? stage
+    const usual = this.references.flatMap(({ states }) => states.slice(0, last + 1))
+    return newConnectionError(usual, state)
   }
 
   evidence(run: Run): Evidence {

@@ -46,6 +46,8 @@ for line in send("GET", "?watch=1&fieldSelector=metadata.name%3Dsource"):
     if BEHAVIOUR == "always-misses-application":
         print("repair: dial tcp db.default.svc:5433: connection refused", flush=True)
     try:
+        if BEHAVIOUR == "needs-application" and value == "c":
+            raise OSError()
         reconcile(value)
     except OSError:
         if BEHAVIOUR.endswith("application"):
