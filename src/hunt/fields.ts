@@ -24,6 +24,8 @@ const bookkeeping =
 /** Go operators often build these from a map, so their order is compared apart from their items, as the field `orderKey`. */
 const namedLists = /\.(ports|env|volumes|volumeMounts)$/
 export const orderKey = '<order>'
+/** The values of an observedGeneration. */
+export const generations = { current: '"<current>"', outdated: '"<outdated>"' } as const
 /** Hashes of a pod template, which is compared itself. */
 const templateHashes = ['metadata.labels.pod-template-hash', 'metadata.labels.controller-revision-hash', 'status.*Revision']
 /** The default mask also hides these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
@@ -113,7 +115,8 @@ function flatten(object: KubeObject, ignored: readonly string[], exact: boolean)
     else if (typeof value === 'object')
       for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
     else if (exact) fields.set(path, JSON.stringify(value))
-    else if (path.endsWith('.observedGeneration')) fields.set(path, value === object.metadata.generation ? '"<current>"' : '"<outdated>"')
+    else if (path.endsWith('.observedGeneration'))
+      fields.set(path, value === object.metadata.generation ? generations.current : generations.outdated)
     else fields.set(path, JSON.stringify(stableValue(value, path)))
   }
   visit(object, '')

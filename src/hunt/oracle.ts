@@ -3,7 +3,7 @@ import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type Detour, isTraceOfUpdate, leftoversOf } from './detour.js'
-import type { FieldReader, Fields } from './fields.js'
+import { type FieldReader, type Fields, generations } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
 import { type Creation, isRetry } from './lifetimes.js'
 import { isOfCheck } from './outside-state.js'
@@ -124,13 +124,22 @@ export class Oracle {
               id,
               alike.map((group) => group.fields),
               found.fields,
-            ).filter((field) => !isTraceOfUpdate(state.detour ?? {}, field) && !(stale.includes(id) && field.path.startsWith('status.')))
+            )
+              .filter((field) => !isTraceOfUpdate(state.detour ?? {}, field) && !this.#isLazyGeneration(id, field, state))
+              .filter(({ path }) => !(stale.includes(id) && path.startsWith('status.')))
         const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
         const deleted = found.count > 0 ? deletions(state, id) : 0
         const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
         // A new object can still differ in one run and have caught up in the next. Both must show the same symptom.
         return isRecreated ? [{ object: id, type: 'recreated', fields: [] }, ...changed] : changed
       })
+  }
+
+  /** Some operators write observedGeneration only with other changes to the status. A skipped state then leaves it outdated too. */
+  #isLazyGeneration(id: string, { path, expected, actual }: Difference['fields'][number], { detour }: State): boolean {
+    if (expected === generations.outdated) return actual === generations.current
+    if (actual !== generations.outdated || detour?.firstSkipped === undefined) return false
+    return this.#samples.flat().some((sample) => sample.get(id)?.fields.get(path) === generations.outdated)
   }
 
   /** The kinds of the objects that changed during the workload, which are what the comparison is about. */
