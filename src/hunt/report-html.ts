@@ -4,7 +4,7 @@ import { toYaml } from '../api/codec/yaml-text.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
-import { acceptEntry, diffLines, effectLines, entryLine, headline, scopeLines, summary, unusedEntries } from './report-text.js'
+import { acceptEntry, diffLines, effectLines, entryLine, headline, hintsFor, scopeLines, summary, unusedEntries } from './report-text.js'
 import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } from './types.js'
 
 const ownStyle = `
@@ -65,6 +65,9 @@ function findingHtml(finding: Numbered): string {
 <h3>Causes</h3>${timelineHtml(nearFault)}${causes ? `<pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}
 ${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
 ${differences.length > 0 ? `<h3>Differences</h3>${legend}${differences.map(differenceHtml).join('')}` : ''}
+${hintsFor(finding)
+  .map((hint) => `<p>${text(hint)}</p>`)
+  .join('')}
 <h3>Details</h3>${details('Timeline', timelineHtml(timeline))}${folded('Operator output', output)}
 ${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}
 ${folded('Entry for the --accepted file', id && !accepted ? [acceptEntry(finding)] : [])}</section>`

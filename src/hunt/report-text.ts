@@ -61,8 +61,20 @@ export function entryLine({ id, reason, status, gap }: AcceptedResult): string {
 
 export const unusedEntries = ({ accepted = [] }: ReportedResult): AcceptedResult[] => accepted.filter(({ status }) => status !== 'found')
 
+/** What a reader may not expect of this fault's findings. */
+export function hintsFor({ fault, plan }: Finding): string[] {
+  if (fault === 'drift') return ['If the operator need not repair this, declare it with --allow-drift KIND[/NAME][:FIELD].']
+  const { point } = plan as Partial<HuntPlan>
+  const skips = point?.fault === 'missed-event' ? point.through > point.change : fault === 'early-change'
+  return skips
+    ? [
+        'The result depends on whether the operator sees a passing state. The run without faults may be the wrong one, if it keeps a trace of that state.',
+      ]
+    : []
+}
+
 export function findingLines(finding: Finding, i: number): string[] {
-  const { id, accepted, fault, description, differences, failures, causes, timeline, plan } = finding
+  const { id, accepted, description, differences, failures, causes, timeline, plan } = finding
   if (accepted)
     return [
       `Accepted finding ${i + 1}: ${description}`,
@@ -79,7 +91,7 @@ export function findingLines(finding: Finding, i: number): string[] {
     faultIndex < 0 ? 'End of the timeline:' : 'Timeline around the fault:',
     ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
     ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),
-    ...(fault === 'drift' ? ['If the operator need not repair this, declare it with --allow-drift KIND[/NAME][:FIELD].'] : []),
+    ...hintsFor(finding),
     ...(id ? [`Id: ${id}. To accept it, add this to the --accepted file with a reason:`, `  ${acceptEntry(finding)}`] : []),
   ]
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']

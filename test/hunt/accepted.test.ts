@@ -108,3 +108,14 @@ t.test('the reports', async (t) => {
     order,
   )
 })
+
+t.test('a finding of a skipped state says that the run without faults may be wrong', async (t) => {
+  for (const [through, isHinted] of [
+    [1, false],
+    [2, true],
+  ]) {
+    const findings = [{ ...evidence, fault: 'missed-event', description: 'Missed', plan: plan('missed-event', { through }) }]
+    const result = { verdict: 'failed', command: [], findings, points: [], varying: [], notes: [], durationMs: 1 }
+    for (const report of [textReport, htmlReport]) t.equal(report(result).includes('may be the wrong one'), isHinted)
+  }
+})
