@@ -36,6 +36,10 @@ export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof def
 /** The faults that the user asked for by name. */
 export const namedFaults = ({ faults }: Settings): Settings['faults'] => (faults === defaults.faults ? [] : faults)
 
+/** Whether the user has neither set nor lowered the time for a repair. */
+export const hasDefaultPatience = ({ repairTimeoutMs, recoveryMs }: Settings): boolean =>
+  repairTimeoutMs === undefined && recoveryMs >= defaults.recoveryMs
+
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 const isText = (value: unknown): value is string => typeof value === 'string' && !value.includes('\0')

@@ -26,6 +26,8 @@ export interface RunOptions {
     readonly oracle: Oracle
     readonly references: readonly Recording[]
     readonly recoveryMs: number
+    /** The most that repairMs() returns. */
+    readonly repairTimeoutMs: number
     /** Idle time to wait for the request at which a fault is due. */
     readonly dueMs: number
     /** The longest time that a step took without faults. */
@@ -38,5 +40,7 @@ export interface RunOptions {
     settleMsAt(stage: number): number
     /** How much longer than `recoveryMs` to wait for a timer to repair these symptoms. */
     repairMs(symptoms: readonly string[]): number
+    /** Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. */
+    triesRestart(): boolean
   }
 }

@@ -3,7 +3,6 @@ import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { RunControl } from './faults/fault.js'
 import type { RunOptions } from './run-options.js'
-import { repairTimeoutOf } from './search/repair-timer.js'
 import type { StateChecker } from './state-checker.js'
 import { symptomsOf } from './symptoms.js'
 import type { Step } from './workload.js'
@@ -18,7 +17,7 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
   const { cluster, clock, settings, operator } = run.testbed
   const { checker } = run
   const began = clock.monotonic()
-  const timeoutMs = step.options?.timeoutMs ?? settings.timeoutMs + (test ? test.recoveryMs + repairTimeoutOf(settings) : 0)
+  const timeoutMs = step.options?.timeoutMs ?? settings.timeoutMs + (test ? test.recoveryMs + test.repairTimeoutMs : 0)
   const over = new AbortController()
   const signal = AbortSignal.any([stopped, over.signal])
   let overdueAt: number | undefined

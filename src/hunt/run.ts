@@ -56,6 +56,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   isComplete = false
   /** Set if it failed in a way that a slow machine can cause, and the machine was slow. */
   doubt: string | undefined
+  /** Set only if RunOptions asked for that trial. */
+  isRepairedByRestart = false
   exits = 0
   readonly #options: RunOptions
   readonly #injector: PlanInjector
@@ -95,10 +97,11 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const initial = observer.objects()
     this.checker.changedAt = this.began
     try {
-      await operator.start(this)
-      await this.#runWorkload()
-    } catch (error) {
-      this.#fail(this.signal.aborted ? this.signal.reason : error)
+      await operator
+        .start(this)
+        .then(() => this.#runWorkload())
+        .catch((error: unknown) => this.#fail(this.signal.aborted ? this.signal.reason : error))
+      if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart()) await this.#tryRestart()
     } finally {
       this.#ended.abort()
       this.#hurry.end()
@@ -142,6 +145,17 @@ export class Run extends RunLog implements RunControl, OperatorListener {
       const message = `Cannot reset before a run (--reset-timeout sets the limit): ${messageOf(error)}`
       throw new CodedError('ResetFailed', observer.secrets.mask(message))
     }
+  }
+
+  /** What the new process does is no part of the recording, and its failure is no symptom. */
+  async #tryRestart(): Promise<void> {
+    this.end()
+    // The stage that was wrong is checked again.
+    this.states.splice(this.compared?.stage ?? 0)
+    this.isRepairedByRestart = await this.checker.isRepairedByRestart(this.signal).catch((error: unknown) => {
+      if (this.signal.aborted || symptomCodes.includes(codeOf(error) ?? '')) return false
+      throw error
+    })
   }
 
   get #isReference(): boolean {

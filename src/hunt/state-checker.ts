@@ -87,11 +87,24 @@ export class StateChecker {
       await sleep(clock, settings.settleMs, signal)
       if (settings.check) this.outside = await readOutsideState(this.#testbed, settings.check, signal)
       else if (seen === observer.lastChange) continue
-      if (symptomsOf(this.compare()).some((symptom) => symptoms.includes(symptom))) continue
+      if (this.#showsAny(symptoms)) continue
       this.noteLateRepair(began)
       return true
     }
     return lastChange !== observer.lastChange
+  }
+
+  /** A new process reconciles everything, so a timer is unlikely to repair what it does not. `compared` stays as it is. */
+  async isRepairedByRestart(signal: AbortSignal): Promise<boolean> {
+    const differences = this.compare()
+    if (differences.length === 0 || !differences.every(isRepairable) || this.#run.isFaultActive()) return false
+    await this.#testbed.operator.crash('killed to see whether a restart repairs the state')
+    await this.#untilRest(false, signal)
+    return !this.#showsAny(symptomsOf(differences))
+  }
+
+  #showsAny(symptoms: readonly string[]): boolean {
+    return symptomsOf(this.compare()).some((symptom) => symptoms.includes(symptom))
   }
 
   noteLateRepair(overdueAt: number): void {

@@ -3,10 +3,12 @@
  * that reads only its caches is invisible in a run without faults, and so is the delay before a retry.
  */
 import { formatDuration } from '../../chaos/plan/duration.js'
-import type { Settings } from '../options.js'
+import { hasDefaultPatience, type Settings } from '../options.js'
 
 /** Covers the usual periods of 30 and 60 seconds, with jitter. */
 const defaultTimeoutMs = 75_000
+/** Covers a period of five minutes. That is too long to wait for every finding. */
+const slowTimeoutMs = 330_000
 const recoveryFactorMax = 30
 const margin = 1.25
 
@@ -16,16 +18,24 @@ export function repairTimeoutOf({ repairTimeoutMs, recoveryMs }: Settings): numb
 }
 
 export class RepairTimer {
+  /** Replaces the repair timeout for a wrong state that a restart repairs. 0 if the user has chosen how long to wait. */
+  readonly slowTimeoutMs: number
   readonly #settings: Settings
+  /** Of the repairs within the repair timeout. */
   #periodMs = 0
+  #longestMs = 0
 
   constructor(settings: Settings) {
     this.#settings = settings
+    this.slowTimeoutMs = hasDefaultPatience(settings) ? slowTimeoutMs : 0
   }
 
   /** `lateMs` is how long after the recovery time a repair came. */
   observe(lateMs: number | undefined): void {
-    if (lateMs !== undefined) this.#periodMs = Math.max(this.#periodMs, this.#settings.recoveryMs + lateMs)
+    if (lateMs === undefined) return
+    const periodMs = this.#settings.recoveryMs + lateMs
+    this.#longestMs = Math.max(this.#longestMs, periodMs)
+    if (lateMs <= margin * repairTimeoutOf(this.#settings)) this.#periodMs = Math.max(this.#periodMs, periodMs)
   }
 
   /** The wait for symptoms that have outlasted the whole repair timeout in another run. 0 if no timer is known. */
@@ -34,8 +44,8 @@ export class RepairTimer {
   }
 
   notes(): string[] {
-    if (this.#periodMs === 0) return []
-    const period = formatDuration(Math.ceil(this.#periodMs / 1000) * 1000)
+    if (this.#longestMs === 0) return []
+    const period = formatDuration(Math.ceil(this.#longestMs / 1000) * 1000)
     return [`The operator repairs some faults on a timer, after up to ${period}. Such a repair counts as correct.`]
   }
 }

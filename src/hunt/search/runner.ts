@@ -20,6 +20,10 @@ export interface AttemptOptions {
   readonly watchMs?: number
   /** Whether these symptoms get the whole repair timeout, instead of the operator's known period. */
   isNew?(symptoms: readonly string[]): boolean
+  /** Replaces that of the settings. */
+  readonly repairTimeoutMs?: number
+  /** See RunOptions. */
+  triesRestart?(): boolean
 }
 
 /** Whether the operator or the workload, and not hunt, made a run without faults fail. */
@@ -77,9 +81,10 @@ export class Runner {
   }
 
   /** A run with the plan's faults. */
-  async attempt(plan: FaultPlan, { mayBeShort, isPatient, watchMs = 0, isNew }: AttemptOptions): Promise<Run> {
+  async attempt(plan: FaultPlan, options: AttemptOptions): Promise<Run> {
     const { references, oracle, timer, settleMs } = this.baseline
     const { settings, operator } = this.testbed
+    const { mayBeShort, isPatient, watchMs = 0, isNew, repairTimeoutMs = repairTimeoutOf(settings), triesRestart = () => false } = options
     const { recoveryMs } = settings
     const checkpoints = this.#checkpoints
     const isShort = Boolean(mayBeShort && checkpoints && !needsWholeRun(plan, references))
@@ -89,13 +94,15 @@ export class Runner {
       oracle,
       references,
       recoveryMs,
+      repairTimeoutMs,
+      triesRestart,
       watchMs,
       isShort,
       start: isShort && 'point' in plan ? checkpoints?.before(plan.point.change) : undefined,
       stepMs: Math.max(...references.map(({ longestStepMs }) => longestStepMs)),
       dueMs: settleMs + (isPatient ? recoveryMs : 0),
       settleMsAt: (stage: number) => this.baseline.settleMsAt(stage),
-      repairMs: (symptoms: readonly string[]) => (isNew?.(symptoms) ? repairTimeoutOf(settings) : timer.waitMs),
+      repairMs: (symptoms: readonly string[]) => (isNew?.(symptoms) ? repairTimeoutMs : timer.waitMs),
     }
     const run = await new Run(this.testbed, { settleMs, test, checkpoints }).execute()
     timer.observe(run.checker.lateRepairMs)

@@ -9,6 +9,7 @@ import { isObstacle, type Job } from './job.js'
 import type { JobPool } from './job-pool.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
+import { repairTimeoutOf } from './repair-timer.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
 import type { Tested } from './tester.js'
@@ -114,7 +115,7 @@ export class Search {
         ...notes,
         ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
-        ...timerAdvice(findings, settings),
+        ...timerAdvice(findings, Math.max(repairTimeoutOf(settings), timer.slowTimeoutMs)),
         ...reasons,
       ],
       fingerprint,
@@ -125,8 +126,12 @@ export class Search {
   }
 
   #isOver(): boolean {
+    return this.#budgetLeftMs() <= 0
+  }
+
+  #budgetLeftMs(): number {
     const { clock, began, settings } = this.#options
-    return clock.monotonic() - began >= settings.budgetMs
+    return began + settings.budgetMs - clock.monotonic()
   }
 
   /** A job stays while others work, because the points that wait for those may return to the queue. */
@@ -152,6 +157,7 @@ export class Search {
       isKnown: (symptoms) => this.#ledger.findingOf(plan, symptoms) > 0,
       claim: (symptoms) => this.#suspects.claim(plan, symptoms),
       onConfirming: () => this.#progress('confirming', description, position, this.#total),
+      budgetLeftMs: () => this.#budgetLeftMs(),
     })
     // Stopping the cluster can look like any outcome.
     job.runner.testbed.system.signal.throwIfAborted()
@@ -208,11 +214,10 @@ export class Search {
 
   /** By the budget, or by the rate so far if that ends sooner. Infinite if neither is known. */
   #remainingMs(): number {
-    const { clock, began, settings } = this.#options
-    const now = clock.monotonic()
+    const now = this.#options.clock.monotonic()
     const hasRate = this.#tested > 0 && this.#testingEnded === undefined
     const done = this.#tested + this.#running.size / 2
     const byRate = hasRate ? ((now - (this.#testingBegan ?? now)) / done) * (this.#total - done) : Number.POSITIVE_INFINITY
-    return Math.max(0, Math.round(Math.min(byRate, began + settings.budgetMs - now)))
+    return Math.max(0, Math.round(Math.min(byRate, this.#budgetLeftMs())))
   }
 }

@@ -6,6 +6,7 @@ import { orderKey } from '../fields.js'
 import type { Run } from '../run.js'
 import type { Effect, Evidence, PointKind, PointResult } from '../types.js'
 import { type FaultPlan, titleOf } from './plans.js'
+import { repairTimeoutOf } from './repair-timer.js'
 import type { AttemptOptions, Runner } from './runner.js'
 
 const attemptsMax = 3
@@ -35,6 +36,7 @@ export interface TestContext {
   /** See Suspects.claim(). */
   claim(symptoms: readonly string[]): boolean
   onConfirming(): void
+  budgetLeftMs(): number
 }
 
 /** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
@@ -103,8 +105,15 @@ export class Tester {
       this.#hasAwaitedRepair = !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }
+    const triesRestart = (): boolean => this.#hasAwaitedRepair && this.#runner.baseline.timer.slowTimeoutMs > 0
     this.#hasAwaitedRepair = false
-    return this.#runner.attempt(this.#plan, { mayBeShort: round === 0 && watchMs === 0, isPatient: round > 0, watchMs, isNew })
+    return this.#runner.attempt(this.#plan, {
+      mayBeShort: round === 0 && watchMs === 0,
+      isPatient: round > 0,
+      watchMs,
+      isNew,
+      triesRestart,
+    })
   }
 
   /** Undefined unless another point has confirmed these symptoms, or is doing so. */
@@ -118,9 +127,10 @@ export class Tester {
   async #confirm(first: Run): Promise<Tested | undefined> {
     const { baseline } = this.#runner
     this.#context.onConfirming()
-    const second = await this.#repeat({ isNew: () => !this.#hasAwaitedRepair })
+    const repairTimeoutMs = this.#furtherWaitMs(first)
+    const second = await this.#repeat(repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {})
     const hasSecondPassed = (): boolean => second.isComplete && baseline.symptoms(second).length === 0
-    if (!this.#hasAwaitedRepair && second.checker.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
+    if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
     const hasControl = await this.#control(first, second)
     const symptoms = baseline.symptoms(first)
     if (symptoms.length === 0) return hasSecondPassed() ? outcomeByEffects(second) : undefined
@@ -131,6 +141,19 @@ export class Tester {
     if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
     this.#distrust(first.start.change)
     return undefined
+  }
+
+  /** How long the confirming run waits for a repair. 0 if the first run has waited long enough. */
+  #furtherWaitMs(first: Run): number {
+    const { baseline, testbed } = this.#runner
+    const usualMs = repairTimeoutOf(testbed.settings)
+    if (!first.isRepairedByRestart) return this.#hasAwaitedRepair ? 0 : usualMs
+    const slowMs = Math.min(baseline.timer.slowTimeoutMs, this.#context.budgetLeftMs())
+    if (slowMs < baseline.timer.slowTimeoutMs)
+      this.#notes.push(
+        `The budget cut short the wait for a slow timer at this point, which a restart repairs: ${titleOf(this.#plan).description}.`,
+      )
+    return slowMs > usualMs ? slowMs : 0
   }
 
   #outcomeOfRepeated(run: Run): Tested {

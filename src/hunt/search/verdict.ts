@@ -9,7 +9,6 @@ import { isRepairable } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Finding, PointKind, PointResult } from '../types.js'
 import { isSettled } from './ledger.js'
-import { repairTimeoutOf } from './repair-timer.js'
 
 export interface HuntFacts {
   readonly points: readonly PointResult[]
@@ -152,11 +151,9 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
 }
 
 /** A state that is only late looks like a bug. */
-export function timerAdvice(findings: readonly Finding[], settings: Settings): string[] {
+export function timerAdvice(findings: readonly Finding[], waitedMs: number): string[] {
   const mayHeal = findings.some(({ accepted, differences }) => !accepted && differences.length > 0 && differences.every(isRepairable))
   return mayHeal
-    ? [
-        `If the operator retries or repairs on a timer that is longer than ${formatDuration(repairTimeoutOf(settings))}, raise --repair-timeout above it.`,
-      ]
+    ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(waitedMs)}, raise --repair-timeout above it.`]
     : []
 }

@@ -33,6 +33,8 @@ def log(text):
 
 
 def reconcile(value):
+    if BEHAVIOUR == "trusts-draft" and send("GET", "/draft").status == 200:
+        return
     apply("draft", value)
     apply("copy", seen if BEHAVIOUR == "remembers" else value)
 
@@ -55,8 +57,7 @@ for line in send("GET", "?watch=1&fieldSelector=metadata.name%3Dsource"):
             continue
         if BEHAVIOUR == "gives-up" or (BEHAVIOUR == "retries-if-it-saw-a" and "a" not in seen):
             continue
-        if BEHAVIOUR == "retries-late":
-            time.sleep(3)
+        time.sleep({"retries-late": 3, "retries-slowly": 8}.get(BEHAVIOUR, 0))
         reconcile(value)
         if BEHAVIOUR == "hangs-after-b" and value == "b":
             time.sleep(600)
