@@ -30,6 +30,9 @@ export const staleView: Fault<StalePoint> = {
   inject,
 }
 
+/** Before its first Reconcile, controller-runtime polls its full caches several times at 100 ms, and looks idle meanwhile. */
+const idleMsMin = 500
+
 const consistentNote =
   'The operator fills its caches with consistent reads, which one API server never serves stale. Its stale-view points stand for a standby replica that becomes the leader while its caches lag.'
 
@@ -109,7 +112,7 @@ function inject(point: StalePoint, run: RunControl): Injector {
     isStale = true
     run.detour('rollback')
     await run.testbed.operator.crash('killed to restart with a stale view')
-    await untilStaleWorkIsDone(run, run.testbed.settings.settleMs)
+    await untilStaleWorkIsDone(run, Math.max(idleMsMin, run.testbed.settings.settleMs))
     if ((await heal()) > 0) hidden = view.hidden
     isStale = false
     run.acted('The view caught up')
