@@ -8,7 +8,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
-import { home } from '../registry.js'
+import { cacheDirectory } from '../../kernel/drivers/cache-directory.js'
 
 /** What `troupe envtest` passes to main.ts through the scripts. */
 export interface Settings {
@@ -48,7 +48,7 @@ export async function writeLaunchers(settings: Settings, dir: string | undefined
 /** Without `dir`, each content has its own directory in the cache, so runs with different options do not disturb each other. */
 export function directoryFor(content: unknown, dir: string | undefined): string {
   const digest = createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 12)
-  return resolve(dir ?? join(process.env['XDG_CACHE_HOME'] || join(home('XDG_CACHE_HOME'), '.cache'), 'troupe', 'envtest', digest))
+  return resolve(dir ?? join(cacheDirectory('envtest'), digest))
 }
 
 /** Writes nothing if one of the names is taken by a file that Troupe did not write. Throws 'FileUnusable'. */
