@@ -12,6 +12,7 @@
  * The build also rewrites code. docs/contributing.md lists how.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { posix, resolve } from 'node:path'
 
 const { basename, dirname, join, relative } = posix
@@ -24,6 +25,7 @@ if (has('--prepare') && npmProject && existsSync(npmProject) && realpathSync(npm
 const { parse } = await import('acorn')
 const { simple } = await import('acorn-walk')
 const { build, transform } = await import('esbuild')
+const { chunksDir, isStub, writeChunks } = await import('./test/generators/chunks.mjs')
 
 const forPackage = has('--package') || has('--prepare')
 const filesIn = (dir) => (existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : [])
@@ -36,7 +38,7 @@ const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
   .filter((file) => /(?<!\.d)\.ts$/.test(file) && !browserFolders.some((folder) => file.startsWith(`${folder}/`)))
 const outputOf = (source, extension = '.js') => join('dist', source.replace(/\.ts$/, extension))
 const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
-const scriptModifiedAt = modifiedAt('build.mjs')
+const scriptModifiedAt = Math.max(...['build.mjs', 'package.json', ...filesIn('test/generators')].map(modifiedAt))
 const newest = Math.max(scriptModifiedAt, ...sources.filter((file) => !file.startsWith('test/')).map(modifiedAt))
 
 /** `exports` in package.json is the table of entry points. An entry with a `require` condition is also built as CommonJS. */
@@ -125,32 +127,68 @@ async function transpile(source, typeScript) {
   return { code: text, map }
 }
 
-const controllerCatalog = 'src/controllers/catalog.ts'
-
-/** Inlines the controllers' definitions into their catalog. The main thread loads it at start, and pays about 1 ms for each module. */
-async function bundleControllerCatalog() {
-  const outfile = outputOf(controllerCatalog)
-  if (modifiedAt(outfile) >= newest) return
-  // What a definition imports stays a separate module. The catalog is one folder above the definition.
-  const keepImports = ({ path, importer }) =>
-    importer.endsWith('definition.ts') ? { path: `./${join('folder', path)}`, external: true } : undefined
-  await build({
-    ...bundling,
-    entryPoints: [controllerCatalog],
-    outfile,
-    format: 'esm',
-    sourcemap: forPackage ? false : 'linked',
-    plugins: [{ name: 'keep-imports', setup: (bundler) => bundler.onResolve({ filter: /^\./ }, keepImports) }],
-  })
-}
+/** Written last. While it is current, the merged modules in dist/ are stubs, from which nothing else can be bundled. */
+const chunksStamp = 'dist/chunks.stamp'
+const hasChunks = () => modifiedAt(chunksStamp) >= newest
 
 async function compile(source) {
-  if (source === controllerCatalog) return bundleControllerCatalog()
   const target = outputOf(source)
-  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt)) return
+  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt) && (hasChunks() || !isStub(target))) return
   const { code, map } = await transpile(source, readFileSync(source, 'utf8'))
   write(target, map ? `${code}//# sourceMappingURL=${basename(target)}.map\n` : code)
   if (map) write(`${target}.map`, map)
+}
+
+/** Large libraries that few starts need. Each is bundled on its own. */
+const lazyPackages = ['yaml', 're2js']
+const lazyBuiltins = ['child_process', 'crypto', 'dgram', 'dns/promises', 'http', 'http2', 'https', 'net'].map((name) => `node:${name}`)
+const libraryOf = (name) => `dist/src/libraries/${name}.cjs`
+
+async function bundleLibrary(name) {
+  if (modifiedAt(libraryOf(name)) >= Math.max(scriptModifiedAt, modifiedAt('package-lock.json'))) return
+  await build({ ...bundling, ...compact, entryPoints: [name], outfile: libraryOf(name), format: 'cjs' })
+}
+
+/**
+ * For a bundle in `dir` that defines requireOnUse(): an import of these modules loads nothing until one of its names is used. Synchronous
+ * code cannot use import().
+ */
+const loadOnUse = (dir, names) => ({
+  name: 'load-on-use',
+  setup(bundler) {
+    const namespace = 'on-use'
+    bundler.onResolve({ filter: new RegExp(`^(${names.join('|')})$`) }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace } : undefined,
+    )
+    bundler.onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `let loaded
+        const load = () => requireOnUse('${path.startsWith('node:') ? path : relative(dir, libraryOf(path))}')
+        for (const name of ${JSON.stringify(Object.keys(createRequire(import.meta.url)(path)))})
+          Object.defineProperty(exports, name, { enumerable: true, get: () => (loaded ??= load())[name] })`,
+    }))
+  },
+})
+
+/** The package's entry for clusters, the test runners, the programs that a cluster starts, and what these soon import(). */
+const chunkRoots = [
+  ...entryPoints.map(({ source }) => source).filter((source) => !source.startsWith('src/entry/')),
+  ...['handle/test-api', 'config/settings'].map((name) => `src/cluster/${name}.ts`),
+  ...['main', 'envtest/main', 'envtest/etcd', 'envtest/kube-apiserver'].map((name) => `src/cli/${name}.ts`),
+  ...['oci', 'process'].map((name) => `src/node/runtime/drivers/${name}/server.ts`),
+]
+
+async function mergeModules() {
+  if (hasChunks() || has('--unbundled')) return
+  rmSync(chunksDir, { recursive: true, force: true })
+  const banner = { js: "const requireOnUse = (name) => process.getBuiltinModule('module').createRequire(import.meta.url)(name);" }
+  const options = { banner, sourcemap: forPackage ? false : 'linked', plugins: [loadOnUse(chunksDir, lazyPackages)] }
+  // The viewer's modules are read as text.
+  await writeChunks(
+    chunkRoots.map((source) => outputOf(source)),
+    ['dist/src/trace/viewer/main.js'],
+    options,
+  )
+  write(chunksStamp, '')
 }
 
 /** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
@@ -174,9 +212,10 @@ async function bundleProgram(source) {
     outfile: target,
     // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
     ...(source === 'actors/kubelet.ts' ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
+    plugins: isActor ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
     format: 'cjs',
     define: { 'import.meta.url': 'bundleUrl' },
-    banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href" },
+    banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href, requireOnUse = require;" },
     sourcemap: forPackage ? false : 'linked',
   })
   if (!isActor) return
@@ -187,7 +226,7 @@ async function bundleProgram(source) {
 /** A patch that does not apply fails a package build. A development build only warns, so that the other tests can run meanwhile. */
 async function writeMutants() {
   const [target, generator] = ['dist/src/sim/mutants/patched.mjs', './test/generators/mutants.mjs']
-  if (modifiedAt(target) >= Math.max(newest, modifiedAt(generator))) return
+  if (modifiedAt(target) >= newest) return
   const { code, problems } = await (await import(generator)).bundleMutants(transpile)
   if (forPackage && problems.length > 0) throw new Error(problems.join('\n'))
   for (const problem of problems) console.error(`Warning: ${problem}`)
@@ -370,12 +409,14 @@ const programs = [
   ...sources.filter((file) => dirname(file) === 'actors' && file !== 'actors/jobs.ts'),
   'src/node/runtime/drivers/process/agnhost/main.ts',
   'src/kernel/thread/bundle-entry.ts',
+  'src/kernel/thread/shared-worker-entry.ts',
 ]
 
 // A package build has no source maps, so a later development build cannot reuse it.
 const lastWasPackage = !existsSync('dist/test')
 if (has('--clean') || forPackage || lastWasPackage) rmSync('dist', { recursive: true, force: true })
-await finish([...sources.map(compile), bundleGrpc()])
+if (has('--unbundled')) rmSync(chunksStamp, { force: true })
+await finish([...sources.map(compile), ...lazyPackages.map(bundleLibrary), bundleGrpc()])
 removeOrphans()
 copyContainerfile()
 await finish([writeMutants()])
@@ -387,3 +428,4 @@ await finish([
   writeDescriptions(),
   ...(forPackage ? [writeDeclarations()] : []),
 ])
+await finish([mergeModules()])

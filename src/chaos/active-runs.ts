@@ -1,9 +1,9 @@
 /** The plans that are running, so that they can all be ended at once. */
 
 import type { FaultTarget } from './fault-target.js'
-import { type RunOptions, resetReason, runPlan } from './nemesis.js'
+import type { RunOptions } from './nemesis.js'
 import type { Plan } from './plan/plan.js'
-import type { ChaosEvent, ChaosResult } from './result.js'
+import { type ChaosEvent, type ChaosResult, resetReason } from './result.js'
 
 interface ActiveRunOptions extends RunOptions {
   /** For a run that checks nothing, and ends with the API object that started it. */
@@ -30,7 +30,7 @@ export class ActiveRuns {
       options.onEvent?.(event)
     }
     const signal = options.signal ? AbortSignal.any([options.signal, cancel.signal]) : cancel.signal
-    const start = (): Promise<ChaosResult> => runPlan(cluster, plan, { ...options, signal, onEvent })
+    const start = async (): Promise<ChaosResult> => (await import('./nemesis.js')).runPlan(cluster, plan, { ...options, signal, onEvent })
     const result = (this.#reset ? this.#reset.then(start, start) : start()).finally(() => {
       onHealed()
       this.#undecided.delete(cancel)

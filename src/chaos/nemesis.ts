@@ -30,6 +30,7 @@ import { ProbeRunner } from './probe-runner.js'
 import { checkReads } from './read-check.js'
 import { RecoveryCheck } from './recovery.js'
 import type { ChaosEvent, ChaosResult, ClientResult, Recovery, Verdict } from './result.js'
+import { resetReason } from './result.js'
 import { StepRecord } from './step-record.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
 
@@ -44,9 +45,6 @@ export interface RunOptions {
   /** Whether to check the Kubernetes invariants and wait for convergence on a live cluster; default true. */
   readonly checks?: boolean
 }
-
-/** The reason with which a reset aborts a run's signal. */
-export const resetReason = 'the cluster was reset'
 
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
 export async function runPlan(cluster: FaultTarget, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {

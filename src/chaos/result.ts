@@ -117,3 +117,6 @@ export interface ChaosResult {
   readonly checked?: readonly string[]
   readonly notChecked?: readonly string[]
 }
+
+/** The reason with which a reset aborts a run's signal. */
+export const resetReason = 'the cluster was reset'

@@ -10,17 +10,17 @@ import type { ActiveRuns } from '../../chaos/active-runs.js'
 import { type Fault, faultCatalog } from '../../chaos/catalog.js'
 import type { ActorEvent, FaultTarget, NodeControl, PodAccess } from '../../chaos/fault-target.js'
 import { Injections } from '../../chaos/injections.js'
-import { type ClusterMonitor, monitorCluster, type StoreReader } from '../../chaos/live-checks.js'
+import type { ClusterMonitor, StoreReader } from '../../chaos/live-checks.js'
 import type { RunOptions } from '../../chaos/nemesis.js'
 import { checkFault } from '../../chaos/plan/check-plan.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { FaultInput, PlanInput, Unchecked } from '../../chaos/plan/plan-input.js'
-import { type GeneratedPlan, randomPodPlan } from '../../chaos/plan/random-pod-plan.js'
+import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
 import { checkNodes } from '../../chaos/plan/resolve-plan.js'
-import { type ChaosController, installChaosKinds, startChaosController } from '../../chaos/resources/controller.js'
-import { type HealedRecord, storedChaosIds } from '../../chaos/resources/healed.js'
+import type { ChaosController } from '../../chaos/resources/controller.js'
+import type { HealedRecord } from '../../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { TargetActor } from '../../chaos/vocabulary.js'
 import type { Transport } from '../../client/transport.js'
@@ -114,7 +114,7 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     store,
     slowdown,
     crashes: options.crashes,
-    monitor: (limits) => monitorCluster({ store, clock, signal, slowdown }, limits),
+    monitor: async (limits) => (await import('../../chaos/live-checks.js')).monitorCluster({ store, clock, signal, slowdown }, limits),
     // A dormant actor has no incarnation.
     responds: async (actor) =>
       supervisor()
@@ -202,7 +202,8 @@ export function createClusterChaos(
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },
-    randomPlan: async (given, namespace) => randomPodPlan(running(), planOf(given), namespace),
+    randomPlan: async (given, namespace) =>
+      (await import('../../chaos/plan/random-pod-plan.js')).randomPodPlan(running(), planOf(given), namespace),
     async inject(given) {
       const fault: Fault = parseFault(given)
       await checkNodes(running(), fault, 'fault')
@@ -222,6 +223,7 @@ export function createClusterChaos(
     async healAll() {
       const { store } = running()
       const [, plans, faults = []] = await Promise.all([healed.add(controller?.activeIds() ?? []), runs.cancelAll(), injections?.healAll()])
+      const { storedChaosIds } = await import('../../chaos/resources/healed.js')
       // A fault can have hidden newer objects from the controller. With the store down, the known ones must do.
       const [, late] = await Promise.all([healed.add(await storedChaosIds(store).catch(() => [])), runs.cancelAll()])
       return [...plans, ...late, ...faults]
@@ -229,6 +231,7 @@ export function createClusterChaos(
     active: () => ({ faults: injections?.list() ?? [], plans: runs.names() }),
     monitor: async () => running().monitor(),
     install: async () => {
+      const { installChaosKinds, startChaosController } = await import('../../chaos/resources/controller.js')
       const [target, self] = [running(), context()]
       if (!self) throw new CodedError('NotRunning', 'Cannot install the chaos CRDs: the cluster is not running')
       // Each time, because a reset can delete the CRDs.
