@@ -64,6 +64,8 @@ export async function prepare(
   const externalEtcd = await openExternalEtcd(dataDir, settings, signal)
   const environment: ClusterEnvironment = {
     directory: dataDir.path,
+    syncs: dataDir.syncs,
+    prefills: true,
     pki,
     frontProxy,
     kubeletPki: createKubeletPki(pki),

@@ -107,7 +107,7 @@ export class Lifecycle {
       const { openKubeconfig } = await import('./pki/drivers/kubeconfig-file.js')
       this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name)
     }
-    const dataDir = await openDataDir(options.dataDir)
+    const dataDir = await openDataDir(options.dataDir, options.fsync)
     this.#dataDir = dataDir
     const { kubernetesVersion } = this.#settings
     // Another process may have moved the directory up before the lock was taken.
@@ -139,8 +139,8 @@ export class Lifecycle {
     if (isVersionRecorded && !settings.externalEtcd)
       await recordVersionInStore(actors.context, replicaNames(settings.replicas), kubernetesVersion)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
-    if (options.addons || options.dataDir || options.store)
-      await (await import('./topology/addons.js')).installAddons(actors, options, signal)
+    // An existing store may hold the objects of add-ons that are now off.
+    if (options.addons || !this.#isFounding) await (await import('./topology/addons.js')).installAddons(actors, options, signal)
     if (options.chaos) await actors.chaos.install()
     if (options.backup)
       this.#backups = startBackups(this.#clock, store, { ...options.backup, cluster: settings.name }, (message) =>

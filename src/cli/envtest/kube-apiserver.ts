@@ -24,6 +24,8 @@ export async function runApiServer(args: readonly string[], settings: Settings, 
     runtime: 'sim',
     nodes,
     spares: 0,
+    // envtest starts etcd with --unsafe-no-fsync, and deletes the directory afterwards.
+    fsync: false,
     disable: disabledBy(controllers),
     // As upstream, a suite's --emulated-version replaces the version of the binary.
     ...(kubernetesVersion && !flags['emulated-version'] && { kubernetesVersion }),

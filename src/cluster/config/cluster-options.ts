@@ -285,6 +285,11 @@ export const clusterOptions = {
    * $XDG_DATA_HOME/troupe/NAME.
    */
   dataDir: option(text, { flag: '--data-dir <dir>', help: 'Data directory (default: $XDG_DATA_HOME/troupe/NAME)', isOneOff: true }),
+  /**
+   * Whether writes to the data directory are flushed. Without it they survive a crash of the cluster, but not of the machine. Default:
+   * true with `dataDir`, and false in a temporary directory.
+   */
+  fsync: option(toggle, { isOneOff: true }),
   /** A kubeconfig file to merge this cluster into, as its current context. A cluster without `dataDir` removes its entries when it stops. */
   kubeconfig: option(switchable(text), {
     flag: '--kubeconfig <file>',

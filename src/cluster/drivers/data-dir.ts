@@ -24,6 +24,8 @@ import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-di
 export interface DataDir {
   readonly path: string
   readonly ephemeral: boolean
+  /** Whether writes are flushed, so that they survive a crash of the machine. */
+  readonly syncs: boolean
   /** Whether the directory holds any replica's folder. */
   hasStore(): Promise<boolean>
   /** Reads state.json: small values that are kept across restarts. */
@@ -70,7 +72,7 @@ export function peekState(dir: string): Record<string, unknown> {
  * Opens or creates a data directory and locks it. Throws 'DataDirInUse' if a running process holds it, and 'DataDirUnusable' if it is not
  * writable or holds other files.
  */
-export async function openDataDir(path: string | undefined): Promise<DataDir> {
+export async function openDataDir(path: string | undefined, syncs = path !== undefined): Promise<DataDir> {
   const ephemeral = path === undefined
   const dir = ephemeral ? await mkdtemp(join(tmpdir(), 'troupe-')) : resolve(path)
   let lock: DirectoryLock | undefined
@@ -80,7 +82,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     await checkContents(dir)
     lock = await lockDirectory(dir)
     isNew = !(await readdir(dir)).includes('version')
-    if (isNew) await writePrivateFile(join(dir, 'version'), `${formatVersion}\n`, { flush: !ephemeral })
+    if (isNew) await writePrivateFile(join(dir, 'version'), `${formatVersion}\n`, { flush: syncs })
     await (ephemeral ? markTemporary(dir) : markPermanent(dir))
   } catch (error) {
     lock?.release()
@@ -96,9 +98,10 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
   return {
     path: dir,
     ephemeral,
+    syncs,
     hasStore: async () => (await readdir(dir)).some(isReplica),
     readState: async () => peekState(dir),
-    writeState: (state) => writePrivateFile(statePath, `${JSON.stringify(state)}\n`, { flush: !ephemeral }),
+    writeState: (state) => writePrivateFile(statePath, `${JSON.stringify(state)}\n`, { flush: syncs }),
     async discardIfNew() {
       if (!isNew || ephemeral) return
       // In this order, a discard that is cut short leaves what an interrupted start would.

@@ -30,6 +30,13 @@ import { supervisor, worker } from './workers.js'
 export interface ClusterEnvironment {
   /** The data directory, as an absolute path. Each replica and node has a folder in it. */
   readonly directory: string
+  /** False if the store need not survive a crash of the machine. Default: true. */
+  readonly syncs?: boolean
+  /**
+   * Whether a new cluster's objects are created as controllers would leave them, which saves starting those controllers' threads. The
+   * simulator leaves it off, to test that work too.
+   */
+  readonly prefills?: boolean
   readonly pki: ClusterPki
   /** Absent where extension servers cannot be reached, as in the simulator. */
   readonly frontProxy?: FrontProxyPki
@@ -87,7 +94,7 @@ const replicaStartMs = 600_000
 /** The store's subtree. createStore() runs it alone. */
 export function storeTree(
   settings: ClusterSettings,
-  environment: Pick<ClusterEnvironment, 'directory' | 'etcd' | 'externalEtcd' | 'store'>,
+  environment: Pick<ClusterEnvironment, 'directory' | 'syncs' | 'etcd' | 'externalEtcd' | 'store'>,
 ): SupervisorSpec {
   const replicas = replicaNames(settings.replicas)
   const { externalEtcd } = environment
@@ -105,7 +112,7 @@ export function storeTree(
       tickMs: settings.heartbeatMs,
       electionTicks: settings.electionMs / settings.heartbeatMs,
       ...(environment.etcd ? { etcd: etcdListener(settings, environment.etcd, id) } : {}),
-      ...(settings.isForHunt ? { syncs: false } : {}),
+      ...(environment.syncs === false ? { syncs: false } : {}),
       ...environment.store,
     }),
     startMs: replicaStartMs,

@@ -1,15 +1,15 @@
 /**
- * Implements the Disk port on a real directory. All calls are asynchronous, because a thread blocked in a synchronous call looks hung to
+ * Implements the Disk port on a real directory. Calls that wait for the device are asynchronous, because a blocked thread looks hung to
  * the watchdog. fdatasync makes data durable, and an fsync of the directory makes names durable.
  */
-import { constants } from 'node:fs'
+import { constants, writevSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { syncData, syncDirectory } from '../../kernel/drivers/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
-/** Opens a directory as a Disk, creating it with mode 0700 if needed. Without `syncs`, the files' data is left to the page cache. */
+/** Opens a directory as a Disk, creating it with mode 0700 if needed. Without `syncs`, data and names are left to the page cache. */
 export async function openDisk(directory: string, { syncs = true } = {}): Promise<Disk> {
   await coded(`open the directory "${directory}"`, () => mkdir(directory, { recursive: true, mode: 0o700 }))
   const handles = new Set<FileHandle>()
@@ -24,9 +24,7 @@ export async function openDisk(directory: string, { syncs = true } = {}): Promis
       handles.add(other)
       return other
     }
-    const file = createFile(name, { handle, durable, closed: (one) => handles.delete(one) }, size)
-    const skip = async (): Promise<void> => {}
-    return syncs ? file : Object.assign(file, { appendDurably: file.append, reserve: skip, sync: skip })
+    return createFile(name, { handle, durable, closed: (one) => handles.delete(one) }, size, syncs)
   }
 
   return {
@@ -35,19 +33,19 @@ export async function openDisk(directory: string, { syncs = true } = {}): Promis
     create: (name) =>
       coded(`create "${name}"`, async () => {
         const file = await track(name, constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC)
-        await syncDirectory(directory)
+        if (syncs) await syncDirectory(directory)
         return file
       }),
     open: (name) => coded(`open "${name}"`, () => track(name, constants.O_RDWR)),
     rename: (from, to) =>
       coded(`rename "${from}"`, async () => {
         await rename(path(from), path(to))
-        await syncDirectory(directory)
+        if (syncs) await syncDirectory(directory)
       }),
     remove: (name) =>
       coded(`remove "${name}"`, async () => {
         await rm(path(name), { force: true })
-        await syncDirectory(directory)
+        if (syncs) await syncDirectory(directory)
       }),
     close: async () => {
       const open = [...handles]
@@ -64,19 +62,23 @@ interface Handles {
   closed(handle: FileHandle): void
 }
 
-function createFile(name: string, { handle, durable, closed }: Handles, initialSize: number): DiskFile {
+/** Copying this much into the page cache takes less time than a round trip to libuv's thread pool. */
+const inlineBytesMax = 64 * 1024
+
+function createFile(name: string, { handle, durable, closed }: Handles, initialSize: number, syncs: boolean): DiskFile {
   let size = initialSize
   /** The file's length on disk, including preallocated space. */
   let end = initialSize
   let syncing: FileHandle | undefined
 
   async function append(to: FileHandle, chunks: readonly Uint8Array[]): Promise<void> {
-    await writeAll(to, chunks, size)
-    for (const chunk of chunks) size += chunk.length
+    const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+    await writeAll(to, chunks, size, !syncs && bytes <= inlineBytesMax)
+    size += bytes
     end = Math.max(end, size)
   }
 
-  return {
+  const file: DiskFile = {
     get size() {
       return size
     },
@@ -112,6 +114,8 @@ function createFile(name: string, { handle, durable, closed }: Handles, initialS
         }
       }),
   }
+  const skip = async (): Promise<void> => {}
+  return syncs ? file : Object.assign(file, { appendDurably: file.append, reserve: skip, sync: skip })
 }
 
 const zeroBytes = new Uint8Array(64 * 1024)
@@ -122,11 +126,12 @@ function zeros(bytes: number): Uint8Array[] {
 }
 
 /** Usually a single writev. A short write is continued. */
-async function writeAll(handle: FileHandle, chunks: readonly Uint8Array[], begin: number): Promise<void> {
+async function writeAll(handle: FileHandle, chunks: readonly Uint8Array[], begin: number, isInline = false): Promise<void> {
   let position = begin
   let rest = chunks.filter((chunk) => chunk.length > 0)
   while (rest.length > 0) {
-    let { bytesWritten } = await handle.writev(rest.slice(0, writevMax), position)
+    const batch = rest.slice(0, writevMax)
+    let bytesWritten = isInline ? writevSync(handle.fd, batch, position) : (await handle.writev(batch, position)).bytesWritten
     position += bytesWritten
     let done = 0
     while (done < rest.length && bytesWritten >= (rest[done] as Uint8Array).length) bytesWritten -= (rest[done++] as Uint8Array).length

@@ -40,7 +40,7 @@ export async function keptCertificates<Name extends string>(dataDir: DataDir, fo
   try {
     const present = existsSync(directory) ? await readdir(directory) : []
     if (present.length === 0 && !(dependent && existsSync(join(dataDir.path, dependent))))
-      return await createFolder(directory, folder, !dataDir.ephemeral)
+      return await createFolder(directory, folder, dataDir.syncs)
     const pems = { ...folder.files }
     for (const [field, file] of fieldsOf(folder)) pems[field] = present.includes(file) ? await readFile(join(directory, file), 'utf8') : ''
     await renewLeaves(directory, folder, pems, refuse, warn)
