@@ -20,6 +20,8 @@ export interface StartSpec {
   readonly role: string
   readonly name: string
   readonly entry: string
+  /** Names the code cache of an actor that runs only a part of its entry. Default: the actors of an entry share one. */
+  readonly codeCache?: string
   readonly config: unknown
   /** Heap limit in MiB. Defaults to the host's. A shared thread uses the limit of its first actor. */
   readonly heapMiB?: number

@@ -1,5 +1,18 @@
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,7 +20,7 @@ import { Worker } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { runBundle, writeCode } from '../../src/kernel/thread/bundle.js'
-import { codeFileOf, localCodeFileOf, readCodeCache } from '../../src/kernel/thread/code-cache.js'
+import { codeFileOf, readCodeCache } from '../../src/kernel/thread/code-cache.js'
 
 const dir = mkdtempSync(join(tmpdir(), 'troupe-code-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
@@ -67,11 +80,21 @@ function installedBundle(name) {
   const late = `function late() { let n = 0; ${'n += Math.random();'.repeat(500)} }`
   writeFileSync(bundle, `${late}; setImmediate(() => { if (process.env.CALL) late(); process.exit(Number(process.env.EXIT ?? 0)) })`)
   const entry = new URL('../../src/kernel/thread/bundle-entry.cjs', import.meta.url)
-  const file = localCodeFileOf(bundle)
+  const home = join(dir, name, 'cache')
+  const folder = join(home, 'troupe', 'code')
+  const file = () =>
+    join(
+      folder,
+      readdirSync(folder).find((one) => one.startsWith('actor-')),
+    )
   return {
+    bundle,
+    home,
+    folder,
     file,
-    run: async (env = {}) => (await once(new Worker(entry, { argv: [bundle], env, execArgv: [] }), 'exit'))[0],
-    cache: () => readCodeCache(file, crc32(readFileSync(bundle))),
+    run: async (env = {}) =>
+      (await once(new Worker(entry, { argv: [bundle], env: { XDG_CACHE_HOME: home, ...env }, execArgv: [] }), 'exit'))[0],
+    cache: () => readCodeCache(file(), crc32(readFileSync(bundle))),
   }
 }
 
@@ -88,21 +111,70 @@ t.test('the first five runs add their functions to a local cache', async (t) => 
 t.test('threads that exit together replace a damaged local cache, and leave one file', async (t) => {
   const { run, cache, file } = installedBundle('repaired')
   await run()
-  writeFileSync(file, readFileSync(file).subarray(0, -1))
+  writeFileSync(file(), readFileSync(file()).subarray(0, -1))
   t.same(await Promise.all([run(), run({ CALL: '1' }), run()]), [0, 0, 0])
   t.ok(cache())
-  t.same(readdirSync(dirname(file)), ['actor.cjs.code'])
+  t.equal(readdirSync(dirname(file())).length, 1)
 })
 
 t.test('nothing is saved after a crash, or when caching is off', async (t) => {
-  const { run, file } = installedBundle('unsaved')
+  const { run, home } = installedBundle('unsaved')
   t.same([await run({ EXIT: '1' }), await run({ NODE_DISABLE_COMPILE_CACHE: '1' })], [1, 0])
-  t.notOk(existsSync(dirname(file)))
+  t.notOk(existsSync(home))
 })
 
 t.test('a cache that cannot be written does not fail the actor', async (t) => {
   const { run, file } = installedBundle('unwritable')
-  mkdirSync(file, { recursive: true })
+  await run()
+  const path = file()
+  rmSync(path)
+  mkdirSync(path)
   t.equal(await run(), 0)
-  t.same(readdirSync(dirname(file)), ['actor.cjs.code'])
+  t.equal(readdirSync(dirname(file())).length, 1)
+})
+
+t.test('the cache is private, and is not used once others could write to it', { skip: !process.geteuid && 'no file modes' }, async (t) => {
+  const { run, cache, file, folder, bundle } = installedBundle('private')
+  await run()
+  t.same(
+    [folder, file()].map((path) => statSync(path).mode & 0o777),
+    [0o700, 0o600],
+  )
+  t.same(
+    readdirSync(join(dir, 'private')).concat(readdirSync(dirname(bundle))),
+    ['actors', 'cache', 'actor.cjs'],
+    'the package is unchanged',
+  )
+  chmodSync(file(), 0o666)
+  await run()
+  t.equal(cache().runs, 1, 'a writable file is replaced without being read')
+  chmodSync(folder, 0o777)
+  rmSync(file())
+  await run()
+  t.same(readdirSync(folder), [])
+})
+
+if (process.geteuid?.() === 0)
+  t.test("root neither runs another user's cache nor creates folders in their home", async (t) => {
+    const { run, cache, file, home } = installedBundle('sudo')
+    await run()
+    chownSync(file(), 65534, 65534)
+    await run()
+    t.equal(cache().runs, 1)
+    rmSync(join(home, 'troupe'), { recursive: true })
+    chownSync(home, 65534, 65534)
+    t.equal(await run(), 0)
+    t.same(readdirSync(home), [])
+  })
+
+t.test('the oldest caches are removed beyond 64 MiB, and no other file is', async (t) => {
+  const { run, folder } = installedBundle('bounded')
+  await run()
+  for (const [age, name] of ['new.code', 'old.code', 'killed.code.1-2.tmp', 'notes.txt'].entries()) {
+    writeFileSync(join(folder, name), '')
+    truncateSync(join(folder, name), 40 * 2 ** 20)
+    utimesSync(join(folder, name), 1000 - age, 1000 - age)
+  }
+  await run()
+  t.match(readdirSync(folder).join(' '), /^actor-\w+\.code new\.code notes\.txt$/)
 })

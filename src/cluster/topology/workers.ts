@@ -39,7 +39,7 @@ export function worker<Entry extends keyof ActorConfigs>(
   config: ActorConfigs[Entry],
   overrides: Partial<WorkerSpec> = {},
 ): WorkerSpec {
-  const start = { role: roleOf(entry), name, entry, config }
+  const start = { role: roleOf(entry), name, entry, config, ...(entry === 'controller' ? { codeCache: name } : {}) }
   return { type: 'worker', start, restart: 'permanent', shutdownMs: 5_000, startMs: 30_000, ...overrides }
 }
 

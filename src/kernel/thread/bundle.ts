@@ -1,17 +1,19 @@
 /**
  * Runs an entry's bundle with a V8 code cache. A cluster starts two dozen threads, and compiling a bundle takes ten times as long as reading
  * its cache. The build's cache fits only the Node that made it, and lacks the functions that a running actor calls. So the first runs of
- * each bundle write a local one.
+ * each bundle write one in the user's cache folder.
  */
+
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
-import { codeFileOf, localCodeFileOf, readCodeCache, writeCodeCache } from './code-cache.js'
+import { codeFileOf, readCodeCache, writeCodeCache } from './code-cache.js'
 import { setRegistrar } from './shared-worker.js'
+import { UserCodeCache } from './user-code-cache.js'
 
 export const isBundle = (entry: string): boolean => entry.endsWith('.cjs')
 
@@ -19,43 +21,40 @@ export const isBundle = (entry: string): boolean => entry.endsWith('.cjs')
  * The CommonJS module wrapper, with one extra parameter. Code run this way cannot use import(), so the build replaces it with
  * importModule().
  */
-const wrapped = (code: string): string => `(function (exports, require, module, __filename, __dirname, importModule) { ${code}\n})`
+function wrapped(source: Buffer): string {
+  const head = '(function (exports, require, module, __filename, __dirname, importModule) { '
+  // A bundle is ASCII, and Node keeps a large Latin-1 string outside the heap.
+  return Buffer.concat([Buffer.from(head), source, Buffer.from('\n})')]).toString('latin1')
+}
 
 /** Later runs would add few functions, and every thread has to load all of them. */
 const cachedRunsMax = 5
 
 function evaluate(file: string, source: Buffer, cachedData?: Buffer): Script {
-  const script = new Script(wrapped(source.toString()), { filename: file, ...(cachedData ? { cachedData } : {}) })
+  const script = new Script(wrapped(source), { filename: file, ...(cachedData ? { cachedData } : {}) })
   const module = { exports: {} }
   const importModule = (specifier: string) => import(specifier)
   script.runInThisContext()(module.exports, createRequire(file), module, file, dirname(file), importModule)
   return script
 }
 
-/** Runs a bundle as a CommonJS module. */
-export function runBundle(file: string): Script {
+/** Runs a bundle as a CommonJS module. Actors that run different parts of it have their own `cacheName`. */
+export function runBundle(file: string, cacheName = basename(file, '.cjs')): Script {
   const source = readFileSync(file)
   const sourceCrc = crc32(source)
   // An actor in its own process has other V8 flags than the threads. Cached functions have no coverage counters.
-  const usesLocal = !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']
-  const cache = (usesLocal && readCodeCache(localCodeFileOf(file), sourceCrc)) || readCodeCache(codeFileOf(file), sourceCrc)
+  const learns = !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']
+  const userCache = learns ? new UserCodeCache(file, cacheName, sourceCrc) : undefined
+  const cache = userCache?.read() ?? readCodeCache(codeFileOf(file), sourceCrc)
   const script = evaluate(file, source, cache?.code)
   // V8 rejects a cache that was made with other flags.
   const runs = cache && !script.cachedDataRejected ? cache.runs : 0
-  if (usesLocal && runs < cachedRunsMax) saveAtExit(file, sourceCrc, script, runs + 1)
+  if (userCache && runs < cachedRunsMax)
+    process.once('exit', (exitCode) => {
+      // Saving would delay the restart of a crashed actor.
+      if (exitCode === 0) userCache.write(() => ({ code: script.createCachedData(), runs: runs + 1 }))
+    })
   return script
-}
-
-function saveAtExit(file: string, sourceCrc: number, script: Script, runs: number): void {
-  process.once('exit', (exitCode) => {
-    // It would delay the restart of a crashed actor.
-    if (exitCode !== 0) return
-    try {
-      writeCodeCache(localCodeFileOf(file), sourceCrc, () => ({ code: script.createCachedData(), runs }))
-    } catch {
-      // A read-only installation works without it.
-    }
-  })
 }
 
 /** Runs an entry, given as a URL string. It is either a bundle or, like the tests' actors, an ES module. */

@@ -2,8 +2,7 @@
  * V8's cached code for a bundle. V8 does not check the architecture or the contents of a cache, and crashes the process on a wrong one. So
  * the file starts with a line that identifies the Node binary, the source and the code.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { threadId } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
 
@@ -16,17 +15,14 @@ export interface CodeCache {
 /** The cache that the build makes. */
 export const codeFileOf = (bundle: string): string => `${bundle}.code`
 
-/** The cache that running actors make. Only those who may change the package's code can write it, and it is never packed. */
-export const localCodeFileOf = (bundle: string): string => join(dirname(bundle), '..', 'code-cache', codeFileOf(basename(bundle)))
-
 function headerOf(sourceCrc: number, { code, runs }: CodeCache): string {
   const { platform, arch, version, versions, config } = process
   // Distributions build one Node version with different options.
   return [runs, platform, arch, version, crc32(JSON.stringify([versions, config])), sourceCrc, crc32(code)].join(' ')
 }
 
-/** Undefined unless the cache is intact and this Node made it from a source with this CRC-32. */
-export function readCodeCache(file: string, sourceCrc: number): CodeCache | undefined {
+/** Undefined unless the cache is intact and this Node made it from a source with this CRC-32. `file` may be a descriptor. */
+export function readCodeCache(file: string | number, sourceCrc: number): CodeCache | undefined {
   let bytes: Buffer
   try {
     bytes = readFileSync(file)
@@ -40,10 +36,9 @@ export function readCodeCache(file: string, sourceCrc: number): CodeCache | unde
 }
 
 /** Replaces the file atomically, and synchronously so that an exiting thread can do it. `create` is called only if it can be written. */
-export function writeCodeCache(file: string, sourceCrc: number, create: () => CodeCache): void {
+export function writeCodeCache(file: string, sourceCrc: number, create: () => CodeCache, mode = 0o644): void {
   const temporary = `${file}.${process.pid}-${threadId}.tmp`
-  mkdirSync(dirname(file), { recursive: true, mode: 0o755 })
-  writeFileSync(temporary, '', { flag: 'wx', mode: 0o644 })
+  writeFileSync(temporary, '', { flag: 'wx', mode })
   try {
     const cache = create()
     // V8 copies code that is not aligned.

@@ -31,7 +31,7 @@ export interface WorkerLauncherOptions {
 
 /** Workers must not inherit a test runner's loader or a debugger's flags. */
 const cleanEnvironment = () => ({ execArgv: pnpFlags(process), env: { ...process.env, NODE_OPTIONS: '' } })
-const sharedWorkerEntry = new URL('./shared-worker-entry.js', import.meta.url)
+const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
 const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 /** Spares are created only this long after the last start, so that they do not slow down actors that are needed now. */
 const spareAfterMs = 1_000
@@ -111,7 +111,7 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
       const newDedicatedWorker = () =>
         new Worker(isBundle(entry.href) ? bundleEntry : entry, {
           name: start.address.name,
-          argv: [fileURLToPath(entry)],
+          argv: [fileURLToPath(entry), ...(spec.codeCache ? [spec.codeCache] : [])],
           workerData: start,
           transferList,
           ...cleanEnvironment(),
