@@ -385,6 +385,12 @@ async function writeDescriptions() {
   if (!existsSync(target)) (await import('./test/generators/descriptions.mjs')).writeDescriptions(target)
 }
 
+async function writeBootstrapTemplates() {
+  const target = 'dist/src/apiserver/bootstrap/templates.json'
+  if (modifiedAt(target) >= newest) return
+  write(target, JSON.stringify((await import('./dist/src/apiserver/bootstrap/templates.js')).bootstrapTemplates()))
+}
+
 /** `troupe up --in` builds its image from this file. */
 function copyContainerfile() {
   const source = 'src/cli/container/Containerfile'
@@ -426,6 +432,7 @@ await finish([
   bundleDashboard(),
   bundleStudySite(),
   writeDescriptions(),
+  writeBootstrapTemplates(),
   ...(forPackage ? [writeDeclarations()] : []),
 ])
 await finish([mergeModules()])

@@ -1,4 +1,5 @@
 /** Worker entry of the API server, with real sockets and cryptography. */
+
 import { apiServerActor } from '../src/apiserver/actor.js'
 import { createAgents } from '../src/apiserver/drivers/agents.js'
 import { openAuditLog } from '../src/apiserver/drivers/audit-log.js'
@@ -7,6 +8,7 @@ import { createCrypto } from '../src/apiserver/drivers/crypto.js'
 import { createForwarding, httpForwarding } from '../src/apiserver/drivers/forwarding.js'
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
 import { createOutbound, httpOutbound } from '../src/apiserver/drivers/outbound.js'
+import { readTemplates } from '../src/apiserver/drivers/templates.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
 import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
 import { createHeaderCompression } from '../src/http/drivers/compression.js'
@@ -22,6 +24,7 @@ void runActor(apiServerActor, {
   ciphers: nodeCiphers,
   outbound: httpOutbound,
   chaosRights: loadChaosRights,
+  readTemplates: () => readTemplates(new URL('../src/apiserver/bootstrap/templates.json', import.meta.url)),
   usage: processUsage,
   forwarding: httpForwarding,
   throughPodNetwork(network) {

@@ -34,9 +34,9 @@ import type { Pipeline } from './pipeline/pipeline.js'
 import type { CreateCrypto } from './ports/crypto.js'
 import type { ApiServerProtocol } from './protocol.js'
 import type { AccessCheck } from './resource/resources.js'
-import { createResources, type ResourceSettings } from './resource/resources.js'
+import { createResources, type ResourceSettings, type Resources } from './resource/resources.js'
 
-export interface ApiServerPorts extends OptionalPorts {
+export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'readTemplates'> {
   readonly createCrypto: CreateCrypto
   /** Replacements for the ports that connect to pods. */
   readonly throughPodNetwork?: (network: NonNullable<ApiServerConfig['podNetwork']>) => Pick<OptionalPorts, 'outbound' | 'forwarding'>
@@ -87,7 +87,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       registry,
       store: withEncryption(createStoreClient(context, config.replicas), config, ports, registry),
       storeNames: config.replicas,
-      settings: resourceSettings(config, address),
+      settings: { ...resourceSettings(config, address), readTemplates: ports.readTemplates },
       verify: crypto.verifySignature,
       signToken: (claims) => (identity as Identity).signToken(claims),
       authorize: (check) => allows(identity as Identity, check),
@@ -149,19 +149,14 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const leave = (): void => {
       isLeaving = true
     }
-    return instance(
-      pipeline,
-      config,
-      { withdraw: resources.withdraw, causes },
-      { terminate, inspect: () => ({ ...address }), casts: { leave } },
-    )
+    return instance(pipeline, config, { resources, causes }, { terminate, inspect: () => ({ ...address }), casts: { leave } })
   },
 }
 
 function instance(
   pipeline: Pipeline,
   { controllers = [] }: ApiServerConfig,
-  { withdraw, causes }: { withdraw: () => Promise<void>; causes: CauseHistory | undefined },
+  { resources, causes }: { resources: Resources; causes: CauseHistory | undefined },
   more: Pick<Instance<ApiServerProtocol>, 'terminate' | 'inspect' | 'casts'>,
 ): Instance<ApiServerProtocol> {
   return {
@@ -169,8 +164,9 @@ function instance(
     calls: {
       request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
       causes: async (object) => (causes ? [await causes.settled(object)] : []),
+      isAsBootstrapped: (resource) => resources.isAsBootstrapped(resource).catch(() => false),
       withdraw: () =>
-        withdraw().then(
+        resources.withdraw().then(
           () => true,
           () => false,
         ),
@@ -203,6 +199,7 @@ function resourceSettings(
     ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
+    prefill: config.prefill,
     bootstrapObjects: [
       ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers, config),
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),

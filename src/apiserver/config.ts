@@ -3,6 +3,13 @@ import type { PodRoute } from '../base/pod-route.js'
 import type { AddonApi } from './aggregation/protocol.js'
 import type { KubeletClientPki } from './kubelets/protocol.js'
 import type { ApiServerSettings, ControllerAccount } from './protocol.js'
+
+/** The controllers whose work on the bootstrap objects is done in advance, and the CA bundle (PEM) that they publish. */
+export interface Prefill {
+  readonly controllers: readonly string[]
+  readonly rootCa: string
+}
+
 export interface ApiServerConfig extends ApiServerSettings {
   /** The address to listen on. */
   readonly host: string
@@ -34,6 +41,7 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly nodeLocalVolumes?: boolean
   /** The accounts of the built-in controllers, including those that are disabled. */
   readonly controllers?: readonly ControllerAccount[]
+  readonly prefill?: Prefill
   /** The size of the history of causes in MiB. 0 records none. Default: 12. */
   readonly whyHistory?: number
   readonly addonApis?: readonly AddonApi[]

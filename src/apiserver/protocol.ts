@@ -5,6 +5,7 @@
 
 import type { Cause, ObjectName } from '../api/causes/explanation.js'
 import type { ObjectHistory } from '../api/causes/history.js'
+import type { GroupVersionResource } from '../api/meta/object.js'
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
 import type { Versioned } from '../base/kubernetes-version.js'
 import type { NamedCertificate } from '../http/listener.js'
@@ -48,6 +49,8 @@ export interface ApiServerProtocol extends Protocol {
     request: { params: ApiRequest; result: ApiResponse }
     /** Removes the server from the endpoints of default/kubernetes before its host stops. Returns false if the store write failed. */
     withdraw: { params: Record<never, never>; result: boolean }
+    /** Whether this server created the resource's objects in an empty store, and nobody has written any since. */
+    isAsBootstrapped: { params: GroupVersionResource; result: boolean }
     /** The writes to an object that this server has recorded, for another server's `troupe why`. Empty if it records none. */
     causes: { params: ObjectName; result: readonly ObjectHistory[] }
   }

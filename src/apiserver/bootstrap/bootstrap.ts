@@ -5,11 +5,10 @@
  * bootstrap roles are reconciled. After startup, service-endpoints.ts maintains the endpoints.
  */
 
-import { decodeObject } from '../../api/codec/body.js'
-import { omitEmpty } from '../../api/codec/omit-empty.js'
 import { isGateOn } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
-import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import { rootCaConfigMap } from '../../api/meta/controller-defaults.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { formatMicroTime, formatTime } from '../../api/meta/time.js'
 import { sleep } from '../../base/clock.js'
@@ -23,12 +22,12 @@ import { noCompanions } from '../resource/commit.js'
 import { sameData, sameObject } from '../resource/equal.js'
 import { keyOf } from '../resource/keys.js'
 import type { BootstrapObject, ResourceSettings } from '../resource/options.js'
-import { fillSystemFields } from '../resource/prepare.js'
 import { resourceOf } from '../resource/read.js'
 import type { RequestScope } from '../resource/request-scope.js'
-import { trackWrite } from '../resource/tracking.js'
 import { storedText } from '../resource/wire-form.js'
+import { decodeAndDefault, encodeNew, fillTemplate, kindOf } from './encode.js'
 import { dnsService, type ServerAddress, serverLabel, systemObjects } from './objects.js'
+import { prefilled } from './prefill.js'
 
 /** Objects per transaction. etcd allows 128 operations. */
 const batchObjects = 100
@@ -42,6 +41,7 @@ export interface Planned {
   readonly key: string
   /** Decodes and defaults the object. It is lazy because most objects already exist after a restart. */
   readonly decoded: () => KubeObject
+  readonly template?: string | undefined
 }
 
 /** The interval at which deleted system objects are restored, the same as in upstream's kubernetesservice controller. */
@@ -63,7 +63,9 @@ export function planSystemObjects(scope: RequestScope, settings: ResourceSetting
       })
     : []
   const services = builtinServices(scope.registry.groupVersions(), formatTime(scope.context.clock.now()))
-  const all = [...system, ...services, ...(settings.bootstrapObjects ?? [])].flatMap((object) => planned(scope, object))
+  const templates = new Map(settings.readTemplates?.())
+  const given = prefilled([...system, ...services, ...(settings.bootstrapObjects ?? [])], settings.prefill)
+  const all = given.flatMap((object) => planned(scope, object, templates.get(JSON.stringify(object))))
   if (!range) return all
   const { nameServer } = settings
   const addresses = planAddress(scope, addressAt(range, 1), 'default', 'kubernetes')
@@ -115,10 +117,24 @@ export async function bootstrap(scope: RequestScope, system: readonly Planned[])
   for (const one of system) if (!absent.includes(one) && !isEndpoints(one.kind)) await reconcileExisting(scope, one)
 }
 
+/** Call it before bootstrap(). The result reports whether the creations of bootstrap() are the only writes that a kind has had. */
+export function trackBootstrap({ watchCache }: RequestScope, system: readonly Planned[]): (kind: Kind) => boolean {
+  const expected = new Map<Kind, { readonly generation: number; readonly end: number }>()
+  for (const { kind } of watchCache.size === 0 ? system : []) {
+    const { generation, end } = expected.get(kind) ?? watchCache.resource(kind)
+    expected.set(kind, { generation, end: end + 1 })
+  }
+  return (kind) => {
+    const { generation, end } = watchCache.resource(kind)
+    return sameData({ generation, end }, expected.get(kind))
+  }
+}
+
 /** Periodically recreates deleted system objects, until the actor stops. */
 export async function restoreSystemObjects(scope: RequestScope, system: readonly Planned[]): Promise<void> {
   const { clock, signal, log } = scope.context
-  const kept = system.filter(({ kind }) => keptKinds.has(kind.kind))
+  // The root CA's own controller restores its ConfigMaps.
+  const kept = system.filter(({ kind, key }) => keptKinds.has(kind.kind) && !key.endsWith(`/${rootCaConfigMap.name}`))
   while (!signal.aborted) {
     await sleep(clock, keepEveryMs, signal).catch(() => {})
     try {
@@ -138,16 +154,11 @@ export async function createAbsent(scope: RequestScope, planned: readonly Planne
 }
 
 /** Resolves an object's kind and key. Returns an empty array if the kind is not served. */
-export function planned(scope: RequestScope, given: BootstrapObject): Planned[] {
-  const { group = '', version = '' } = parseApiVersion(given.apiVersion) ?? {}
-  const kind = scope.registry.findKind({ group, version, kind: given.kind })
+export function planned({ registry }: RequestScope, given: BootstrapObject, template?: string): Planned[] {
+  const kind = kindOf(registry, given)
   if (!kind) return []
-  const decoded = (): KubeObject => {
-    const object = omitEmpty(decodeObject(given, { gvk: kind, schema: kind.schema }, scope.registry, 'Ignore').object, kind.schema)
-    kind.strategy.applyDefaults?.(object)
-    return object
-  }
-  return [{ kind, decoded, key: keyOf(kind, given.metadata.namespace ?? '', given.metadata.name) }]
+  const decoded = (): KubeObject => decodeAndDefault(registry, kind, given)
+  return [{ kind, decoded, template, key: keyOf(kind, given.metadata.namespace ?? '', given.metadata.name) }]
 }
 
 /** The IPAddress object for a system Service. */
@@ -160,11 +171,9 @@ function planAddress(scope: RequestScope, address: string, namespace: string, na
 }
 
 /** Encodes a new object for the store. */
-function firstValue({ registry, context }: RequestScope, { kind, decoded }: Planned): Uint8Array {
-  const object = trackWrite({ registry, kind, subresource: '', manager: 'kube-apiserver', now: context.clock.now() }, decoded(), undefined)
-  fillSystemFields(object, context)
-  if (kind.strategy.hasGeneration) object.metadata.generation = 1
-  return encoder.encode(storedText(object, kind.schema))
+function firstValue({ registry, context }: RequestScope, { kind, decoded, template }: Planned): Uint8Array {
+  const stamp = { uid: context.ids.uid(), now: context.clock.now() }
+  return encoder.encode(template ? fillTemplate(template, stamp) : encodeNew(registry, kind, decoded(), stamp))
 }
 
 /** Creates the objects in one transaction. If another server created one of them first, falls back to one transaction each. */

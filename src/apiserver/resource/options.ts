@@ -1,6 +1,8 @@
 /** The settings of the resource handler, and the types of its calls to authentication and authorization. */
+
 import type { PodSecurityConfiguration } from '../../api/pod-security/policy.js'
 import type { ProxyClient } from '../aggregation/extension-server.js'
+import type { Prefill } from '../config.js'
 import type { User } from '../pipeline/request.js'
 import type { TolerationSeconds } from '../protocol.js'
 
@@ -41,6 +43,9 @@ export interface ResourceSettings {
   readonly authenticationConfig?: Readonly<Record<string, string>>
   /** Additional bootstrap objects, such as the default RBAC roles and bindings. */
   readonly bootstrapObjects?: readonly BootstrapObject[]
+  readonly prefill?: Prefill | undefined
+  /** Reads the result of bootstrap/templates.ts. Without it, every bootstrap object is encoded at the start. */
+  readonly readTemplates?: (() => [given: string, template: string][]) | undefined
   /** Default: one hour. */
   readonly eventTtlMs?: number
   /** The interval between compactions of the store. 0 disables them. Default: five minutes. */

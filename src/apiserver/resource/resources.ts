@@ -6,8 +6,8 @@
  */
 
 import type { CauseHistory } from '../../api/causes/history.js'
-import type { VerifySignature } from '../../api/kind.js'
-import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import type { Kind, VerifySignature } from '../../api/kind.js'
+import { type GroupVersionResource, type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { defined } from '../../base/assert.js'
@@ -33,6 +33,7 @@ import {
   type Planned,
   planSystemObjects,
   restoreSystemObjects,
+  trackBootstrap,
   untilStoreResponds,
 } from '../bootstrap/bootstrap.js'
 import { ServiceEndpoints } from '../bootstrap/service-endpoints.js'
@@ -108,6 +109,8 @@ export interface Resources {
   readonly synced: Promise<void>
   /** Removes this server from the endpoints of default/kubernetes. */
   withdraw(): Promise<void>
+  /** See ApiServerProtocol. */
+  isAsBootstrapped(resource: GroupVersionResource): Promise<boolean>
 }
 
 export function createResources(options: ResourcesOptions): Resources {
@@ -119,6 +122,7 @@ export function createResources(options: ResourcesOptions): Resources {
   const synced = new Promise<void>((resolve) => {
     markSynced = resolve
   })
+  let isUnchanged = (_: Kind): boolean => false
   let started: Promise<void> | undefined
   const start = async (): Promise<void> => {
     const { context, registry, watchCache } = scope
@@ -127,6 +131,7 @@ export function createResources(options: ResourcesOptions): Resources {
     await watchCache.filled
     const serviceCidrs = serviceCidrsOf(settings)
     const system = planSystemObjects(scope, settings, serviceCidrs)
+    isUnchanged = trackBootstrap(scope, system)
     await untilStoreResponds(scope, () => bootstrap(scope, system)).catch(ignoreNoSpace)
     if (serviceCidrs.length > 0) await untilStoreResponds(scope, () => endpoints.start())
     options.causes?.begin(watchCache.revision)
@@ -147,6 +152,11 @@ export function createResources(options: ResourcesOptions): Resources {
     start: () => (started ??= start()),
     synced,
     withdraw: () => endpoints.withdraw(),
+    async isAsBootstrapped(resource) {
+      await scope.reader.fresh('')
+      const kind = scope.registry.findResource(resource)
+      return kind !== undefined && isUnchanged(kind)
+    },
   }
 }
 

@@ -1,4 +1,5 @@
 /** The state that reset() returns to by default. It must include what controllers add to a new cluster, or every reset would undo that. */
+import { nodeTtlAnnotation } from '../../api/meta/controller-defaults.js'
 import { type Clock, sleep } from '../../base/clock.js'
 import { decode, encode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
@@ -12,8 +13,6 @@ export interface Bootstrap {
 }
 
 const waitMsMax = 20_000
-const ttlAnnotation = 'node.alpha.kubernetes.io/ttl'
-const roles = '/registry/clusterroles/'
 
 /** Waits for the default objects of the system namespaces, and for the nodes to be schedulable. */
 export function readInitialState(bootstrap: Bootstrap, signal: AbortSignal): Promise<Snapshot> {
@@ -24,7 +23,6 @@ export function readInitialState(bootstrap: Bootstrap, signal: AbortSignal): Pro
       )
     return {
       'serviceaccount-controller': inEveryNamespace('serviceaccounts', 'default'),
-      'root-ca-certificate-publisher-controller': inEveryNamespace('configmaps', 'kube-root-ca.crt'),
       'cloud-addon': nodes.every(({ spec }) => spec.providerID),
       'node-lifecycle-controller': nodes.every(
         ({ spec }) => !spec.taints?.some(({ key }: { key: string }) => key === 'node.kubernetes.io/not-ready'),
@@ -34,28 +32,19 @@ export function readInitialState(bootstrap: Bootstrap, signal: AbortSignal): Pro
   })
 }
 
-/** Adds the fields that come too late to hold up the start: the rules of aggregated roles, and the nodes' TTL annotation. */
+/** Adds the nodes' TTL annotation, which in a large cluster comes too late to hold up the start. */
 export async function completeInitialState(bootstrap: Bootstrap, initial: Snapshot, signal: AbortSignal): Promise<void> {
-  if (bootstrap.actors.length === 0) return
-  const later = await readUntil(bootstrap, 50, signal, (snapshot, nodes) => {
-    const admin = decode(snapshot.get(`${roles}admin`))
-    return {
-      // The rules of `view` reach `admin` last, by way of `edit`.
-      'clusterrole-aggregation-controller':
-        !admin || admin.rules?.some(({ resources }: { resources?: string[] }) => resources?.includes('pods/log')),
-      'ttl-controller': nodes.every(({ metadata }) => metadata.annotations?.[ttlAnnotation]),
-    }
-  })
-  const adopt = (key: string, fields: (saved: Unstructured, live: Unstructured) => object): void => {
+  const ttlOf = (node: Unstructured | undefined): string | undefined => node?.metadata.annotations?.[nodeTtlAnnotation]
+  const keys = bootstrap.nodes.map((name) => prefixes.nodes + name)
+  if (bootstrap.actors.length === 0 || keys.every((key) => ttlOf(decode(initial.get(key))))) return
+  const later = await readUntil(bootstrap, 50, signal, (_, nodes) => ({ 'ttl-controller': nodes.every(ttlOf) }))
+  for (const key of keys) {
     const item = initial.get(key)
-    const [saved, live] = [decode(item), decode(later.get(key))]
-    if (item && saved && live) initial.set(key, { ...item, value: encode({ ...saved, ...fields(saved, live) }) })
+    const [saved, ttl] = [decode(item), ttlOf(decode(later.get(key)))]
+    if (!item || !saved || !ttl) continue
+    saved.metadata.annotations = { ...saved.metadata.annotations, [nodeTtlAnnotation]: ttl }
+    initial.set(key, { ...item, value: encode(saved) })
   }
-  for (const name of ['view', 'edit', 'admin']) adopt(roles + name, (_, { rules }) => ({ rules }))
-  for (const name of bootstrap.nodes)
-    adopt(prefixes.nodes + name, ({ metadata }, live) => ({
-      metadata: { ...metadata, annotations: { ...metadata.annotations, [ttlAnnotation]: live.metadata.annotations?.[ttlAnnotation] } },
-    }))
 }
 
 /** `progress` says, by actor name, whether that actor has done its part. */

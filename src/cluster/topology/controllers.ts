@@ -1,5 +1,7 @@
 /** Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See docs/internals/supervision.md. */
+
 import type { Gates } from '../../api/gates/history.js'
+import type { Prefill } from '../../apiserver/config.js'
 import type { ControllerAccount } from '../../apiserver/protocol.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { controllerCatalog } from '../../controllers/catalog.js'
@@ -17,8 +19,23 @@ export const controllerAccounts: readonly ControllerAccount[] = controllerCatalo
   ...pick(definition, ['serviceAccount', 'user', 'rules', 'requiresApi']),
 }))
 
+export function prefillOf({ components }: ClusterSettings, pki: ClusterPki): Prefill {
+  const enabled = controllerCatalog.filter(({ name, isPrefilled }) => isPrefilled && !components?.controllersOff.includes(name))
+  return { controllers: enabled.map(({ name }) => name), rootCa: components?.controllerSettings.rootCa ?? pki.caCertificate }
+}
+
+interface ControllerEnvironment {
+  readonly pki: ClusterPki
+  readonly directory: string
+  readonly prefills?: boolean
+}
+
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
-export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, directory: string, powerLossObstacle?: string): WorkerSpec[] {
+export function controllerWorkers(
+  settings: ClusterSettings,
+  { pki, directory, prefills }: ControllerEnvironment,
+  powerLossObstacle?: string,
+): WorkerSpec[] {
   const { components, kubernetesVersion } = settings
   const apisOn = components?.apiServer.apisOn ?? []
   const manager = electionOf(settings, 'kube-controller-manager')
@@ -42,16 +59,25 @@ export function controllerWorkers(settings: ClusterSettings, pki: ClusterPki, di
   const triggers = Object.fromEntries(
     enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, one.triggers]] : [])),
   )
-  const specs = enabled.map(({ name, privateSettings = [], activeAtStart }) => {
+  const specs = enabled.map(({ name, privateSettings = [], startsWithNodes }) => {
     const workers = components?.workers[name]
     const config = { controller: name, ...shared, ...pick(available, privateSettings), ...(workers === undefined ? {} : { workers }) }
-    return worker('controller', name, config, name in triggers ? { onDemand: activeAtStart ? 'active' : 'dormant' } : {})
+    return worker(
+      'controller',
+      name,
+      config,
+      name in triggers ? { onDemand: startsWithNodes && settings.nodes.length > 0 ? 'active' : 'dormant' } : {},
+    )
   })
   const names = Object.keys(triggers)
   if (names.length === 0) return specs
   const { election } = manager
   const kept = settings.isForHunt ? { releasesOnce: true } : {}
-  return [...specs, worker('activator', 'activator', { triggers, ...kept, ...(election ? { elected: { election, names } } : {}) })]
+  const prefilled = prefills ? prefillOf(settings, pki).controllers : []
+  return [
+    ...specs,
+    worker('activator', 'activator', { triggers, prefilled, ...kept, ...(election ? { elected: { election, names } } : {}) }),
+  ]
 }
 
 /** It does not read the table of gates, which the main thread would have to load at every start. */

@@ -13,6 +13,7 @@
  * A restart never affects siblings. An actor whose peer dies sees a failed call or watch, and continues with the new incarnation.
  */
 
+import { nodeTtlAnnotation, zeroTtlNodesMax } from '../../api/meta/controller-defaults.js'
 import type { ApiServerConfig } from '../../apiserver/config.js'
 import type { KubeletClientPki } from '../../apiserver/kubelets/protocol.js'
 import { limits } from '../../base/limits.js'
@@ -20,7 +21,7 @@ import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-s
 import type { EtcdListener } from '../../store/config.js'
 import type { ClusterSettings, NodeSettings } from '../config/options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from '../pki/pki.js'
-import { controllerAccounts, controllerWorkers } from './controllers.js'
+import { controllerAccounts, controllerWorkers, prefillOf } from './controllers.js'
 import { electionOf, electorOf } from './leader-election.js'
 import type { NameServer } from './name-server.js'
 import { apiServerNetwork, dnsNetwork, podRangesOf, proxyNetwork } from './pod-network.js'
@@ -158,7 +159,7 @@ function controlPlane(settings: ClusterSettings, environment: ClusterEnvironment
           }),
         ]
       : []),
-    ...controllerWorkers(settings, environment.pki, environment.directory, powerLossObstacle(settings, environment)),
+    ...controllerWorkers(settings, environment, powerLossObstacle(settings, environment)),
     ...electorOf(settings),
   ]
 }
@@ -192,6 +193,7 @@ function apiServerConfig(
     serviceAccountKey: pki.serviceAccountKey,
     ...(environment.kubeletPki ? { kubeletPki: environment.kubeletPki } : {}),
     controllers: controllerAccounts,
+    ...(environment.prefills ? { prefill: prefillOf(settings, pki) } : {}),
     whyHistory: settings.whyHistory,
     providesVolumes: !settings.components?.controllersOff.includes('persistentvolume-binder-controller'),
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
@@ -215,6 +217,8 @@ export function namesFor(
 
 function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
   const { components } = settings
+  const hasZeroTtl =
+    environment.prefills && settings.nodes.length <= zeroTtlNodesMax && !components?.controllersOff.includes('ttl-controller')
   const kubelets =
     components?.hasKubelets === false
       ? []
@@ -231,6 +235,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
             ...(settings.isForHunt ? { skipsSimulatedWaits: true } : {}),
+            ...(hasZeroTtl ? { annotations: { [nodeTtlAnnotation]: '0' } } : {}),
             ...components?.kubelet,
           }),
         ]

@@ -2,11 +2,10 @@
  * Fills each ClusterRole that has an aggregationRule with the rules of the roles that it selects (pkg/controller/clusterroleaggregation).
  */
 
+import { aggregatedRules } from '../../api/meta/aggregated-rules.js'
 import { canonicalJson } from '../../api/meta/equality.js'
-import type { ClusterRole, PolicyRule } from '../../api/types/rbac-v1.js'
 import { clusterRoles } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
-import { matcherOf } from '../framework/selector.js'
 import { clusterRoleAggregationDefinition } from './definition.js'
 
 const { name } = clusterRoleAggregationDefinition
@@ -36,19 +35,4 @@ export const clusterRoleAggregationController: Controller = {
       return undefined
     }
   },
-}
-
-/** Returns the deduplicated rules of all selected roles, ordered by selector and then by role name. */
-export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
-  const rules = new Map<string, PolicyRule>()
-  const others = all
-    .filter(({ metadata }) => metadata.name !== role.metadata.name)
-    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
-  for (const selector of role.aggregationRule?.clusterRoleSelectors ?? []) {
-    const matches = matcherOf(selector)
-    for (const other of others)
-      if (matches(other.metadata.labels))
-        for (const rule of other.rules ?? []) if (!rules.has(canonicalJson(rule))) rules.set(canonicalJson(rule), rule)
-  }
-  return [...rules.values()]
 }

@@ -4,6 +4,6 @@ import type { ControllerDefinition } from '../framework/definition.js'
 export const clusterRoleAggregationDefinition = {
   name: 'clusterrole-aggregation-controller',
   triggers: [{ resource: clusterRoles, onChange: 'metadata.resourceVersion' }],
-  activeAtStart: true,
+  isPrefilled: true,
   runsOnHub: true,
 } as const satisfies ControllerDefinition

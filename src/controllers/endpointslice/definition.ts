@@ -1,4 +1,5 @@
 import { endpointSlices, services } from '../../client/resources.js'
+import { manyQuietPods } from '../framework/activation/trigger.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const endpointSliceDefinition = {
@@ -6,5 +7,6 @@ export const endpointSliceDefinition = {
   triggers: [
     { resource: services, has: 'spec.selector' },
     { resource: endpointSlices, select: { labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io' } },
+    manyQuietPods,
   ],
 } as const satisfies ControllerDefinition

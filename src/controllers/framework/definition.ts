@@ -38,8 +38,10 @@ export interface ControllerDefinition<Name extends string = string> {
    * cleans up after its main object is gone. Without triggers the controller is always active.
    */
   readonly triggers?: readonly Trigger[]
-  /** The controller has work in every new cluster, so it loads while the API server starts instead of waiting for a trigger. */
-  readonly activeAtStart?: boolean
+  /** The API server can create a new cluster's objects as this controller would leave them (apiserver/bootstrap/prefill.ts). */
+  readonly isPrefilled?: boolean
+  /** A start with nodes waits for this controller, so it loads while the API server starts instead of waiting for a trigger. */
+  readonly startsWithNodes?: boolean
   /** The triggers do not cover the optional versions of this API group, so the controller is always active while one is enabled. */
   readonly alwaysActiveWithGroup?: string
   readonly privateSettings?: readonly (keyof PrivateSettings)[]

@@ -1,7 +1,8 @@
 import { jobs, pods } from '../../client/resources.js'
+import { manyQuietPods } from '../framework/activation/trigger.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const jobDefinition = {
   name: 'job-controller',
-  triggers: [{ resource: jobs }, { resource: pods, has: 'metadata.finalizers', equals: 'batch.kubernetes.io/job-tracking' }],
+  triggers: [{ resource: jobs }, { resource: pods, has: 'metadata.finalizers', equals: 'batch.kubernetes.io/job-tracking' }, manyQuietPods],
 } as const satisfies ControllerDefinition

@@ -5,6 +5,7 @@ export const nodeLifecycleDefinition = {
   name: 'node-lifecycle-controller',
   serviceAccount: 'node-controller',
   triggers: [{ resource: nodes }],
+  startsWithNodes: true,
   // Its timers measure missed heartbeats.
   clockAdvance: 'wall',
 } as const satisfies ControllerDefinition

@@ -40,6 +40,17 @@ export const podGarbageCollectorController: Controller = {
     /** The deletion of each such node, if it was observed. */
     const deletions = new Map<string, TriggerSource | undefined>()
     nodes.addHandler({ delete: ({ metadata }) => deletions.set(metadata.name, currentTrigger(sweep)?.trigger.source) })
+    /** The deletion that activates this controller precedes its first list. */
+    const deletionOf = (name: string): TriggerSource =>
+      deletions.get(name) ?? {
+        group: '',
+        kind: 'Node',
+        namespace: '',
+        name,
+        resourceVersion: nodes.progress().resourceVersion,
+        change: 'deleted',
+        list: 'relist',
+      }
     kit.queue.add(sweep)
     return async (_key, kit) => {
       const all = pods.cache.list()
@@ -48,7 +59,7 @@ export const podGarbageCollectorController: Controller = {
       const lostNodes = await findLostNodes(kit, missing)
       const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
       for (const { pod, lost } of podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes, endedMax })) {
-        const source = lost ? deletions.get(pod.spec?.nodeName ?? '') : undefined
+        const source = lost ? deletionOf(pod.spec?.nodeName ?? '') : undefined
         const caused = source ? { ...kit, client: withCause(kit.client, { trigger: { type: 'timer', source } }) } : kit
         try {
           // No kubelet is left to report that the pod stopped.

@@ -1,8 +1,9 @@
 import { deployments, replicaSets } from '../../client/resources.js'
+import { manyPods } from '../framework/activation/trigger.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const replicaSetDefinition = {
   name: 'replicaset-controller',
   // A ReplicaSet follows each Deployment, so both controllers start together.
-  triggers: [{ resource: replicaSets }, { resource: deployments }],
+  triggers: [{ resource: replicaSets }, { resource: deployments }, manyPods],
 } as const satisfies ControllerDefinition

@@ -4,16 +4,14 @@
  * extension-apiserver-authentication.
  */
 
+import { rootCaConfigMap } from '../../api/meta/controller-defaults.js'
 import type { ConfigMap } from '../../api/types/core-v1.js'
 import { configMaps, namespaces as namespacesResource } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { rootCaCertificatePublisherDefinition } from './definition.js'
 
-const configMapName = 'kube-root-ca.crt'
-const descriptionAnnotation = 'kubernetes.io/description'
-const description =
-  'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.'
+const { name: configMapName, descriptionAnnotation, description } = rootCaConfigMap
 /** The retry delay while no CA is available. */
 const caRetryMs = 1000
 

@@ -8,6 +8,6 @@ export const rootCaCertificatePublisherDefinition = {
     { resource: namespaces, onChange: 'metadata.uid' },
     { resource: configMaps, select: { fieldSelector: 'metadata.name=kube-root-ca.crt' }, onChange: 'metadata.resourceVersion' },
   ],
-  activeAtStart: true,
+  isPrefilled: true,
   runsOnHub: true,
 } as const satisfies ControllerDefinition

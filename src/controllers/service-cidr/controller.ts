@@ -4,6 +4,7 @@
  */
 
 import { findCondition, setCondition } from '../../api/meta/conditions.js'
+import { serviceCidrFinalizer } from '../../api/meta/controller-defaults.js'
 import type { IPAddress, ServiceCIDR } from '../../api/types/networking-v1.js'
 import { type Cidr, cidrContains, parseCidr, parseIp } from '../../api/validation/ip.js'
 import { ipAddresses, serviceCidrs } from '../../client/resources.js'
@@ -13,7 +14,6 @@ import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult 
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { serviceCidrDefinition } from './definition.js'
 
-const finalizer = 'networking.k8s.io/service-cidr-finalizer'
 /** The time for every IP allocator to observe that a ServiceCIDR is terminating. */
 const graceMs = 10_000
 
@@ -41,7 +41,7 @@ export const serviceCidrController: Controller = {
       const range = ranges.cache.get(key)
       if (!range) return undefined
       if (range.metadata.deletionTimestamp) return finalize(kit, range, ranges.cache.list(), addresses.cache.list())
-      await addFinalizer(kit, serviceCidrs, range, finalizer)
+      await addFinalizer(kit, serviceCidrs, range, serviceCidrFinalizer)
       await setReadyCondition(kit, range, ready)
       return undefined
     }
@@ -60,7 +60,7 @@ async function finalize(
   }
   const left = (parseTime(range.metadata.deletionTimestamp) ?? 0) + graceMs - kit.now()
   if (left > 0) return { requeueAfterMs: left }
-  await removeFinalizer(kit, serviceCidrs, range, finalizer)
+  await removeFinalizer(kit, serviceCidrs, range, serviceCidrFinalizer)
   return undefined
 }
 

@@ -8,5 +8,6 @@ export const serviceCidrDefinition = {
     { resource: serviceCidrs, onChange: 'metadata.resourceVersion' },
     { resource: serviceCidrs, has: 'metadata.deletionTimestamp' },
   ],
+  isPrefilled: true,
   runsOnHub: true,
 } as const satisfies ControllerDefinition

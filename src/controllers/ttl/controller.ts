@@ -3,15 +3,15 @@
  * grows with the number of nodes.
  */
 
+import { nodeTtlAnnotation, zeroTtlNodesMax } from '../../api/meta/controller-defaults.js'
 import { nodes as nodesResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { ttlDefinition } from './definition.js'
 
-const annotation = 'node.alpha.kubernetes.io/ttl'
 /** The ranges overlap, so that the TTL does not flap when the node count is near a boundary. */
 const steps = [
-  { from: 0, to: 100, seconds: 0 },
+  { from: 0, to: zeroTtlNodesMax, seconds: 0 },
   { from: 90, to: 500, seconds: 15 },
   { from: 450, to: 1000, seconds: 30 },
   { from: 900, to: 2000, seconds: 60 },
@@ -45,9 +45,9 @@ export const ttlController: Controller = {
         for (const { metadata } of nodes.cache.list()) kit.queue.add(metadata.name)
       }
       const seconds = String(steps[step]?.seconds ?? 0)
-      if (!node || node.metadata.annotations?.[annotation] === seconds) return undefined
+      if (!node || node.metadata.annotations?.[nodeTtlAnnotation] === seconds) return undefined
       const { uid } = node.metadata
-      const patch = { metadata: { uid, annotations: { [annotation]: seconds } } }
+      const patch = { metadata: { uid, annotations: { [nodeTtlAnnotation]: seconds } } }
       await kit.client.patch(nodesResource, name, 'strategic', patch).catch((error) => {
         if (!isNotFound(error)) throw error
       })

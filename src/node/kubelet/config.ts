@@ -45,6 +45,8 @@ export interface KubeletConfig extends Versioned {
   readonly maxRestartDelayMs?: number
   /** Keeps deleted pods' logs for a while (retained-logs.ts). */
   readonly retainsLogs?: boolean | undefined
+  /** Further annotations with which the Node is registered. */
+  readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
   readonly skipsSimulatedWaits?: boolean
   /** Feature gates to enable that are off by default. */

@@ -51,7 +51,7 @@ export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, no
         'kubernetes.io/os': os,
         ...config.labels,
       },
-      annotations: { ...nodeAnnotations(info, nodeIp), [transportAnnotation]: config.server ? 'https' : 'messages' },
+      annotations: { ...config.annotations, ...nodeAnnotations(info, nodeIp), [transportAnnotation]: config.server ? 'https' : 'messages' },
     },
     spec: {
       podCIDR: config.podCidr,

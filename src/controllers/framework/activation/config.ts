@@ -5,6 +5,8 @@ import type { Trigger } from './trigger.js'
 export interface ActivatorConfig {
   /** The triggers of each controller, by actor name. */
   readonly triggers: Readonly<Record<string, readonly Trigger[]>>
+  /** Controllers that have no work while their objects are as the API server created them. */
+  readonly prefilled?: readonly string[]
   /** A controller that is needed again after a release stays active. It suits a cluster that repeats one workload. */
   readonly releasesOnce?: boolean
   /** Actors that stay dormant until this host wins the election. */

@@ -1,21 +1,45 @@
 /** A trigger describes, as data, objects that give a controller work. Each controller's definition.ts lists its triggers. */
 import type { ListOptions } from '../../../client/client.js'
-import type { ApiObject, ResourceType } from '../../../client/resources.js'
+import { type ApiObject, pods, type ResourceType } from '../../../client/resources.js'
 
-export interface Trigger {
+export interface Watched {
   readonly resource: ResourceType
   /** Evaluated by the API server. Triggers with the same resource and selection share one watch. */
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector'>
+}
+
+export interface ObjectTrigger extends Watched {
   /** Only objects with a value at this path. Fields are separated by dots, and a list stands for each of its items. */
   readonly has?: string
   /** With `has`: only this value. */
   readonly equals?: string
+  /** With `has`: only while no object of this cluster-scoped resource has that value as its name. */
+  readonly absentFrom?: ResourceType
+  /** Only objects that lack this annotation, or have another value for it. */
+  readonly unlessAnnotated?: readonly [key: string, value: string]
   /**
    * Without it, the controller stays active while a matching object exists. With it, the controller is activated when a matching
    * object appears, disappears or changes at this path, and may go dormant again while the object exists.
    */
   readonly onChange?: string
 }
+
+/** Keeps the controller active while there are more than this many objects. */
+export interface CountTrigger extends Watched {
+  readonly moreThan: number
+  /** The activation waits until no object has changed for this long. */
+  readonly afterQuietMs?: number
+}
+
+export type Trigger = ObjectTrigger | CountTrigger
+
+/** Listing more objects than this takes longer than starting a thread. */
+export const cheapListMax = 500
+
+/** For a controller that lists all pods before its first job. */
+export const manyPods: CountTrigger = { resource: pods, moreThan: cheapListMax }
+/** The same, but without slowing the creation of those pods: each active controller decodes every change. */
+export const manyQuietPods: CountTrigger = { ...manyPods, afterQuietMs: 1_000 }
 
 function valuesAt(object: ApiObject, path: string): unknown[] {
   let values: unknown[] = [object]
@@ -32,11 +56,14 @@ function valuesAt(object: ApiObject, path: string): unknown[] {
 }
 
 /** What a trigger remembers of an object; undefined when the object does not match. */
-export function fingerprint({ has, equals, onChange }: Trigger, object: ApiObject): string | undefined {
-  if (has && !valuesAt(object, has).some((value) => equals === undefined || value === equals)) return undefined
+export function fingerprint({ has, equals, absentFrom, unlessAnnotated, onChange }: ObjectTrigger, object: ApiObject): string | undefined {
+  if (unlessAnnotated && object.metadata.annotations?.[unlessAnnotated[0]] === unlessAnnotated[1]) return undefined
+  const found = has && valuesAt(object, has).find((value) => equals === undefined || value === equals)
+  if (has && found === undefined) return undefined
+  if (absentFrom) return String(found)
   return onChange ? JSON.stringify(valuesAt(object, onChange)) : ''
 }
 
-export function readsOnlyMetadata({ has, onChange }: Trigger): boolean {
+export function readsOnlyMetadata({ has, onChange }: ObjectTrigger): boolean {
   return [has, onChange].every((path) => path === undefined || path.startsWith('metadata.'))
 }
