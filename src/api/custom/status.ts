@@ -20,11 +20,15 @@ export function hasCondition({ status }: CustomResourceDefinition, type: string)
   return conditionIs(status?.conditions, type, 'True')
 }
 
-/** Returns the desired status of a CRD. `others` are all CRDs of its group, and `now` is an RFC 3339 time. */
+/**
+ * Returns the desired status of a CRD. `others` are all CRDs of its group, and `now` is an RFC 3339 time. With `isSchemaChecked`, the
+ * NonStructuralSchema condition stays as it is, which saves two passes over the schema.
+ */
 export function definitionStatus(
   definition: CustomResourceDefinition,
   others: readonly CustomResourceDefinition[],
   now: string,
+  isSchemaChecked = false,
 ): CustomResourceDefinitionStatus {
   const { accepted, condition } = acceptNames(definition, others)
   const set = (found: Condition): void => {
@@ -33,12 +37,12 @@ export function definitionStatus(
   let conditions: readonly CustomResourceDefinitionCondition[] = definition.status?.conditions ?? []
   set(condition)
   if (!hasCondition(definition, 'Established')) set(condition.status === 'True' ? established : notAccepted)
-  for (const [type, found] of [
-    ['NonStructuralSchema', structureCondition(definition)],
-    ['KubernetesAPIApprovalPolicyConformant', approvalConditionOf(definition)],
-  ] as const)
+  const setOrRemove = (type: string, found: Condition | undefined): void => {
     if (found) set(found)
     else conditions = removeConditions(conditions, type)
+  }
+  if (!isSchemaChecked) setOrRemove('NonStructuralSchema', structureCondition(definition))
+  setOrRemove('KubernetesAPIApprovalPolicyConformant', approvalConditionOf(definition))
   return { ...definition.status, conditions: [...conditions], acceptedNames: accepted }
 }
 

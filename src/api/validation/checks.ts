@@ -64,7 +64,11 @@ export function each<T>(
 
 /** Returns a map's entries sorted by key. Go iterates maps in random order, so sorting makes the error order deterministic. */
 export function entriesOf<T>(map: Readonly<Record<string, T>> | undefined | null): [string, T][] {
-  return Object.entries(map ?? {}).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+  return map
+    ? Object.keys(map)
+        .sort()
+        .map((key) => [key, map[key] as T])
+    : []
 }
 
 /** Parses a quantity that decoding has already checked. An absent one is zero. */

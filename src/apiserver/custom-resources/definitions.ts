@@ -17,7 +17,6 @@ import type { CustomResourceDefinition, CustomResourceDefinitionStatus } from '.
 import { defined } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { cloneJson } from '../../base/records.js'
 import { noCompanions } from '../resource/commit.js'
 import { sameData } from '../resource/equal.js'
 import { internalCall } from '../resource/internal-call.js'
@@ -104,16 +103,11 @@ class RegisteredKinds {
     const definition = read(object)
     const { name } = object.metadata
     // Most updates change only conditions and need no new registration.
-    const form = exactJson([
-      object.metadata.uid,
-      definition.spec,
-      definition.status?.acceptedNames,
-      isServed(definition),
-      hasCondition(definition, 'Terminating'),
-    ])
+    const shown = exactJson([object.metadata.uid, definition.spec, definition.status?.acceptedNames])
+    const form = `${isServed(definition)} ${hasCondition(definition, 'Terminating')} ${shown}`
     if (this.#forms.get(name) === form) return
     this.#remove(name)
-    this.#show(name, exactJson([object.metadata.uid, definition.spec, definition.status?.acceptedNames]))
+    this.#show(name, shown)
     this.#forms.set(name, form)
     if (!isServed(definition)) return
     const all = customKinds(definition, { schemas: registry.schemas, rulesOf: ruleValidator })
@@ -163,6 +157,10 @@ class RegisteredKinds {
 const isServed = (definition: CustomResourceDefinition): boolean =>
   hasCondition(definition, 'NamesAccepted') || hasCondition(definition, 'Established')
 
+/** Validation requires a structural schema unless the CRD preserves unknown fields, or its previous schema was not structural. */
+const isValidatedAsStructural = ({ spec, status }: CustomResourceDefinition): boolean =>
+  !spec.preserveUnknownFields && !status?.conditions?.some(({ type }) => type === 'NonStructuralSchema')
+
 /** Reconciles one CRD. Returns false if it must be retried. */
 async function reconcile(scope: RequestScope, name: string, kinds: readonly Kind[]): Promise<boolean> {
   const object = scope.lookup.get(definitions, '', name)
@@ -174,7 +172,8 @@ async function reconcile(scope: RequestScope, name: string, kinds: readonly Kind
   }
   const others = scope.lookup.list(definitions).map(read)
   const sameGroup = others.filter(({ spec }) => spec.group === definition.spec.group)
-  return write(scope, object, { status: definitionStatus(definition, sameGroup, formatTime(scope.context.clock.now())) })
+  const status = definitionStatus(definition, sameGroup, formatTime(scope.context.clock.now()), isValidatedAsStructural(definition))
+  return write(scope, object, { status })
 }
 
 /** Deletes the CRD's objects, then removes its cleanup finalizer. Returns false while objects remain. */
@@ -198,7 +197,7 @@ async function write(scope: RequestScope, old: KubeObject, { status, finalizers 
   )
   const resourceCache = watchCache.resource(kind)
   const key = keyOf(kind, '', old.metadata.name)
-  const next = cloneJson(old)
+  const next = { ...old, metadata: { ...old.metadata } }
   if (status) next.status = status
   if (finalizers) next.metadata.finalizers = [...finalizers]
   if (sameData(next, old)) return true

@@ -5,7 +5,7 @@
 import { getOwn } from '../../../base/records.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { findField } from './field-json-path.js'
-import { additionalOf, dependencySchema, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
+import { additionalOf, dependencySchema, hasParts, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 
 export const schemaTypes = ['array', 'boolean', 'integer', 'number', 'object', 'string']
 const listTypes = ['atomic', 'set', 'map']
@@ -33,12 +33,8 @@ function validateSchemaNode(schema: Schema, path: FieldPath, position: Position,
   const errors = validateUnsupported(schema, path, position, options)
   const quadratic = 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
   if (schema.uniqueItems) errors.push(forbiddenField(path.child('uniqueItems'), quadratic))
-  return [
-    ...errors,
-    ...validateParts(schema, path, position, options),
-    ...validateExtensions(schema, path, options),
-    ...validateRules(schema, path),
-  ]
+  const nested = hasParts(schema) ? validateParts(schema, path, position, options) : []
+  return errors.concat(nested, validateExtensions(schema, path, options), validateRules(schema, path))
 }
 
 /** Rejects the JSON Schema features that CRDs do not support (specStandardValidatorV3). */

@@ -44,18 +44,25 @@ export function someSchema(schema: Schema | undefined, test: (schema: Schema) =>
   return test(schema) || partsOf(schema).some((part) => someSchema(part, test))
 }
 
+export const hasParts = (schema: Schema): boolean => partsOf(schema).length > 0
+
 function partsOf(schema: Schema): (Schema | undefined)[] {
   const items = itemsOf(schema)
   const additionalItems = schema.additionalItems
-  const maps = [schema.properties, schema.patternProperties, schema.definitions].flatMap((map) => Object.values(map ?? {}))
-  return [
-    items?.schema,
-    ...(items?.schemas ?? []),
-    ...[schema.allOf, schema.anyOf, schema.oneOf].flatMap((list) => list ?? []),
-    schema.not,
-    additionalOf(schema)?.schema,
-    isObject(additionalItems) ? additionalItems : undefined,
-    ...maps,
-    ...Object.values(schema.dependencies ?? {}).map(dependencySchema),
-  ]
+  const parts = items ? [items.schema, ...items.schemas] : []
+  // Most nodes have none of these, and a CRD can have ten thousand nodes.
+  const add = (more: readonly (Schema | undefined)[]): void => {
+    for (const part of more) parts.push(part)
+  }
+  if (schema.allOf) add(schema.allOf)
+  if (schema.anyOf) add(schema.anyOf)
+  if (schema.oneOf) add(schema.oneOf)
+  if (schema.not) parts.push(schema.not)
+  if (isObject(schema.additionalProperties)) parts.push(schema.additionalProperties)
+  if (isObject(additionalItems)) parts.push(additionalItems)
+  if (schema.properties) add(Object.values(schema.properties))
+  if (schema.patternProperties) add(Object.values(schema.patternProperties))
+  if (schema.definitions) add(Object.values(schema.definitions))
+  if (schema.dependencies) add(Object.values(schema.dependencies).map(dependencySchema))
+  return parts
 }

@@ -29,7 +29,7 @@ export function unsupportedFeature(schema: Schema): string | undefined {
   const names = ['id', '$schema', '$ref', 'patternProperties', 'dependencies', 'additionalItems', 'definitions'] as const
   let found: string | undefined
   someSchema(schema, (part) => {
-    const name = names.find((name) => !same(part[name], undefined) && part[name] !== '')
+    const name = names.find((name) => name in part && !same(part[name], undefined) && part[name] !== '')
     if (name) found = `OpenAPIV3Schema '${name.replace('$schema', 'schema')}' is not supported`
     else if (itemsOf(part)?.schemas.length) found = "OpenAPIV3Schema 'items' must be a schema, but is an array"
     else if (part['x-kubernetes-preserve-unknown-fields'] === false)
@@ -51,13 +51,12 @@ function validateInvariants(schema: Schema, level: Level, path: FieldPath): Fiel
     errors.push(...validateInvariants(property, 'field', path.child('properties').key(name)))
   if (additional && level === 'root') errors.push(forbiddenField(path.child('additionalProperties'), 'must not be used at the root'))
   if (additional?.schema) errors.push(...validateInvariants(additional.schema, 'field', path.child('additionalProperties')))
-  return [
-    ...errors,
-    ...validateExtensions(schema, path),
-    ...validateValueRules(schema, ...intOrStringParts(schema), path),
-    ...validateOwnType(schema, level, path),
-    ...validateMetadataFields(schema, level, path),
-  ]
+  return errors.concat(
+    validateExtensions(schema, path),
+    hasValueRules(schema) ? validateValueRules(schema, ...intOrStringParts(schema), path) : [],
+    validateOwnType(schema, level, path),
+    validateMetadataFields(schema, level, path),
+  )
 }
 
 function validateExtensions(schema: Schema, path: FieldPath): FieldError[] {
@@ -85,16 +84,15 @@ function validateOwnType(schema: Schema, level: Level, path: FieldPath): FieldEr
 /** The schemas of apiVersion, kind and metadata must agree with the standard definitions of those fields. */
 function validateMetadataFields(schema: Schema, level: Level, path: FieldPath): FieldError[] {
   const embedded = schema['x-kubernetes-embedded-resource'] === true
-  const isResource = level === 'root' || embedded
+  if (level !== 'root' && !embedded) return []
   const { properties = {} } = schema
   const at = (name: string): FieldPath => path.child('properties').key(name)
   const errors: FieldError[] = []
   for (const name of ['kind', 'apiVersion'])
-    if (isResource && properties[name] && properties[name].type !== 'string')
+    if (properties[name] && properties[name].type !== 'string')
       errors.push(invalid(at(name).child('type'), properties[name].type ?? '', 'must be string'))
   const { metadata } = properties
-  if (metadata && isResource && metadata.type !== 'object')
-    errors.push(invalid(at('metadata').child('type'), metadata.type ?? '', 'must be object'))
+  if (metadata && metadata.type !== 'object') errors.push(invalid(at('metadata').child('type'), metadata.type ?? '', 'must be object'))
   if (metadata && level === 'root' && restrictsMetadata(metadata))
     errors.push(
       forbiddenField(at('metadata'), 'must not specify anything other than name and generateName, but metadata is implicitly specified'),
@@ -125,6 +123,8 @@ function intOrStringParts({ anyOf, allOf }: Schema): [anyOf: boolean, firstOfAll
   const isPattern = (list: Schema[] | undefined): boolean => list?.length === 2 && same(list, intOrString)
   return [isPattern(anyOf), isPattern(allOf?.[0]?.anyOf)]
 }
+
+const hasValueRules = ({ anyOf, allOf, oneOf, not, pattern }: Schema): boolean => Boolean(anyOf || allOf || oneOf || not || pattern)
 
 function validateValueRules(schema: Schema, skipAnyOf: boolean, skipFirst: boolean, path: FieldPath): FieldError[] {
   const list = (name: 'anyOf' | 'allOf' | 'oneOf'): FieldError[] =>
