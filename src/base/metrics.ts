@@ -125,8 +125,9 @@ function describe(name: string, { type, help, values, buckets = [], series = new
 
 function render(labels: Labels | undefined): string {
   if (!labels) return ''
-  return Object.keys(labels)
-    .sort()
-    .map((key) => `${key}="${(labels[key] as string).replace(/[\\"\n]/g, (c) => (c === '\n' ? '\\n' : `\\${c}`))}"`)
-    .join(',')
+  let text = ''
+  for (const key of Object.keys(labels).sort()) text += `${text && ','}${key}="${escaped(labels[key] as string)}"`
+  return text
 }
+
+const escaped = (value: string): string => (/[\\"\n]/.test(value) ? value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : value)

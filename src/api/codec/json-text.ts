@@ -65,6 +65,8 @@ export function ordered(value: unknown): unknown {
 /** The nesting limit. The parser and all code that walks the value are recursive, and must fit in any thread's stack. */
 const depthMax = Math.min(limits.documentDepthMax, 1_000)
 
+/** All but control characters, quotes and backslashes. Unlike a loop, a regular expression is fast before V8 has optimized its caller. */
+const plainCharacters = /[ !#-[\]-\uffff]*/y
 const space = (c: number): boolean => c === 32 || c === 10 || c === 13 || c === 9
 const literals: readonly (readonly [string, unknown])[] = [
   ['true', true],
@@ -173,13 +175,13 @@ class Parser {
   #string(): string {
     const text = this.#text
     const start = ++this.#at
-    for (;;) {
-      const c = text.charCodeAt(this.#at)
-      if (c === 0x22) return text.slice(start, this.#at++)
-      if (c === 0x5c) return this.#escaped(start)
-      if (!(c >= 0x20)) throw this.#unexpected('in string literal')
-      this.#at++
-    }
+    plainCharacters.lastIndex = start
+    plainCharacters.test(text)
+    this.#at = plainCharacters.lastIndex
+    const c = text.charCodeAt(this.#at)
+    if (c === 0x22) return text.slice(start, this.#at++)
+    if (c === 0x5c) return this.#escaped(start)
+    throw this.#unexpected('in string literal')
   }
 
   /** Parses a string with escapes. It is validated here to get Go's error messages, then decoded by JSON.parse. */

@@ -54,8 +54,9 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
       ),
     sha512: (text) => createHash('sha512').update(text).digest('hex').toUpperCase(),
     sameSecret(a, b) {
-      const [left, right] = [a, b].map((text) => createHash('sha256').update(text).digest()) as [Buffer, Buffer]
-      return timingSafeEqual(left, right)
+      const [left, right] = [Buffer.from(a), Buffer.from(b)]
+      // Like Go's subtle.ConstantTimeCompare, it does not hide the length.
+      return left.length === right.length && timingSafeEqual(left, right)
     },
   }
 }

@@ -127,6 +127,12 @@ export function readBody(request: Readable, headers: HttpRequest['headers']): Pr
   if (request.destroyed) return Promise.reject(clientGone())
   const declared = Number(headers['content-length'] ?? 0)
   if (declared > limits.requestBodyBytesMax) return Promise.reject(bodyTooLarge())
+  // A small body usually arrives with its headers, and then need not wait for the stream's events and another turn.
+  if (declared > 0 && request.readableLength === declared) {
+    const body = request.read(declared) as Buffer
+    request.resume()
+    return Promise.resolve(body)
+  }
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let size = 0

@@ -380,7 +380,12 @@ function itemHash({ key, value, createRevision, modRevision, version, lease }: K
   scratchView.setFloat64(16, version)
   scratchView.setFloat64(24, lease)
   scratchView.setFloat64(32, value.length)
-  let crc = crc32c(scratch)
-  for (let i = 0; i < key.length; i++) crc = (Math.imul(crc ^ key.charCodeAt(i), 0x9e3779b1) >>> 0) ^ (crc >>> 15)
-  return crc32c(value, crc >>> 0) | 0
+  return crc32c(value, mixKey(crc32c(scratch) | 0, key)) | 0
+}
+
+/** Apart from itemHash(), because its loop makes V8 optimize the function that holds it, in every replica as it starts. */
+function mixKey(seed: number, key: string): number {
+  let hash = seed
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x9e3779b1) ^ (hash >>> 15)
+  return hash
 }
