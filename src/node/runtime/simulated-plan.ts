@@ -23,6 +23,8 @@ export interface ContainerPlan {
 export type Durations = Readonly<Record<'pull' | 'sandbox' | 'start' | 'work' | 'stop', readonly [low: number, high: number]>>
 
 export const usualDurations: Durations = { pull: [1, 30], sandbox: [5, 50], start: [20, 400], work: [200, 800], stop: [5, 200] }
+/** Outside the simulator, a test waits for each start. */
+export const realTimeDurations: Durations = { ...usualDurations, pull: [1, 10], sandbox: [5, 15], start: [20, 50] }
 /** Fixed, so that one run resembles the next. A watcher still has time to react to a running or terminating container. */
 export const briefDurations: Durations = { pull: [1, 1], sandbox: [5, 5], start: [20, 20], work: [150, 150], stop: [100, 100] }
 

@@ -22,7 +22,7 @@ import type {
   SandboxConfig,
   Session,
 } from './runtime.js'
-import { briefDurations, type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
+import { type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
 
 /** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
 const logCharsMax = 10 * 2 ** 20
@@ -64,7 +64,7 @@ export interface SimulatedOptions {
   readonly random: Random
   readonly node: string
   readonly machine?: SimulatedMachine
-  readonly isBrief?: boolean
+  readonly durations?: Durations
   /** The capacity to report. The defaults are 8 CPUs and 32 GiB. */
   readonly cpus?: number
   readonly memoryBytes?: number
@@ -140,11 +140,11 @@ class SimulatedNode {
   readonly #random: Random
   readonly #durations: Durations
 
-  constructor({ clock, random, isBrief, machine = createSimulatedMachine() }: SimulatedOptions) {
+  constructor({ clock, random, durations = usualDurations, machine = createSimulatedMachine() }: SimulatedOptions) {
     this.machine = machine
     this.#clock = clock
     this.#random = random
-    this.#durations = isBrief ? briefDurations : usualDurations
+    this.#durations = durations
   }
 
   find(id: string): Run {

@@ -18,7 +18,13 @@ export async function openRuntime(
   switch (runtime) {
     case 'sim': {
       const { createSimulatedRuntime } = await import('../simulated.js')
-      return createSimulatedRuntime({ clock, random: random.fork('runtime'), node, isBrief: skipsSimulatedWaits })
+      const { briefDurations, realTimeDurations } = await import('../simulated-plan.js')
+      return createSimulatedRuntime({
+        clock,
+        random: random.fork('runtime'),
+        node,
+        durations: skipsSimulatedWaits ? briefDurations : realTimeDurations,
+      })
     }
     case 'cri':
     case 'oci':
