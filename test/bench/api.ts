@@ -42,7 +42,7 @@ const speaksHttp2 = !args.includes('--http1')
 const connector = speaksHttp2 ? connectHttp2 : async (access: Access) => connect(access)
 
 async function main(others: readonly string[]): Promise<void> {
-  await using cluster = await createCluster()
+  await using cluster = await createCluster({ fsync: true })
   await using peer = peerDirectory ? await startPeer() : undefined
   const kubeconfigs = [cluster.kubeconfigPath, ...(peer ? [peer.kubeconfigPath] : []), ...others]
   await runProgram(

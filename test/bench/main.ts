@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- [--peer DIR [--kwok FILE]] [NAME...]` runs the benchmarks, each in its own process. It prints the machine's description and then the
- * results as JSON lines on stdout, and a final table on stderr. Nothing is asserted: the exit status shows only whether all benchmarks ran.
+ * `npm run bench -- [--peer DIR [--kwok FILE]] [--baseline DIR] [NAME...]` runs the benchmarks, each in its own process. It prints the
+ * machine's description and then the results as JSON lines on stdout, and a final table on stderr.
+ * Nothing is asserted: the exit status shows only whether all benchmarks ran.
  */
 import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
@@ -11,6 +12,8 @@ import { type Figure, machine, table } from './report.js'
 
 const benchmarks = [
   'start',
+  'one-test',
+  'envtest',
   'reset',
   'first-pod',
   'rest',
@@ -67,7 +70,10 @@ async function main(names: readonly string[]): Promise<number> {
   return failed > 0 ? 1 : 0
 }
 
-const { values, positionals } = parseArgs({ options: { peer: { type: 'string' }, kwok: { type: 'string' } }, allowPositionals: true })
+const { values, positionals } = parseArgs({
+  options: { peer: { type: 'string' }, kwok: { type: 'string' }, baseline: { type: 'string' } },
+  allowPositionals: true,
+})
 if (values.kwok && !values.peer) {
   process.stderr.write("Cannot use --kwok without --peer: kwok runs on upstream's control plane\n")
   process.exit(2)
@@ -80,4 +86,5 @@ if (values.peer) {
   process.env['TROUPE_BENCH_PEER'] = resolve(values.peer)
   process.stdout.write(`${JSON.stringify({ peer: peerVersions(resolve(values.peer)) })}\n`)
 }
+if (values.baseline) process.env['TROUPE_BENCH_BASELINE'] = resolve(values.baseline)
 process.exitCode = await main(positionals)

@@ -17,15 +17,21 @@ export const peerDirectory = process.env['TROUPE_BENCH_PEER']
 export const peerVersions = (directory: string): string[] =>
   [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
 
-/** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
-export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3, managerFlags = {} } = {}) {
-  const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
-  const path = (name: string) => join(directory, name)
+/** Chooses a port, and writes the files that apiServerFlags() names. */
+export async function writeCredentials(path: (name: string) => string) {
   const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
   const port = await probePort('127.0.0.1', 0)
   const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://127.0.0.1:${port}`, pki })
   const publicKey = createPublicKey(pki.serviceAccountKey).export({ type: 'spki', format: 'pem' })
   for (const [name, text] of Object.entries({ ...pki, kubeconfig, publicKey })) writeFileSync(path(name), text)
+  return { port, kubeconfig }
+}
+
+/** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
+export async function startPeer({ controllers = '*', bin = peerDirectory, members = 3, managerFlags = {} } = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
+  const path = (name: string) => join(directory, name)
+  const { port, kubeconfig } = await writeCredentials(path)
   const etcd = await realCluster(directory, members)
   const api = apiOf(kubeconfig)
   const log = openSync(path('log'), 'a')
@@ -73,7 +79,7 @@ export async function startPeer({ controllers = '*', bin = peerDirectory, member
   }
 }
 
-const apiServerFlags = (path: (name: string) => string, port: number, etcd: readonly string[]) => ({
+export const apiServerFlags = (path: (name: string) => string, port: number, etcd: readonly string[]) => ({
   'etcd-servers': etcd.map((endpoint) => `http://${endpoint}`).join(','),
   'bind-address': '127.0.0.1',
   'advertise-address': '127.0.0.1',

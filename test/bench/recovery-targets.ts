@@ -107,7 +107,7 @@ async function leaders(cluster: Cluster, what: string, count: number): Promise<v
 }
 
 async function on(options: ClusterOptions, work: (cluster: Cluster) => Promise<void>): Promise<void> {
-  const cluster = await createCluster({ nodes: 1, runtime: 'sim', ...options })
+  const cluster = await createCluster({ nodes: 1, runtime: 'sim', fsync: true, ...options })
   try {
     await work(cluster)
   } finally {

@@ -95,7 +95,7 @@ async function settled(cluster: Cluster, access: Access): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  await using cluster = await createCluster()
+  await using cluster = await createCluster({ fsync: true })
   const access = accessOf(cluster.kubeconfig)
   for (const { what, find, serves } of victims(cluster)) {
     const running: number[] = []

@@ -88,6 +88,14 @@ export function reportRatio(bench: string, what: string, ratio: number): void {
   report({ bench, what, unit: 'ratio' }, [ratio])
 }
 
+/** Prints Troupe's times and, if there are any, upstream's and the ratio of the medians. */
+export function reportBesidePeer({ bench, what }, ours: readonly number[], theirs: readonly number[]): void {
+  report({ bench, what, unit: 'ms' }, ours)
+  if (theirs.length === 0) return
+  report({ bench, what: `${what} (upstream)`, unit: 'ms' }, theirs)
+  reportRatio(bench, `${what}: Troupe's time / upstream's`, median(ours) / median(theirs))
+}
+
 /** Formats the results as a text table, one per row. */
 export function table(figures: readonly Figure[]): string {
   const rows = [

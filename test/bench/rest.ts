@@ -27,7 +27,7 @@ async function measure(cluster, usage: () => Usage, label: string): Promise<numb
   return rates
 }
 
-const ours = await measure(await createCluster({ nodes: 0, runtime: 'sim' }), ownUsage, '')
+const ours = await measure(await createCluster({ nodes: 0, runtime: 'sim', fsync: true }), ownUsage, '')
 if (peerDirectory) {
   const peer = await startPeer()
   for (const [i, rate] of (await measure(peer, peer.usage, ' (upstream)')).entries())

@@ -51,7 +51,7 @@ async function measure(start, nodes: number, pods: number, label: string): Promi
 }
 
 async function run(nodes: number, pods: number): Promise<void> {
-  const ours = await measure(() => createCluster({ nodes, runtime: 'sim' }), nodes, pods, '')
+  const ours = await measure(() => createCluster({ nodes, runtime: 'sim', fsync: true }), nodes, pods, '')
   if (!kwokBinary) return
   const theirs = await measure(() => startKwok(nodes, timeoutMs / 4), nodes, pods, ' (kwok)')
   reportRatio(bench, `${nodes} nodes and ${pods} pods: kwok's time / Troupe's`, theirs.ms / ours.ms)

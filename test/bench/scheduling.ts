@@ -37,7 +37,7 @@ async function measure(cluster, label: string): Promise<number> {
   }
 }
 
-const ours = await measure(await createCluster({ nodes: 0, runtime: 'sim', disable: ['node-lifecycle-controller'] }), '')
+const ours = await measure(await createCluster({ nodes: 0, runtime: 'sim', fsync: true, disable: ['node-lifecycle-controller'] }), '')
 if (peerDirectory) {
   const theirs = await measure(await startPeer({ controllers: '*,-node-lifecycle-controller' }), ' (upstream)')
   reportRatio('scheduling', `${what}: upstream's time / Troupe's`, theirs / ours)

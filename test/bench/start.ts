@@ -36,7 +36,7 @@ async function measure(): Promise<Start> {
   const startedAt = performance.now()
   const since = () => performance.now() - startedAt
   let actors = Number.NaN
-  const starting = createCluster({ port }, ({ step, done, of }) => {
+  const starting = createCluster({ port, fsync: true }, ({ step, done, of }) => {
     if (step === 'actors' && done === of && Number.isNaN(actors)) actors = since()
   })
   const answered = untilReadyz(port).then(since)

@@ -16,8 +16,8 @@ const connectionCount = 16
 const requestsPerSlice = 20
 
 async function main(rounds = '40'): Promise<void> {
-  await using recording = await createCluster()
-  await using plain = await createCluster({ whyHistory: 0 })
+  await using recording = await createCluster({ fsync: true })
+  await using plain = await createCluster({ fsync: true, whyHistory: 0 })
   const args = ['load', rounds, recording.kubeconfigPath, plain.kubeconfigPath]
   await runProgram('why', args, (line) => process.stdout.write(`${line}\n`), 800_000)
 }
