@@ -1,8 +1,10 @@
 /** On-demand activation in the simulator: no work is missed, however it falls around an activation or a release. */
+
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import * as api from '../../src/client/resources.js'
 import { idleCheckMs } from '../../src/controllers/framework/activation/actor.js'
+import { cheapListMax } from '../../src/controllers/framework/activation/trigger.js'
 import { playScenarios, playTests, podOf } from '../support/simulated-cluster.js'
 
 const workers = (node) => (node.type === 'worker' ? [node] : node.children.flatMap(workers))
@@ -101,3 +103,48 @@ await playTests(t, 'activation', {
     t.notOk(info(hand, 'cronjob-controller').dormant)
   },
 })
+
+const collector = 'pod-garbage-collector-controller'
+
+for (const isWatched of [true, false])
+  await playTests(t, 'orphans', {
+    [`the pod garbage collector sleeps until a pod's node is gone${isWatched ? '' : ', even if the activator missed that'}`]: async (
+      t,
+      { hand, create, remove, gone },
+    ) => {
+      await create(api.nodes, { metadata: { name: 'doomed' } })
+      await sleep(hand.context.clock, 1_000)
+      await create(api.pods, podOf('orphan', {}, { nodeName: 'doomed' }))
+      await sleep(hand.context.clock, 1_000)
+      t.ok(info(hand, collector).dormant)
+      if (!isWatched) await hand.supervisor.stopChild('activator')
+      await remove(api.nodes, 'doomed')
+      if (!isWatched) await hand.supervisor.restart('activator')
+      await gone(api.pods, 'orphan')
+    },
+  })
+
+await playTests(
+  t,
+  'large',
+  {
+    'many pods keep the workload controllers active, and most wait for the pods to stop changing': async (t, { hand, create, remove }) => {
+      const names = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job', 'endpoints', 'endpointslice', 'cronjob', 'disruption']
+      const activeAfter = async (ms) => {
+        await sleep(hand.context.clock, ms)
+        return names.filter((name) => !info(hand, `${name}-controller`).dormant)
+      }
+      const add = (i) => create(api.pods, podOf(`p${i}`, {}, { schedulerName: 'none' }))
+      for (let i = 1; i <= cheapListMax; i++) await add(i)
+      t.same(await activeAfter(2_000), [])
+      await add(0)
+      t.same(await activeAfter(500), names.slice(0, 2))
+      t.same(await activeAfter(3 * idleCheckMs), names.slice(0, 7))
+      await hand.supervisor.activate('disruption-controller')
+      t.ok((await activeAfter(3 * idleCheckMs)).includes('disruption'), 'any controller keeps a large cache')
+      await remove(api.pods, 'p0')
+      t.same(await activeAfter(3 * idleCheckMs), [])
+    },
+  },
+  0,
+)

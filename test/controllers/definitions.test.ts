@@ -11,7 +11,7 @@ t.test('the loader returns the controller of each definition', async (t) => {
 })
 
 t.test("only the signing controller gets the CA's key", async (t) => {
-  const workers = controllerWorkers({ nodes: [], runtime: 'sim' }, { caCertificate: 'CA', caKey: 'SECRET' }, '/data')
+  const workers = controllerWorkers({ nodes: [], runtime: 'sim' }, { pki: { caCertificate: 'CA', caKey: 'SECRET' }, directory: '/data' })
   t.strictSame(
     workers.filter((spec) => JSON.stringify(spec).includes('SECRET')).map(({ start }) => start.name),
     ['certificatesigningrequest-signing-controller'],

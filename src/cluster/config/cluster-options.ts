@@ -289,7 +289,7 @@ export const clusterOptions = {
    * Whether writes to the data directory are flushed. Without it they survive a crash of the cluster, but not of the machine. Default:
    * true with `dataDir`, and false in a temporary directory.
    */
-  fsync: option(toggle, { isOneOff: true }),
+  fsync: option(toggle, { flag: '--fsync', help: 'Flush writes to disk even in a temporary cluster', isOneOff: true }),
   /** A kubeconfig file to merge this cluster into, as its current context. A cluster without `dataDir` removes its entries when it stops. */
   kubeconfig: option(switchable(text), {
     flag: '--kubeconfig <file>',
