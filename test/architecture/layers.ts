@@ -35,7 +35,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: {
       host: ['drivers/user-namespace', 'drivers/host-tools'],
       commands: ['drivers/spawn-command'],
-      files: ['drivers/atomic-write', 'drivers/cache-directory'],
+      files: ['drivers/atomic-write', 'thread/cache-directory'],
       sockets: ['drivers/relayed-socket'],
       threads: ['thread/platform', 'thread/pool', 'thread/user-module', 'thread/check-options'],
     },

@@ -8,7 +8,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
-import { cacheDirectory } from '../../kernel/drivers/cache-directory.js'
+import { cacheDirectory } from '../../kernel/thread/cache-directory.js'
 
 /** What `troupe envtest` passes to main.ts through the scripts. */
 export interface Settings {

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, type Stats, statSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { cacheDirectory } from '../drivers/cache-directory.js'
+import { cacheDirectory } from './cache-directory.js'
 import { type CodeCache, readCodeCache, writeCodeCache } from './code-cache.js'
 
 /** For all installations and Node versions together. */
