@@ -5,6 +5,8 @@
 import { assert } from './assert.js'
 
 export const limits = {
+  /** Listing more objects than this takes longer than starting a thread, so a controller that needs them stays active. */
+  cheapListMax: 500,
   /** Default deadline of a call between actors. */
   callTimeoutMsDefault: 10_000,
   /** The default number of items by which a stream's sender may be ahead of its reader. */

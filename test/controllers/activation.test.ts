@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
+import { limits } from '../../src/base/limits.js'
 import * as api from '../../src/client/resources.js'
 import { idleCheckMs } from '../../src/controllers/framework/activation/actor.js'
-import { cheapListMax } from '../../src/controllers/framework/activation/trigger.js'
 import { playScenarios, playTests, podOf } from '../support/simulated-cluster.js'
 
 const workers = (node) => (node.type === 'worker' ? [node] : node.children.flatMap(workers))
@@ -135,7 +135,7 @@ await playTests(
         return names.filter((name) => !info(hand, `${name}-controller`).dormant)
       }
       const add = (i) => create(api.pods, podOf(`p${i}`, {}, { schedulerName: 'none' }))
-      for (let i = 1; i <= cheapListMax; i++) await add(i)
+      for (let i = 1; i <= limits.cheapListMax; i++) await add(i)
       t.same(await activeAfter(2_000), [])
       await add(0)
       t.same(await activeAfter(500), names.slice(0, 2))

@@ -59,15 +59,11 @@ export function controllerWorkers(
   const triggers = Object.fromEntries(
     enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, one.triggers]] : [])),
   )
-  const specs = enabled.map(({ name, privateSettings = [], startsWithNodes }) => {
+  const specs = enabled.map(({ name, privateSettings = [], startsWithNodes, isPrefilled }) => {
+    const hasWorkAtStart = (isPrefilled && !prefills) || (startsWithNodes && settings.nodes.length > 0)
     const workers = components?.workers[name]
     const config = { controller: name, ...shared, ...pick(available, privateSettings), ...(workers === undefined ? {} : { workers }) }
-    return worker(
-      'controller',
-      name,
-      config,
-      name in triggers ? { onDemand: startsWithNodes && settings.nodes.length > 0 ? 'active' : 'dormant' } : {},
-    )
+    return worker('controller', name, config, name in triggers ? { onDemand: hasWorkAtStart ? 'active' : 'dormant' } : {})
   })
   const names = Object.keys(triggers)
   if (names.length === 0) return specs

@@ -1,9 +1,9 @@
-import { daemonSets } from '../../client/resources.js'
-import { manyQuietPods } from '../framework/activation/trigger.js'
+import { limits } from '../../base/limits.js'
+import { daemonSets, pods } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const daemonSetDefinition = {
   name: 'daemonset-controller',
   serviceAccount: 'daemon-set-controller',
-  triggers: [{ resource: daemonSets }, manyQuietPods],
+  triggers: [{ resource: daemonSets }, { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true }],
 } as const satisfies ControllerDefinition

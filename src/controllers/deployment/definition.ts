@@ -1,8 +1,8 @@
-import { deployments } from '../../client/resources.js'
-import { manyPods } from '../framework/activation/trigger.js'
+import { limits } from '../../base/limits.js'
+import { deployments, pods } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const deploymentDefinition = {
   name: 'deployment-controller',
-  triggers: [{ resource: deployments }, manyPods],
+  triggers: [{ resource: deployments }, { resource: pods, moreThan: limits.cheapListMax }],
 } as const satisfies ControllerDefinition

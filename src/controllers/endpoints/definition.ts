@@ -1,5 +1,5 @@
-import { endpoints, services } from '../../client/resources.js'
-import { manyQuietPods } from '../framework/activation/trigger.js'
+import { limits } from '../../base/limits.js'
+import { endpoints, pods, services } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const endpointsDefinition = {
@@ -9,6 +9,6 @@ export const endpointsDefinition = {
     { resource: services, has: 'spec.selector' },
     { resource: endpoints, select: { labelSelector: 'endpoints.kubernetes.io/managed-by' } },
     { resource: endpoints, select: { labelSelector: 'endpointslice.kubernetes.io/skip-mirror!=true,!endpoints.kubernetes.io/managed-by' } },
-    manyQuietPods,
+    { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true },
   ],
 } as const satisfies ControllerDefinition

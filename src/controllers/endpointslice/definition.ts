@@ -1,5 +1,5 @@
-import { endpointSlices, services } from '../../client/resources.js'
-import { manyQuietPods } from '../framework/activation/trigger.js'
+import { limits } from '../../base/limits.js'
+import { endpointSlices, pods, services } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const endpointSliceDefinition = {
@@ -7,6 +7,6 @@ export const endpointSliceDefinition = {
   triggers: [
     { resource: services, has: 'spec.selector' },
     { resource: endpointSlices, select: { labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io' } },
-    manyQuietPods,
+    { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true },
   ],
 } as const satisfies ControllerDefinition

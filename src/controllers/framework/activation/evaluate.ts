@@ -4,6 +4,8 @@ import { type ApiObject, keyOf, type ResourceType } from '../../../client/resour
 import type { Collections } from './collections.js'
 import { type CountTrigger, fingerprint, type ObjectTrigger, readsOnlyMetadata, type Trigger } from './trigger.js'
 
+const quietMs = 1_000
+
 export interface TriggerTarget {
   fire(): void
   /** Called for an onChange trigger after each list, which may hide changes. */
@@ -51,12 +53,12 @@ function evaluateObjects(trigger: ObjectTrigger, collections: Collections, targe
 }
 
 function evaluateCount(trigger: CountTrigger, collections: Collections, target: TriggerTarget, clock: Clock): Holds {
-  const { moreThan, afterQuietMs = 0 } = trigger
+  const { moreThan, whenQuiet } = trigger
   const holds: Holds = () => own.keys && own.keys.size > moreThan
   let changedAt = 0
   let isWaiting = false
   const fireWhenQuiet = (): void => {
-    const leftMs = Math.ceil(changedAt + afterQuietMs - clock.monotonic())
+    const leftMs = whenQuiet ? Math.ceil(changedAt + quietMs - clock.monotonic()) : 0
     isWaiting = leftMs > 0
     if (isWaiting) clock.after(leftMs, fireWhenQuiet)
     else if (holds()) target.fire()

@@ -1,11 +1,11 @@
 /** A controller's side of going dormant: it tells the activator whether it has any work left. */
 
 import { type Clock, sleep, type Timer } from '../../../base/clock.js'
+import { limits } from '../../../base/limits.js'
 import type { Informer } from '../../../client/informer.js'
 import type { ApiObject } from '../../../client/resources.js'
 import type { Context } from '../../../kernel/context.js'
 import type { Protocol } from '../../../kernel/protocol.js'
-import { cheapListMax } from './trigger.js'
 
 export interface ControllerProtocol extends Protocol {
   calls: {
@@ -74,7 +74,7 @@ export class IdleTracker {
   /** An empty queue proves nothing while a watch lags, so every informer lists again first. Lists are linearizable. */
   async isIdle(signal: AbortSignal): Promise<boolean> {
     // After a release, its next job would wait for a large list.
-    if (!this.#isQuiet() || this.informers.some(({ cache }) => cache.size > cheapListMax)) return false
+    if (!this.#isQuiet() || this.informers.some(({ cache }) => cache.size > limits.cheapListMax)) return false
     const asked = this.informers.map((informer) => ({ informer, lists: informer.progress().listsAsked }))
     for (const informer of this.informers) informer.refresh()
     do await sleep(this.#context.clock, pollMs)

@@ -1,6 +1,6 @@
 /** A trigger describes, as data, objects that give a controller work. Each controller's definition.ts lists its triggers. */
 import type { ListOptions } from '../../../client/client.js'
-import { type ApiObject, pods, type ResourceType } from '../../../client/resources.js'
+import type { ApiObject, ResourceType } from '../../../client/resources.js'
 
 export interface Watched {
   readonly resource: ResourceType
@@ -24,22 +24,14 @@ export interface ObjectTrigger extends Watched {
   readonly onChange?: string
 }
 
-/** Keeps the controller active while there are more than this many objects. */
+/** Keeps the controller active while there are more than this many objects, for example so that its first job need not list them. */
 export interface CountTrigger extends Watched {
   readonly moreThan: number
-  /** The activation waits until no object has changed for this long. */
-  readonly afterQuietMs?: number
+  /** The activation waits until the objects stop changing. An active controller decodes every change, which slows their creation. */
+  readonly whenQuiet?: boolean
 }
 
 export type Trigger = ObjectTrigger | CountTrigger
-
-/** Listing more objects than this takes longer than starting a thread. */
-export const cheapListMax = 500
-
-/** For a controller that lists all pods before its first job. */
-export const manyPods: CountTrigger = { resource: pods, moreThan: cheapListMax }
-/** The same, but without slowing the creation of those pods: each active controller decodes every change. */
-export const manyQuietPods: CountTrigger = { ...manyPods, afterQuietMs: 1_000 }
 
 function valuesAt(object: ApiObject, path: string): unknown[] {
   let values: unknown[] = [object]
