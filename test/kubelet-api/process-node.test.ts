@@ -58,7 +58,7 @@ await t.test('exec, logs and port-forward over HTTPS', { skip: noKubectl() }, as
 
   await t.test("the dashboard's terminal delivers a paste after the page has left", async (t) => {
     const file = `/tmp/paste-${process.pid}`
-    const page = await terminal(`stty -echo; echo ready; sleep 1; head -n 3000 | wc -c >${file}`)
+    const page = await terminal(`stty -echo; echo ready; for i in 1 2 3 4 5 6; do sleep 0.2; head -n 500; done | wc -c >${file}`)
     page.webSocket.send(JSON.stringify({ text: `${'x'.repeat(99)}\n`.repeat(3_000) }))
     page.webSocket.close(1001)
     const count = async () => (await client.exec('pod/p', ['sh', '-c', `grep . ${file} && rm ${file}`])).stdout || false

@@ -56,6 +56,8 @@ export interface SandboxEntry {
 /** A command running in a container. */
 export interface ExecProcess {
   readonly child: ChildProcess
+  /** Set for a terminal made by script(1), which discards what is still in its input pipe when that closes. */
+  readonly dropsInputOnClose?: boolean
   kill(): void
   resize(width: number, height: number): void
 }

@@ -60,18 +60,23 @@ function sendOutput(child: ChildProcess, tty: boolean, socket: Socket): void {
   })
 }
 
+const controlD = '\x04'
+
 async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): Promise<Receiver> {
-  const { child, kill, resize } = await containers.exec(containers.running(hello.container), hello)
+  const { child, kill, resize, dropsInputOnClose } = await containers.exec(containers.running(hello.container), hello)
   sendOutput(child, hello.tty, socket)
   const resume = () => socket.resume()
   child.stdin?.on('error', resume).on('close', resume).on('drain', resume)
-  const killIfRunning = () => child.exitCode === null && child.signalCode === null && kill()
+  const isRunning = () => child.exitCode === null && child.signalCode === null
+  const killIfRunning = () => isRunning() && kill()
   let inputBytes = 0
   let isDetached = false
   const hangUp = () => {
-    child.stdin?.end()
     // The terminal may still hold input.
-    if (hello.tty && isDetached && inputBytes > 0) setTimeout(killIfRunning, lingerMs(inputBytes)).unref()
+    const lingers = hello.tty && isDetached && inputBytes > 0 && isRunning()
+    if (lingers && dropsInputOnClose) child.once('exit', () => child.stdin?.destroy()).stdin?.write(controlD)
+    else child.stdin?.end()
+    if (lingers) setTimeout(killIfRunning, lingerMs(inputBytes)).unref()
     else if (hello.tty || hello.killOnClose) killIfRunning()
   }
   return ({ header, payload }) => {

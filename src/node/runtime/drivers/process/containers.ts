@@ -108,6 +108,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     const { pid } = child
     return {
       child,
+      dropsInputOnClose: tty && level.tools['script'] !== undefined,
       kill: () => void (pid && killTree(pid)),
       resize: (width, height) => void (pid && resizeTerminal(pid, width, height, level)),
     }
