@@ -64,6 +64,13 @@ export interface ApiServerProtocol extends Protocol {
   }
 }
 
+/** What the `cluster` actor serves to API servers: an administrator's call of the test API. `path` is the method's name and the query. */
+export interface TestControlProtocol extends Protocol {
+  calls: Record<never, never>
+  casts: Record<never, never>
+  streams: { control: { params: { readonly path: string }; down: ApiFrame; up: { readonly bytes: Uint8Array } } }
+}
+
 /** The default tolerationSeconds of Pods for not-ready and unreachable nodes. Default: 300. */
 export interface TolerationSeconds {
   readonly notReady?: number

@@ -17,6 +17,8 @@ export const limits = {
   messageBytesMax: 16 * 1024 * 1024,
   /** A request body, as kube-apiserver's --max-request-bytes (3 MiB). */
   requestBodyBytesMax: 3 * 1024 * 1024,
+  /** The body of a call of the test API over HTTPS, which can hold many manifests. */
+  testCallBytesMax: 64 * 1024 * 1024,
   /** The nesting depth of a JSON or YAML document, as in Go's encoding/json. */
   documentDepthMax: 10_000,
   /** Objects in a cluster. Each has an entry on the heap of the API server and of some controllers. */

@@ -1,5 +1,6 @@
 /** The thread host, the supervision tree, and the actor through which the main thread sends messages. */
 
+import type { TestControlProtocol } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
@@ -9,11 +10,11 @@ import type { Transport } from '../client/transport.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import type { Context } from '../kernel/context.js'
 import type { HostEvent } from '../kernel/host-diagnostics.js'
-import type { NoProtocol } from '../kernel/protocol.js'
 import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
+import { ControlEndpoint } from './control/endpoint.js'
 import type { Prepared } from './environment.js'
 import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
 import { openHealedFile } from './handle/drivers/healed-file.js'
@@ -41,6 +42,7 @@ export interface ActorSystem {
   readonly chaosRuns: ActiveRuns
   readonly journal: Journal
   readonly nodeControl: LiveNodes
+  readonly control: ControlEndpoint
   close(): Promise<void>
 }
 
@@ -87,7 +89,8 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     },
   })
   const traces = createTraceFeed(host, settings.name)
-  const { context, leave } = await joinMainThread(host)
+  const control = new ControlEndpoint(signal)
+  const { context, leave } = await joinMainThread(host, control)
   const onEvent = (event: SupervisionEvent): void => {
     journal.event(event)
     config.onSupervisionEvent(event)
@@ -124,6 +127,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     chaosRuns,
   )
   const close = async (): Promise<void> => {
+    await control.close()
     await supervisor.stop()
     https.close()
     await leave()
@@ -132,18 +136,18 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, traces, chaos, chaosRuns, journal, nodeControl, close }
+  return { host, supervisor, context, transport, https, traces, chaos, chaosRuns, journal, nodeControl, control, close }
 }
 
 /** Closes the host if it fails. */
-async function joinMainThread(host: ThreadHost): Promise<{ context: Context; leave(): Promise<void> }> {
+async function joinMainThread(host: ThreadHost, control: ControlEndpoint): Promise<{ context: Context; leave(): Promise<void> }> {
   let context: Context | undefined
   try {
-    const guest = await host.join<NoProtocol>('cluster', {
+    const guest = await host.join<TestControlProtocol>('cluster', {
       role: 'cluster',
       init(own) {
         context = own
-        return {}
+        return { streams: { control: ({ path }, stream) => control.serve(path, stream) } }
       },
     })
     if (!context) throw new CodedError('StartFailed', "Cannot start the cluster: the main thread's actor did not start")

@@ -89,6 +89,7 @@ async function startCluster(
     await markStoreStarted(started.dataDir)
     signal?.throwIfAborted()
     internals.set(cluster, started)
+    started.control.attach(cluster)
     return cluster
   } catch (error) {
     await lifecycle.stop()

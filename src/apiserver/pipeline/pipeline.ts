@@ -39,6 +39,7 @@ import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-encoding.js'
 import { serveKubeletPort } from '../routes/kubelet-port.js'
 import { pageNotFound } from '../routes/paths.js'
+import { isTestControl, needsNoCache, serveTestControl } from '../routes/test-controls.js'
 import { Call, within } from './call.js'
 import { ClientTrace } from './client-trace.js'
 import { deadlineOf } from './deadline.js'
@@ -118,7 +119,8 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const forKubelet = options.kubeletPort(incoming)
       info = forKubelet ?? requestInfo(incoming.method, path, query)
       // Until the bootstrap RBAC policy and service accounts exist, every request would be denied, so early requests wait.
-      const pending = healthPaths.test(path) ? undefined : options.ready()
+      const isControl = !forKubelet && isTestControl(path)
+      const pending = healthPaths.test(path) || (isControl && needsNoCache(incoming)) ? undefined : options.ready()
       if (pending) await pending
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
@@ -133,7 +135,8 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const request: RequestContext = { incoming, info, path, query, user: impersonated?.user ?? user, headers, auditContext, waits, trace }
       const run = (): Promise<HttpResponse> =>
         options.faults.around(request, (own) => handle(options, own === incoming ? request : { ...request, incoming: own }))
-      response = await (forKubelet ? serveKubeletPort(options, request) : options.flow.handle(request, run))
+      if (isControl) response = withHeaders(await serveTestControl(options, incoming, [user, request.user]), headers)
+      else response = await (forKubelet ? serveKubeletPort(options, request) : options.flow.handle(request, run))
     } catch (error) {
       trace?.failed(error)
       response = errorResponse(options, error, { incoming, query, headers })

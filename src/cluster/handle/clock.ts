@@ -18,13 +18,18 @@ const policy: AdvancePolicy = ({ name, role }) => {
   return ['controller', 'scheduler', 'kubelet'].includes(role) ? 'timers' : 'wall'
 }
 
+const offsetKey = Symbol.for('troupe.clockOffset')
+
+/** The sum of all advances, in milliseconds. */
+export const offsetOf = (clock: ClusterClock): number => Reflect.get(clock, offsetKey)
+
 export function createClusterClock(
   connection: Connection,
   host: ClockHost,
   settle: (signal: AbortSignal) => Promise<unknown>,
 ): ClusterClock {
   let offsetMs = 0
-  return {
+  const clock: ClusterClock = {
     now: () => new Date(connection.clock.now() + offsetMs),
     advance: (duration, options = {}) =>
       connection.exclusive(`advance the clock by ${JSON.stringify(duration)}`, options, async (signal) => {
@@ -39,4 +44,5 @@ export function createClusterClock(
         await settle(signal)
       }),
   }
+  return Object.defineProperty(clock, offsetKey, { get: () => offsetMs })
 }

@@ -3,6 +3,15 @@
 /** YAML or JSON text, the path or `file:` URL of a file or folder, an object, or an array of any of these. */
 export type ManifestSource = string | URL | object | readonly ManifestSource[]
 
+export const manifestNestingMax = 32
+
+/** The text of a string or URL. Not instanceof: a test environment can have its own URL class. */
+export const sourceText = (part: unknown): string | undefined =>
+  typeof part === 'string' || typeof (part as URL | null)?.href === 'string' ? String(part) : undefined
+
+/** Whether the text of a source names a file or folder, instead of being YAML or JSON. */
+export const isManifestPath = (text: string): boolean => !/\n|: |^\s*([{[]|$)/.test(text)
+
 export interface CallOptions {
   /** Default 30,000. */
   readonly timeoutMs?: number | undefined

@@ -14,7 +14,7 @@ import {
   string,
   where,
 } from '../../../base/schema.js'
-import { isPlainObject, type OptionSchemas, withCheckedOptions } from '../../../kernel/thread/check-options.js'
+import { isPlainObject, type OptionSchemas, type Signatures, withCheckedOptions } from '../../../kernel/thread/check-options.js'
 import { stopGraceRange } from '../../config/cluster-options.js'
 import type { Cluster } from '../../types.js'
 import type { JournalQuery } from '../journal.js'
@@ -54,8 +54,12 @@ export const journalQuery: OptionSchemas<JournalQuery> = {
   signal,
 }
 
-export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>(cluster: Api): Api {
-  withCheckedOptions('cluster.client', cluster.client, {
+const testGroups = ['client', 'pods', 'clock', 'nodes', 'cloud', 'tokens', 'logs', 'webhooks', 'chaos'] as const
+const otherGroups = ['store', 'federation'] as const
+type Group = (typeof testGroups | typeof otherGroups)[number]
+
+const groups: { readonly [Name in Group]: Signatures<Cluster[Name]> } = {
+  client: {
     get: ['rejects', 'value', one],
     list: ['rejects', 'value', { ...selection, limit: number }],
     watch: ['throws', 'value', selection],
@@ -70,31 +74,31 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
     apiVersions: ['rejects', call],
     version: ['rejects', call],
     raw: ['rejects', 'value', { ...call, method: oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE'), body, headers: anyObject }],
-  })
-  withCheckedOptions('cluster.pods', cluster.pods, {
+  },
+  pods: {
     crash: ['rejects', 'value', { ...container, exitCode: number, reason: oneOf('Error', 'OOMKilled') }],
     setReady: ['rejects', 'value', 'value', container],
     writeLog: ['rejects', 'value', 'value', container],
     finish: ['rejects', 'value', namespaced],
-  })
-  withCheckedOptions('cluster.clock', cluster.clock, { now: ['throws'], advance: ['rejects', 'value', call] })
-  withCheckedOptions('cluster.nodes', cluster.nodes, {
+  },
+  clock: { now: ['throws'], advance: ['rejects', 'value', call] },
+  nodes: {
     list: ['throws'],
     // It refuses unknown options itself.
     add: ['rejects', 'value'],
     stop: ['rejects', 'value', call],
     start: ['rejects', 'value', call],
     remove: ['rejects', 'value', call],
-  })
-  withCheckedOptions('cluster.cloud', cluster.cloud, { instances: ['throws'], deleteInstance: ['rejects', 'value', call] })
-  withCheckedOptions('cluster.tokens', cluster.tokens, {
+  },
+  cloud: { instances: ['throws'], deleteInstance: ['rejects', 'value', call] },
+  tokens: {
     create: ['rejects', { ...call, ttlMs: number, description: string }],
     list: ['rejects', call],
     delete: ['rejects', 'value', call],
-  })
-  withCheckedOptions('cluster.logs', cluster.logs, { search: ['rejects', { ...call, ...logQuery }] })
-  withCheckedOptions('cluster.webhooks', cluster.webhooks, { install: ['rejects', 'value', { ...apply, port: number }] })
-  withCheckedOptions('cluster.chaos', cluster.chaos, {
+  },
+  logs: { search: ['rejects', { ...call, ...logQuery }] },
+  webhooks: { install: ['rejects', 'value', { ...apply, port: number }] },
+  chaos: {
     run: ['throws', 'value', { signal, onEvent: callback, workload, mayIdle: boolean, checks: boolean }],
     randomPlan: ['rejects', 'value', 'value'],
     inject: ['rejects', 'value'],
@@ -103,45 +107,67 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
     active: ['throws'],
     monitor: ['rejects'],
     install: ['rejects'],
-  })
-  withCheckedOptions<TestApi>('cluster', cluster, {
-    apply: ['rejects', 'value', apply],
-    delete: ['rejects', 'value', { ...deletion, wait: boolean }],
-    waitFor: ['rejects', 'value', 'value', namespaced],
-    why: ['rejects', 'value', { ...namespaced, field: string, resourceVersion: string }],
-    checkpoint: ['rejects', call],
-    reset: ['rejects', 'value', call],
-    kubeconfigFor: ['rejects', 'value', call],
-    diagnostics: ['rejects'],
-  })
-  return cluster
-}
-
-/** The methods that withCheckedTestApi() does not cover. */
-export function withCheckedCalls(cluster: Cluster): Cluster {
-  withCheckedOptions('cluster.store', cluster.store, {
+  },
+  store: {
     status: ['rejects'],
     members: ['rejects'],
     changeMember: ['rejects', 'value', 'value'],
     moveLeader: ['rejects', 'value'],
     snapshot: ['throws'],
     defragment: ['rejects'],
-  })
-  withCheckedOptions('cluster.federation', cluster.federation, {
+  },
+  federation: {
     join: ['rejects', 'value', { ...call, kubeconfig: string, context: string, labels: anyObject }],
     unjoin: ['rejects', 'value', { ...call, keepResources: boolean }],
     members: ['rejects', call],
-  })
-  withCheckedOptions<Omit<Cluster, keyof TestApi>>('cluster', cluster, {
-    status: ['rejects'],
-    actors: ['rejects'],
-    crashes: ['throws'],
-    kill: ['rejects', 'value'],
-    restart: ['rejects', 'value'],
-    journal: ['throws', journalQuery],
-    trace: ['throws', { signal, recordsMax: number }],
-    stop: ['rejects', { graceMs: stopGraceRange }],
-  })
+  },
+}
+
+const testMethods: Signatures<TestApi> = {
+  apply: ['rejects', 'value', apply],
+  delete: ['rejects', 'value', { ...deletion, wait: boolean }],
+  waitFor: ['rejects', 'value', 'value', namespaced],
+  why: ['rejects', 'value', { ...namespaced, field: string, resourceVersion: string }],
+  checkpoint: ['rejects', call],
+  reset: ['rejects', 'value', call],
+  kubeconfigFor: ['rejects', 'value', call],
+  diagnostics: ['rejects'],
+}
+
+const otherMethods: Signatures<Omit<Cluster, keyof TestApi>> = {
+  status: ['rejects'],
+  actors: ['rejects'],
+  crashes: ['throws'],
+  kill: ['rejects', 'value'],
+  restart: ['rejects', 'value'],
+  journal: ['throws', journalQuery],
+  trace: ['throws', { signal, recordsMax: number }],
+  stop: ['rejects', { graceMs: stopGraceRange }],
+}
+
+/** Such as 'reset' or 'clock.advance'. */
+export type MethodName =
+  | keyof typeof testMethods
+  | keyof typeof otherMethods
+  | { [Name in Group]: `${Name}.${keyof (typeof groups)[Name] & string}` }[Group]
+
+/** The option names of a method's argument. Undefined if the method checks that argument itself. */
+export function optionNamesOf(method: MethodName, argument: number): string[] | undefined {
+  const [name = '', group] = method.split('.').reverse()
+  const options = Reflect.get(group ? groups[group as Group] : { ...testMethods, ...otherMethods }, name)[argument + 1]
+  return options === 'value' ? undefined : Object.keys(options ?? {})
+}
+
+export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>(cluster: Api): Api {
+  for (const name of testGroups) withCheckedOptions<object>(`cluster.${name}`, cluster[name], groups[name])
+  withCheckedOptions<TestApi>('cluster', cluster, testMethods)
+  return cluster
+}
+
+/** The methods that withCheckedTestApi() does not cover. */
+export function withCheckedCalls(cluster: Cluster): Cluster {
+  for (const name of otherGroups) withCheckedOptions<object>(`cluster.${name}`, cluster[name], groups[name])
+  withCheckedOptions<Omit<Cluster, keyof TestApi>>('cluster', cluster, otherMethods)
   // As a callback, stop() gets a signal's name, an event or a test context.
   const { stop } = cluster
   cluster.stop = (options) => (isPlainObject(options) ? stop(options) : stop())

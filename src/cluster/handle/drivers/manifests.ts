@@ -6,11 +6,10 @@ import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
-import type { ManifestSource } from '../options.js'
+import { isManifestPath, type ManifestSource, manifestNestingMax, sourceText } from '../options.js'
 import { buildKustomization, kustomizationNames } from './kustomize.js'
 
 const fileOptions = { maxMiB: 64, regularOnly: true }
-const nestingMax = 32
 
 const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidManifest', `Cannot read ${origin}: ${problem}`)
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
@@ -19,11 +18,10 @@ const isKustomization = (file: string): boolean => kustomizationNames.includes(b
 export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
   const parts: Unstructured[][] = []
   let path: string | undefined
-  for (const part of [source as unknown].flat(nestingMax)) {
-    // Not instanceof: a test environment can have its own URL class.
-    const text = typeof part === 'string' || typeof (part as URL | null)?.href === 'string' ? String(part) : undefined
+  for (const part of [source as unknown].flat(manifestNestingMax)) {
+    const text = sourceText(part)
     if (text === undefined) parts.push(objectsOf(part, 'the manifest', 0))
-    else if (/\n|: |^\s*([{[]|$)/.test(text)) parts.push(await parse(dedent(text), 'the manifest text'))
+    else if (!isManifestPath(text)) parts.push(await parse(dedent(text), 'the manifest text'))
     else parts.push(await readPath((path = text), signal))
   }
   const objects = parts.flat()
@@ -87,7 +85,7 @@ function dedent(text: string): string {
 }
 
 function objectsOf(value: unknown, origin: string, depth: number): Unstructured[] {
-  if (depth >= nestingMax) throw invalid(origin, `lists are nested more than ${nestingMax} deep`)
+  if (depth >= manifestNestingMax) throw invalid(origin, `lists are nested more than ${manifestNestingMax} deep`)
   if (Array.isArray(value)) return value.flatMap((item, i) => objectsOf(item, `item ${i + 1} of ${origin}`, depth + 1))
   if (typeof value !== 'object' || value === null)
     throw invalid(origin, `expected a Kubernetes object, found ${value === null ? 'null' : typeof value}`)

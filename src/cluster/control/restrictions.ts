@@ -1,0 +1,39 @@
+/** What a call through the API server may not do. A cluster's administrator has no right to the files and programs of its machine. */
+import type { Fault } from '../../chaos/catalog.js'
+import { parseFault } from '../../chaos/plan/parse-fault.js'
+import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import { matchesActor } from '../../kernel/faults.js'
+import { isManifestPath, manifestNestingMax, sourceText } from '../handle/options.js'
+import { type Fields, notRemote } from './wire.js'
+
+/** Throws 'NotRemote'. */
+export function checkApiCall(method: string, fields: Fields, apiServers: number): void {
+  if (method === 'stop') throw notRemote('stop the cluster', 'only the process that started it can')
+  // A ChaosPlan object can have a command as its probe.
+  if (method === 'chaos.install') throw notRemote('enable chaos objects', 'start the cluster with the option chaos, or with --chaos')
+  for (const text of [fields['manifests']].flat(manifestNestingMax).map(sourceText))
+    if (text !== undefined && isManifestPath(text)) throw notRemote(`read "${text}"`, 'send the text or the objects of the manifests')
+  if (method === 'chaos.run' && runsHostProgram(fields['plan']))
+    throw notRemote("run a program on the cluster's machine", 'run the probe or client in a pod, or use "troupe chaos run"')
+  if (method === 'chaos.inject' && blocksHealing(parseFault(fields), apiServers))
+    throw notRemote(
+      'inject this fault',
+      'it would block the API server that must carry the call to heal it. Use a plan, which ends by itself',
+    )
+}
+
+function runsHostProgram(plan: unknown): boolean {
+  const { probes, clients = [] } = typeof plan === 'string' ? parsePlanText(plan) : parsePlan(plan)
+  return probes.some(({ check }) => check.type === 'command') || clients.some(({ pod }) => !pod)
+}
+
+function blocksHealing(fault: Fault, apiServers: number): boolean {
+  const names = Array.from({ length: apiServers }, (_, i) => (i === 0 ? 'apiserver' : `apiserver-${i + 1}`))
+  const hasServer = (globs: readonly string[]) => names.some((name) => matchesActor(globs, { name, role: 'apiserver' }))
+  const holdsCalls = (from: readonly string[], to: readonly string[]) =>
+    hasServer(from) && matchesActor(to, { name: 'cluster', role: 'cluster' })
+  if (fault.type === 'pause') return hasServer(fault.actors)
+  if (fault.type === 'clog') return holdsCalls(fault.from, fault.to)
+  if (fault.type !== 'partition') return false
+  return (fault.direction !== 'b-to-a' && holdsCalls(fault.a, fault.b)) || (fault.direction !== 'a-to-b' && holdsCalls(fault.b, fault.a))
+}

@@ -1,0 +1,130 @@
+/** The test API over HTTPS: who may call it, and what it refuses. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import t from 'tap'
+import { controlsOf } from '../../src/cli/socket/control.js'
+import { startDashboard } from '../../src/entry/dashboard.js'
+import { connectCluster } from '../../src/index.js'
+import { apiOf, startCluster, until } from '../support/cluster.js'
+
+t.setTimeout(600_000)
+t.beforeEach((t) => t.setTimeout(240_000))
+const cluster = await startCluster(t, { nodes: 0, runtime: 'sim', replicas: 1, disable: ['controllers', 'scheduler'] })
+const api = apiOf(cluster.kubeconfig)
+t.teardown(() => api.close())
+const call = (method, ...rest) => api.request('POST', `/troupe/v1/${method}`, ...rest)
+const object = (kind, name) => ({ apiVersion: 'v1', kind, metadata: { name } })
+const rbac = (kind, name, fields) => ({ ...object(kind, name), apiVersion: 'rbac.authorization.k8s.io/v1', ...fields })
+const bind = (kind, name, role) => rbac(kind, name, { roleRef: { kind: 'ClusterRole', name: role }, subjects: [{ kind: 'User', name }] })
+const grant = (name, rule) => [rbac('ClusterRole', name, { rules: [rule] }), bind('ClusterRoleBinding', name, name)]
+const connect = (more) => connectCluster({ kubeconfig: cluster.kubeconfig, ...more })
+
+t.test('plain JSON calls share checkpoints with the command line', async (t) => {
+  await call('apply', { manifests: object('Secret', 's') })
+  t.equal((await call('checkpoint', { name: 'one' })).status, 200)
+  for (const restore of [() => call('reset', { checkpoint: 'one' }), () => controlsOf(cluster).reset({ name: 'one' })]) {
+    t.strictSame((await call('reset')).body, {})
+    t.match(await call('client.get', { ref: 'secret/s' }), { status: 404, body: { kind: 'Status', reason: 'NotFound' } })
+    await restore()
+    t.equal((await call('client.get', { ref: 'secret/s' })).body.result.kind, 'Secret')
+  }
+  const { id } = (await call('chaos.inject', { type: 'api-error', requests: {}, code: 500 })).body.result
+  t.equal((await api.request('GET', '/api')).status, 500)
+  t.ok((await call('chaos.heal', { id })).body.result > 0)
+})
+
+t.test('only cluster administrators may call', async (t) => {
+  await cluster.apply([
+    object('ServiceAccount', 'robot'),
+    bind('RoleBinding', 'tenant', 'cluster-admin'),
+    bind('ClusterRoleBinding', 'boss', 'cluster-admin'),
+    bind('ClusterRoleBinding', 'system:anonymous', 'cluster-admin'),
+    grant('paths', { verbs: ['*'], nonResourceURLs: ['*'] }),
+    grant('mimic', { verbs: ['impersonate'], apiGroups: [''], resources: ['users'] }),
+  ])
+  await cluster.client.list('namespaces')
+  for (const identity of [{ user: 'tenant' }, { user: 'paths' }, { serviceAccount: 'robot' }])
+    await t.rejects(connect({ kubeconfig: await cluster.kubeconfigFor(identity) }), { code: 'Forbidden', message: /administrators/ })
+  const as = async (user) => ({ ...apiOf(await cluster.kubeconfigFor({ user })).tls, agent: false })
+  t.equal((await call('reset', {}, {}, { ca: api.tls.ca })).status, 403, 'anonymous')
+  t.equal((await call('reset', {}, { 'impersonate-user': 'tenant' })).status, 403)
+  t.equal((await call('reset', {}, { 'impersonate-user': 'boss' }, await as('mimic'))).status, 403)
+  t.ok(await cluster.client.get('sa/robot'), 'nothing was reset')
+  t.equal((await call('reset', {}, {}, await as('boss'))).status, 200)
+})
+
+t.test('bad input is refused by name', async (t) => {
+  for (const [method, body, reason, message] of [
+    ['constructor', {}, 'NoSuchMethod', /there are apply/],
+    ['reset', { name: 'one' }, 'InvalidOption', /unknown field "name"; valid fields: checkpoint, timeoutMs$/],
+    ['reset', { checkpoint: 'none' }, 'InvalidOption', /there are: one/],
+    ['reset', { timeoutMs: 'x' }, 'InvalidOption', /timeoutMs/],
+    ['reset?checkpoint=one', {}, 'InvalidOption', /JSON body/],
+    ['reset', '[]', 'InvalidOption', /JSON object/],
+    ['reset', '['.repeat(5_000), 'InvalidOption', /max depth/],
+    ['reset', Buffer.alloc(2 ** 26 + 1), 'RequestEntityTooLarge', /64 MiB/],
+    ['checkpoint', {}, 'InvalidOption', /"name"/],
+    ['clock.advance', {}, 'InvalidOption', /"duration" is missing/],
+    ['kill', { name: 1 }, 'InvalidOption', /"name" must be a string/],
+    ['client.watch', { type: 'pods' }, 'InvalidOption', /streams/],
+    ['chaos.install', {}, 'NotRemote', /--chaos/],
+    ['stop', {}, 'NotRemote', /stop/],
+    ['apply', { manifests: [[cluster.kubeconfigPath]] }, 'NotRemote', /send the text/],
+    ['chaos.inject', { type: 'pause', actors: ['api*'] }, 'NotRemote', /heal/],
+    ['chaos.inject', { type: 'clog', from: ['apiserver'], to: ['*'] }, 'NotRemote', /heal/],
+    ['chaos.inject', { type: 'partition', a: ['*'], b: ['apiserver'] }, 'NotRemote', /heal/],
+  ])
+    t.match((await call(method, body)).body, { reason, message }, method)
+  t.equal((await api.request('GET', '/troupe/v1/reset')).status, 405)
+})
+
+t.test('what cannot work from another process says so', async (t) => {
+  const remote = await connect()
+  const plan = { name: 'p', duration: '1s', steps: [], probes: [{ name: 'c', check: { type: 'command', command: ['true'] } }] }
+  for (const attempt of [
+    () => remote.chaos.run(plan).result,
+    () => remote.chaos.run(plan, { workload: { onWrite() {} } }),
+    () => remote.chaos.monitor(),
+    () => remote.stop(),
+    () => startDashboard(remote),
+  ])
+    await t.rejects(async () => attempt(), { code: 'NotRemote' }, String(attempt))
+  await remote.close()
+})
+
+t.test('connectCluster() names what is wrong', async (t) => {
+  await t.rejects(connectCluster({ kubeConfig: cluster.kubeconfig }), { code: 'InvalidOption', message: /kubeConfig/ })
+  await t.rejects(connectCluster(cluster.kubeconfigPath), { code: 'InvalidOption' })
+  await t.rejects(connect({ context: 'none' }), { code: 'FileUnusable' })
+  await t.rejects(connect({ signal: AbortSignal.abort() }), { code: 'Aborted' })
+  const other = createServer().listen(0, '127.0.0.1')
+  await once(other, 'listening')
+  const kubeconfig = cluster.kubeconfig.replace(cluster.server, `http://127.0.0.1:${other.address().port}`)
+  await t.rejects(connect({ kubeconfig, timeoutMs: 20 }), { code: 'DeadlineExceeded' })
+  other.on('request', (_, response) => response.end('{}'))
+  await t.rejects(connect({ kubeconfig }), { code: 'NotRunning', message: /does not have Troupe's test API/ })
+  await once(other.close(), 'close')
+  await t.rejects(connect({ kubeconfig }), { code: 'NotRunning', message: /ECONNREFUSED/ })
+})
+
+t.test('a fault can be healed while a restarted API server waits for the store', async (t) => {
+  const remote = await connect()
+  const { id } = await remote.chaos.inject({ type: 'pause', actors: ['store-1'] })
+  await remote.restart('apiserver')
+  await remote.chaos.heal(id)
+  t.ok(await remote.client.get('ns/default'))
+  await remote.close()
+})
+
+t.test('close() ends its own calls and plans, and the other connection sees changes and the stop', async (t) => {
+  const [one, other] = [await connect(), await connect()]
+  one.chaos.run({ name: 'long', duration: '1h', steps: [] }, { workload: false, checks: false })
+  const waiting = one.waitFor('cm/never', 'exists').catch((error) => error)
+  await until('the plan is seen', () => other.chaos.active().plans.length === 1)
+  await one.close()
+  t.match(await waiting, { code: 'NotRunning', message: /closed/ })
+  await until('the plan has ended', () => other.chaos.active().plans.length === 0)
+  await cluster.stop()
+  await until('the stop is seen', () => other.state === 'stopped')
+  await t.rejects(other.reset(), { code: 'NotRunning' })
+})
