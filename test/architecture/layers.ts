@@ -126,6 +126,8 @@ export const layers: Readonly<Record<string, Layer>> = {
         'pki/drivers/kubeconfig-file',
         'pki/drivers/merged-kubeconfigs',
       ],
+      control: ['control/endpoint', 'control/wire'],
+      pool: ['remote/pool-lease', 'remote/drivers/pool-address', 'drivers/temporary-dirs'],
       manifests: ['handle/drivers/manifests'],
       backups: ['handle/store', 'store/restored', 'store/drivers/backup-files'],
     },
@@ -205,7 +207,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   'entry/dashboard.ts': { may: ['base', 'kernel', 'cluster', 'dashboard'] },
   'entry/join.ts': { may: ['base', 'kernel', 'api:status', 'cluster', 'join'] },
   'index.ts': { may: ['base', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
-  runners: { may: ['base', 'api', 'index.ts'] },
+  runners: { may: ['base', 'api', 'index.ts', 'cluster:control', 'cluster:pool'], parts: { leases: ['lease'] } },
+  'entry/node-test.ts': { may: ['base', 'index.ts', 'runners'] },
+  'entry/pool.ts': { may: ['base', 'cluster:pool'] },
   cli: {
     may: [
       ...[
@@ -231,6 +235,9 @@ export const layers: Readonly<Record<string, Layer>> = {
         'cluster:files',
         'cluster:backups',
         'cluster:manifests',
+        'cluster:control',
+        'cluster:pool',
+        'runners:leases',
         'cluster:entries',
         'federation:hub',
         'store:files',
