@@ -1,6 +1,9 @@
 /** One test file's use of a cluster. It records whether the file did anything that a reset cannot undo. */
+
+import { exactJson } from '../api/codec/exact-json.js'
 import { CodedError } from '../base/errors.js'
-import type { Cluster, JournalEntry } from '../index.js'
+import { controlOf } from '../cluster/control/endpoint.js'
+import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
 
 /** Calls that leave nothing behind after a reset. Every other call, also one that is added later, ends the sharing of the cluster. */
 const undoable = new Set([
@@ -11,21 +14,63 @@ const undoable = new Set([
   ...['crash', 'setReady', 'writeLog', 'finish'].map((name) => `pods.${name}`),
   ...['webhooks.install', 'clock.now', 'nodes.list', 'chaos.active', 'store.status', 'store.members', 'tokens.list'],
 ])
+/** What these leave behind ends with the file's connections, where the owner of the lease cuts those. */
+const connected = new Set(['client.watch', 'client.raw', 'kubeconfigFor', 'events', 'journal', 'trace', 'why'])
 const groups = new Set(['client', 'clock', 'nodes', 'pods', 'cloud', 'tokens', 'logs', 'webhooks', 'chaos', 'store', 'federation'])
 /** These return no promise, so they fail by throwing. */
 const synchronous = /^(journal|trace|client\.watch|chaos\.run|store\.snapshot)$/
 const getters = /^(crashes|clock\.now|nodes\.list|cloud\.instances|chaos\.active)$/
 
+/**
+ * Clusters with the same key can replace each other. Undefined if the cluster cannot be shared: a callback or signal belongs to one test
+ * file, add-ons keep logs, metrics and cloud state outside the API, and chaos objects can harm anything.
+ */
+export function keyOf(options: ClusterOptions): string | undefined {
+  const hasAddons = [options.addons || []].flat().some((name) => name !== 'none')
+  if (options.onLog || options.signal || hasAddons || options.chaos) return undefined
+  return exactJson(Object.fromEntries(Object.entries(options).sort(([a], [b]) => (a < b ? -1 : 1))))
+}
+
+/** Returns whether the cluster is as good as new. A lease does not see what other clients did. */
+export async function resetToStart(cluster: Cluster): Promise<boolean> {
+  if (cluster.state !== 'running') return false
+  await cluster.reset()
+  if (controlOf(cluster).isUsed || (await hasEnteredPods(cluster))) return false
+  return (await cluster.actors()).every(({ restarts }) => restarts === 0) && cluster.crashes().length === 0
+}
+
+/** A pod that outlives the reset keeps what `kubectl exec` or `port-forward` did to it. */
+async function hasEnteredPods({ runtime, client }: Cluster): Promise<boolean> {
+  if (runtime.name === 'sim' || (await client.list('pods', { allNamespaces: true, limit: 1 })).length === 0) return false
+  return /subresource="(exec|attach|portforward|proxy)"/.test(await client.raw('/metrics'))
+}
+
+/** The time of the last journal entry of each cluster's start. */
+const startedAt = new WeakMap<Cluster, number>()
+
 export class Lease {
+  /** A lease whose journal has the cluster's start, and nothing of earlier leases. */
+  static async next(cluster: Cluster, { cutsConnections = false } = {}): Promise<Lease> {
+    let last = 0
+    for await (const { at } of cluster.journal()) last = Math.max(last, at)
+    const first = startedAt.get(cluster) ?? last
+    startedAt.set(cluster, first)
+    return new Lease(cluster, ({ at }) => at > first && at <= last, cutsConnections)
+  }
+
   readonly cluster: Cluster
   /** What the test file gets. */
   readonly handle: Cluster
+  /** Whether the cluster is known to be as it was after its start. Any use of the handle ends that. */
+  isPristine = false
   readonly #isFromEarlierFile: (entry: JournalEntry) => boolean
+  readonly #cutsConnections: boolean
   #lasting = false
   #pending = 0
   #ended = false
 
-  constructor(cluster: Cluster, isFromEarlierFile: (entry: JournalEntry) => boolean = () => false) {
+  constructor(cluster: Cluster, isFromEarlierFile: (entry: JournalEntry) => boolean = () => false, cutsConnections = false) {
+    this.#cutsConnections = cutsConnections
     this.cluster = cluster
     this.#isFromEarlierFile = isFromEarlierFile
     this.handle = this.#track(cluster, '')
@@ -42,8 +87,9 @@ export class Lease {
     const get = (_: T, member: string | symbol): unknown => {
       const value = Reflect.get(target, member)
       // A dashboard takes the internals.
-      if (member === Symbol.for('troupe.internals') || member === 'events') this.#lasting = true
+      if (member === Symbol.for('troupe.internals') || member === 'events') this.#mayLast(String(member))
       if (typeof member === 'symbol' || !Object.hasOwn(target, member)) return value
+      this.isPristine = false
       const path = prefix + member
       if (!groups.has(path) && (typeof value !== 'function' || getters.test(path))) return value
       if (members.get(member)?.value !== value) {
@@ -61,12 +107,16 @@ export class Lease {
       if (synchronous.test(path)) throw error
       return path === 'stop' ? Promise.resolve() : Promise.reject(error)
     }
-    if (!undoable.has(path) || (path === 'journal' && Object(first).follow)) this.#lasting = true
+    if (!undoable.has(path) || (path === 'journal' && Object(first).follow)) this.#mayLast(path)
     const result = call()
     if (path === 'journal') return this.#ownEntries(result as AsyncIterable<JournalEntry>)
     if (synchronous.test(path)) return result
     this.#pending++
     return Promise.resolve(result).finally(() => this.#pending--)
+  }
+
+  #mayLast(path: string): void {
+    if (!this.#cutsConnections || !connected.has(path)) this.#lasting = true
   }
 
   async *#ownEntries(entries: AsyncIterable<JournalEntry>): AsyncGenerator<JournalEntry> {

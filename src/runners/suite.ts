@@ -1,7 +1,7 @@
 /** The hooks behind one useCluster() call. */
 import { describeCrashes } from '../base/crash-report.js'
-import { CodedError } from '../base/errors.js'
-import type { ActorCrash, Checkpoint, Cluster, ClusterOptions } from '../index.js'
+import { CodedError, messageOf } from '../base/errors.js'
+import type { Cluster, ClusterOptions } from '../index.js'
 import type { Lease } from './lease.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
@@ -10,6 +10,8 @@ export interface UseClusterOptions extends ClusterOptions {
   readonly reset?: boolean
   /** Whether an actor's crash that no kill or fault caused fails the test. Default true. With false, it is a process warning. */
   readonly failOnCrash?: boolean
+  /** Whether the cluster may come from `troupe/pool`, if the run has that. Default true. With false, it runs in the test's process. */
+  readonly pool?: boolean
 }
 
 export interface Suite {
@@ -24,17 +26,17 @@ export interface Suite {
 }
 
 export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, keep: boolean): Suite {
-  const { reset = true, failOnCrash = true, ...options } = given
-  for (const [name, value] of Object.entries({ reset, failOnCrash }))
+  const { reset = true, failOnCrash = true, pool = true, ...options } = given
+  for (const [name, value] of Object.entries({ reset, failOnCrash, pool }))
     if (typeof value !== 'boolean') throw new CodedError('InvalidOption', `Cannot use a cluster: ${name} must be true or false`)
   let lease: Lease | undefined
   let cluster: Cluster | undefined
-  let checkpoint: Checkpoint | undefined
-  const reported = new WeakSet<ActorCrash>()
+  let undo: (() => Promise<void> | undefined) | undefined
+  const reported = new Set<string>()
   const reportCrashes = (): void => {
-    const crashes = cluster?.crashes().filter((crash) => !reported.has(crash)) ?? []
+    const crashes = cluster?.crashes().filter((crash) => !reported.has(JSON.stringify(crash))) ?? []
     if (crashes.length === 0) return
-    for (const crash of crashes) reported.add(crash)
+    for (const crash of crashes) reported.add(JSON.stringify(crash))
     const error = new CodedError('ActorCrashed', describeCrashes(crashes), { details: { crashes } })
     if (failOnCrash) throw error
     process.emitWarning(error.message, { code: error.code })
@@ -50,16 +52,18 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     cluster: new Proxy({} as Cluster, { get }),
     hookTimeoutMs: Math.min(2 ** 31 - 1, 600_000 + (options.startTimeoutMs ?? 0)),
     async beforeAll() {
-      lease = await clusters.acquire(options)
+      lease = await clusters.acquire(options, pool)
       cluster = lease.cluster
     },
     // Taken for each test, so that what any beforeAll hook has set up stays.
     async beforeEach() {
-      if (reset) checkpoint = await cluster?.checkpoint()
+      if (!reset) return
+      const checkpoint = lease?.isPristine ? undefined : await cluster?.checkpoint()
+      undo = () => cluster?.reset(checkpoint)
     },
     async afterEach() {
       try {
-        if (checkpoint) await cluster?.reset(checkpoint)
+        await undo?.()
       } finally {
         reportCrashes()
       }
@@ -72,4 +76,4 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
 }
 
 export const failureReport = async (cluster: Cluster): Promise<string> =>
-  `Cluster "${cluster.name}" when the test failed:\n${await cluster.diagnostics()}`
+  `Cluster "${cluster.name}" when the test failed:\n${await cluster.diagnostics().catch(messageOf)}`

@@ -1,7 +1,10 @@
-/** Passes a cluster from one test file to the next in the same worker, if the next one inherits nothing. At most one is kept idle. */
-import { exactJson } from '../api/codec/exact-json.js'
-import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
-import { Lease } from './lease.js'
+/**
+ * The clusters of one test worker. Each comes from the run's pool or starts here. One that started here is passed to the worker's next
+ * file, if that inherits nothing. At most one is kept idle.
+ */
+import { leaseFromPool } from '../cluster/remote/pool-lease.js'
+import type { Cluster, ClusterOptions } from '../index.js'
+import { keyOf, Lease, resetToStart } from './lease.js'
 
 /** The global under which the Jest environment offers its WorkerClusters to the sandbox. */
 export const workerClustersKey = Symbol.for('troupe.workerClusters')
@@ -11,14 +14,8 @@ interface Entry {
   readonly options: ClusterOptions
   /** The options as text; undefined for a cluster that cannot be shared. */
   readonly key: string | undefined
-  /** The time of the last journal entry of its start. */
-  readonly startedAt: number
-}
-
-/** A callback or signal belongs to one test file. Add-ons keep logs, metrics and cloud state outside the API, and chaos objects can harm anything. */
-function keyOf(options: ClusterOptions): string | undefined {
-  const hasAddons = [options.addons || []].flat().some((name) => name !== 'none')
-  return options.onLog || options.signal || hasAddons || options.chaos ? undefined : exactJson(options)
+  /** Stops the cluster, or returns it to the pool. */
+  dispose(): Promise<void>
 }
 
 export class WorkerClusters {
@@ -33,25 +30,33 @@ export class WorkerClusters {
     this.#waitsForFileEnd = waitsForFileEnd
   }
 
-  async acquire(options: ClusterOptions): Promise<Lease> {
+  async acquire(options: ClusterOptions, mayUsePool = true): Promise<Lease> {
     await this.recycle()
+    const pooled = mayUsePool && (await leaseFromPool(options))
+    if (!pooled) return this.#acquireOwn(options)
+    const lease = new Lease(pooled.cluster)
+    // Only the handle leads to this cluster, but the objects of manifests change by themselves.
+    lease.isPristine = options.manifests === undefined
+    this.#inUse.set(lease, { ...pooled, options, key: undefined })
+    return lease
+  }
+
+  async #acquireOwn(options: ClusterOptions): Promise<Lease> {
     const key = keyOf(options)
     const idle = this.#idle?.key === key && this.#idle?.cluster.crashes().length === 0 ? this.#idle : undefined
     if (idle) this.#idle = undefined
     await this.stopIdle()
     const cluster = idle?.cluster ?? (await (await import('../index.js')).createCluster(options))
-    const acquiredAt = await lastJournalTime(cluster)
-    const startedAt = idle?.startedAt ?? acquiredAt
-    const lease = new Lease(cluster, ({ at }: JournalEntry) => at > startedAt && at <= acquiredAt)
-    this.#inUse.set(lease, { cluster, options, key, startedAt })
+    const lease = await Lease.next(cluster)
+    this.#inUse.set(lease, { cluster, options, key, dispose: () => cluster.stop() })
     return lease
   }
 
-  /** Without `keep`, the cluster is stopped. */
+  /** Without `keep`, the cluster is disposed of at once. */
   async release(lease: Lease, keep: boolean): Promise<void> {
     const entry = this.#inUse.get(lease)
     this.#inUse.delete(lease)
-    if (!keep || !entry) return lease.cluster.stop()
+    if (!keep || !entry) return entry?.dispose()
     this.#released.set(lease, entry)
     if (!this.#waitsForFileEnd) await this.recycle()
   }
@@ -65,7 +70,7 @@ export class WorkerClusters {
       // The next cluster would find the objects in the same store.
       const isPersistent = Boolean(options.dataDir || options.store)
       const isClean = (isShareable || isPersistent) && (await resetToStart(cluster).catch(() => false))
-      await (isShareable && isClean ? this.stopIdle() : cluster.stop())
+      await (isShareable && isClean ? this.stopIdle() : entry.dispose())
       if (isShareable && isClean) this.#idle = entry
     }
   }
@@ -79,17 +84,4 @@ export class WorkerClusters {
   inUse(): Cluster[] {
     return [...this.#inUse.values()].map(({ cluster }) => cluster)
   }
-}
-
-/** Whether all actors are as they were. Something other than the test file can have restarted one. */
-async function resetToStart(cluster: Cluster): Promise<boolean> {
-  if (cluster.state !== 'running') return false
-  await cluster.reset()
-  return (await cluster.actors()).every(({ restarts }) => restarts === 0) && cluster.crashes().length === 0
-}
-
-async function lastJournalTime(cluster: Cluster): Promise<number> {
-  let last = 0
-  for await (const { at } of cluster.journal()) last = Math.max(last, at)
-  return last
 }

@@ -19,6 +19,9 @@ function project(page) {
 const { dir, sh, block } = project('docs/guides/embed.md')
 const operator = project('docs/guides/operator.md')
 
+const withoutPool = '--config={} --env=troupe/jest-environment --globalTeardown=troupe/jest-teardown --testTimeout=60000'
+writeFileSync(join(dir, 'plain.config.mjs'), 'export default {}')
+
 t.test('node:test', async (t) => t.match((await sh(block('node:test', 'sh'))).stdout, /pass 3/))
 t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
 t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
@@ -27,7 +30,7 @@ t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
     test('runs', () => require('node:fs').writeFileSync('last.log', cluster.dataDir))`
   writeFileSync(join(dir, 'last.test.js'), source)
   // Jest's warning depends on the time that the stop takes. An exit at the end of the run shows whether Jest waited.
-  await sh('jest --runInBand --forceExit last.test')
+  await sh(`jest ${withoutPool} --runInBand --forceExit last.test`)
   t.notOk(existsSync(readFileSync(join(dir, 'last.log'), 'utf8')))
 })
 t.test('the operator', async (t) => t.match((await operator.sh(operator.block('The tests', 'sh'))).stdout, /pass 5/))
@@ -36,16 +39,22 @@ t.test('other languages', { skip: noKubectl() }, async (t) => {
   t.match((await sh(block('Other languages', 'sh'))).stdout, /condition met\n(.*\n)?node\/gpu-1\nnode\/node-1\ndeployment.apps\/web\n$/)
 })
 
+t.test('connectCluster(), and the test API over HTTPS', { skip: noKubectl() }, async (t) => {
+  const [guide, reference] = [project('docs/guides/shared-clusters.md'), project('docs/reference/test-api.md')]
+  t.match((await guide.sh(guide.block('connectCluster()', 'sh'))).stdout, /node-1,spare\nnode-1\n$/)
+  t.match((await reference.sh(reference.block('Requests', 'sh'))).stdout, /configmap\/kept\nconfigmap\/kube-root-ca.crt\n$/)
+})
+
 const runners = {
   vitest: {
     extension: 'mjs',
     head: "import { useCluster } from 'troupe/vitest'; import fs from 'node:fs'; vi.useFakeTimers()",
-    flags: 'run --globals --no-isolate --maxWorkers 1 --testTimeout 60000 --hookTimeout 60000',
+    flags: 'run --config plain.config.mjs --globals --no-isolate --maxWorkers 1 --testTimeout 60000 --hookTimeout 60000',
   },
   jest: {
     extension: 'js',
     head: "const { useCluster } = require('troupe/jest'), fs = require('node:fs'); jest.useFakeTimers()",
-    flags: '--runInBand',
+    flags: `${withoutPool} --runInBand`,
   },
 }
 

@@ -10,7 +10,7 @@ const features: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^src\/dashboard\//, ['browser', 'cluster', 'containers', 'package']],
   [/^(src\/(study|study-site|playground|user-actors)|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
   [/^src\/sim\//, ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster']],
-  [/^src\/runners\//, ['docs', 'package']],
+  [/^src\/runners\//, ['cluster', 'docs', 'package']],
   [/^src\/federation\//, ['cluster', 'upstream', 'docs']],
   [/^src\/cli\/container\//, ['containers', 'cluster', 'package']],
 ]

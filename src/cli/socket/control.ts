@@ -1,30 +1,18 @@
 import { CodedError } from '../../base/errors.js'
-import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
+import { controlOf } from '../../cluster/control/endpoint.js'
+import type { CallOptions, Cluster, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
 import { send } from './client.js'
 import { dashboardControls } from './dashboard.js'
-
-/** Each holds a copy of all objects. */
-const checkpointsMax = 32
 
 type Named = CallOptions & { readonly name: string }
 
 export function controlsOf(cluster: Cluster) {
-  const checkpoints = new Map<string, Checkpoint>()
   const now = () => ({ now: cluster.clock.now().toISOString() })
   return {
-    async checkpoint({ name, ...options }: Named) {
-      if (!checkpoints.has(name) && checkpoints.size >= checkpointsMax)
-        throw new CodedError('InvalidOption', `Cannot keep more than ${checkpointsMax} checkpoints; reuse a name`)
-      checkpoints.set(name, await cluster.checkpoint(options))
-    },
-    reset({ name, ...options }: CallOptions & { readonly name: string | undefined }) {
-      if (name !== undefined && !checkpoints.has(name))
-        throw new CodedError(
-          'InvalidOption',
-          `Cannot reset to "${name}": no checkpoint has this name; there are: ${[...checkpoints.keys()].join(', ') || 'none'}`,
-        )
-      return cluster.reset(name === undefined ? undefined : checkpoints.get(name), options)
-    },
+    checkpoint: async ({ name, ...options }: Named) =>
+      void (await controlOf(cluster).checkpoints.save(name, () => cluster.checkpoint(options))),
+    reset: ({ name, ...options }: CallOptions & { readonly name: string | undefined }) =>
+      cluster.reset(controlOf(cluster).checkpoints.get(name), options),
     ...dashboardControls(cluster),
     now,
     advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),

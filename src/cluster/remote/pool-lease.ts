@@ -1,0 +1,58 @@
+/** Decides whether a test's cluster comes from the run's pool. */
+import type { ClusterOptions } from '../config/cluster-options.js'
+import { poolVariable } from './drivers/pool-address.js'
+import { lease, type PooledCluster } from './drivers/pool-client.js'
+
+const flagOptions: readonly string[] = [
+  'kubeApiServer',
+  'kubeControllerManager',
+  'kubeScheduler',
+  'kubelet',
+  'kubeProxy',
+] satisfies (keyof ClusterOptions)[]
+
+/** Any other option names a file, a port or a callback of the test's process, or makes a cluster that no reset cleans. */
+const portableOptions: readonly string[] = [
+  ...([
+    'name',
+    'kubernetesVersion',
+    'nodes',
+    'skipNodes',
+    'runtime',
+    'apiServers',
+    'whyHistory',
+    'replicas',
+    'tlsSans',
+    'disable',
+  ] as const),
+  ...([
+    'startTimeoutMs',
+    'stopGraceMs',
+    'sharedThreads',
+    'processes',
+    'spares',
+    'hangMs',
+    'raftProfile',
+    'seed',
+    'hostLoopbackPorts',
+  ] as const),
+] satisfies (keyof ClusterOptions)[]
+
+const namesFileOrPort = /(file|path|dir|conf|(?<!runtime-)config|certificate|authority|key|port|address)$/i
+
+/** Whether JSON keeps the value, and no field of it names a file or port. */
+function isPortable(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null)
+    return ['string', 'boolean', 'undefined'].includes(typeof value) || Number.isFinite(value)
+  if (depth > 8 || Symbol.toStringTag in value) return false
+  return Object.entries(value).every(([name, member]) => !namesFileOrPort.test(name) && isPortable(member, depth + 1))
+}
+
+/** Undefined if the run has no pool, or the options need a cluster in this process. */
+export async function leaseFromPool(options: ClusterOptions): Promise<PooledCluster | undefined> {
+  const directory = process.env[poolVariable]
+  const fits = ([name, value]: [string, unknown]): boolean =>
+    value === undefined || name === 'manifests' || ([...portableOptions, ...flagOptions].includes(name) && isPortable(value))
+  if (!directory || !Object.entries(options).every(fits)) return undefined
+  return lease(directory, options)
+}
