@@ -172,6 +172,7 @@ const loadOnUse = (dir, names) => ({
 /** The package's entry for clusters, the test runners, the programs that a cluster starts, and what these soon import(). */
 const chunkRoots = [
   ...entryPoints.map(({ source }) => source).filter((source) => !source.startsWith('src/entry/')),
+  'src/entry/node-test.ts',
   ...['handle/test-api', 'config/settings'].map((name) => `src/cluster/${name}.ts`),
   ...['main', 'envtest/main', 'envtest/etcd', 'envtest/kube-apiserver'].map((name) => `src/cli/${name}.ts`),
   ...['oci', 'process'].map((name) => `src/node/runtime/drivers/${name}/server.ts`),

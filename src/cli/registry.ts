@@ -35,7 +35,7 @@ export interface Registration {
 }
 
 /** A user without a passwd entry has a home directory only if $HOME is set. */
-export function home(variable: string): string {
+function home(variable: string): string {
   try {
     return homedir()
   } catch (cause) {

@@ -14,6 +14,7 @@ const benchmarks = [
   'start',
   'one-test',
   'envtest',
+  'test-files',
   'reset',
   'first-pod',
   'rest',

@@ -197,7 +197,7 @@ async function write(scope: RequestScope, old: KubeObject, { status, finalizers 
   )
   const resourceCache = watchCache.resource(kind)
   const key = keyOf(kind, '', old.metadata.name)
-  const next = { ...old, metadata: { ...old.metadata } }
+  const next: KubeObject = { ...old, metadata: { ...old.metadata } }
   if (status) next.status = status
   if (finalizers) next.metadata.finalizers = [...finalizers]
   if (sameData(next, old)) return true

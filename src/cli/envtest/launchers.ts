@@ -29,8 +29,12 @@ const main = fileURLToPath(new URL('./main.js', import.meta.url))
 export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
 const script = (...command: string[]): string => `${header}exec ${command.map(quoted).join(' ')} "$@"\n`
 
+/** By default V8 compiles on four threads, which on a small machine take the cores from the first requests. */
+const poolSizeByCores = '--v8-pool-size=0'
+
 /** A script that runs main.ts as the named program. */
-export const launcher = (name: string, settings: Settings): string => script(process.execPath, main, name, JSON.stringify(settings))
+export const launcher = (name: string, settings: Settings): string =>
+  script(process.execPath, poolSizeByCores, main, name, JSON.stringify(settings))
 
 /** Returns the directory, for KUBEBUILDER_ASSETS. Throws 'FileUnusable'. */
 export async function writeLaunchers(settings: Settings, dir: string | undefined): Promise<string> {

@@ -22,6 +22,7 @@ const portableOptions: readonly string[] = [
     'apiServers',
     'whyHistory',
     'replicas',
+    'fsync',
     'tlsSans',
     'disable',
   ] as const),
