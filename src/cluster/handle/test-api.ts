@@ -70,7 +70,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
       delete: async (token, options) => (await tokens()).deleteToken(connection, token, options),
     },
     cloud,
-    // Queued, so that the roles admin, edit and view have their rules by then.
+    // Queued, so that a reset in progress does not remove what it creates.
     kubeconfigFor: (identity, options = {}) =>
       connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
     logs: {
