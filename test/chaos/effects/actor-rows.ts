@@ -120,7 +120,7 @@ export const actorRows = {
   },
   'node-partition': {
     fault: { nodes: 'node-1' },
-    stopped: ['kubelet-node-1'],
+    stopped: ['kubelet-node-1', 'proxy-node-1'],
     async felt({ send, pause }) {
       const lease = async () => String((await send('GET', '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/node-1')).body)
       const first = await lease()
