@@ -1,8 +1,11 @@
 /** The test API over HTTPS: who may call it, and what it refuses. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { controlsOf } from '../../src/cli/socket/control.js'
+import { controlOf } from '../../src/cluster/control/endpoint.js'
+import { SessionClient } from '../../src/cluster/remote/session-client.js'
 import { startDashboard } from '../../src/entry/dashboard.js'
 import { connectCluster } from '../../src/index.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
@@ -115,6 +118,32 @@ t.test('a fault can be healed while a restarted API server waits for the store',
   t.ok(await remote.client.get('ns/default'))
   await remote.close()
 })
+
+for (const closer of ['client', 'server'])
+  t.test(`a call that is cut when the ${closer} ends the session does not look aborted or complete`, async (t) => {
+    const service = await controlOf(cluster).openService(cluster, true)
+    const replies = []
+    // The reply to session.close arrives after those of the calls that it cuts.
+    const post = async (path, body) => {
+      const reply = service.serve(path, body, new AbortController().signal)
+      replies.push(reply)
+      if (path.startsWith('session.close')) await Promise.all(replies).then(() => nextTurn())
+      return reply
+    }
+    const session = new SessionClient({ post, close() {} }, 'id')
+    await session.call({ method: 'session.open' })
+    const watch = session.open({ method: 'client.watch', fields: { type: 'pods' } })
+    await watch.result
+    const outcomes = Promise.allSettled([
+      session.call({ method: 'waitFor', fields: { ref: 'cm/never', condition: 'exists' } }),
+      session.call({ method: 'held.next', fields: { call: watch.id } }),
+    ])
+    await session.call({ method: 'client.version' })
+    await (closer === 'client' ? session.close('it is closed') : service.close())
+    const message = closer === 'client' ? /it is closed/ : /no connection/
+    for (const outcome of await outcomes) t.match(outcome, { reason: { code: 'NotRunning', message } })
+    t.equal(session.isLost, closer === 'server')
+  })
 
 t.test('close() ends its own calls and plans, and the other connection sees changes and the stop', async (t) => {
   const [one, other] = [await connect(), await connect()]

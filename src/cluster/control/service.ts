@@ -68,12 +68,15 @@ export class ControlService {
     const fields = fieldsOf(method, body)
     if (!this.#served.isOwner) checkApiCall(method, fields, this.#served.cluster.servers.length)
     if (!query.has('session')) return { result: await this.#callOnce(method, fields, query, left) }
-    const session = this.#sessionOf(String(query.get('session')), method === 'session.open')
+    const id = String(query.get('session'))
+    const session = this.#sessionOf(id, method === 'session.open')
     session.liveVersion = Math.max(session.liveVersion, Number(query.get('live')))
     session.requests++
     const reply = await this.#callInSession(session, method, fields, query, left).then((result) => ({ result }), failureOf)
     session.requests--
     session.lastSeenAt = performance.now()
+    // The end of a session cuts its calls. Their replies would look like the caller's own abort, or like a complete stream.
+    if (method !== 'session.close' && this.#sessions.get(id) !== session) throw new CodedError('NoSuchSession', 'the session has ended')
     return { ...reply, ...this.#liveSince(Number(query.get('live'))) }
   }
 
