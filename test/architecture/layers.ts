@@ -40,7 +40,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       threads: ['thread/platform', 'thread/pool', 'thread/user-module', 'thread/check-options'],
     },
   },
-  images: { may: ['base', 'kernel:host'] },
+  images: { may: ['base', 'pki', 'kernel:host'] },
   http: { may: ['base', 'pki', 'api:status', 'kernel:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
 
@@ -65,7 +65,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'pki'],
     parts: { framework: ['framework/'], definitions: ['catalog', 'framework/definition'], loader: ['loader'] },
   },
-  scheduler: { may: apiClient },
+  scheduler: { may: [...apiClient, 'pki'] },
   node: {
     may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
     parts: {
