@@ -5,16 +5,22 @@ import { createAgents } from '../src/apiserver/drivers/agents.js'
 import { openAuditLog } from '../src/apiserver/drivers/audit-log.js'
 import { nodeCiphers } from '../src/apiserver/drivers/ciphers.js'
 import { createCrypto } from '../src/apiserver/drivers/crypto.js'
-import { createForwarding, httpForwarding } from '../src/apiserver/drivers/forwarding.js'
+import { createForwarding } from '../src/apiserver/drivers/forwarding.js'
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
-import { createOutbound, httpOutbound } from '../src/apiserver/drivers/outbound.js'
+import { createOutbound } from '../src/apiserver/drivers/outbound.js'
 import { readTemplates } from '../src/apiserver/drivers/templates.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
+import type { PodRoute } from '../src/base/pod-route.js'
 import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
 import { createHeaderCompression } from '../src/http/drivers/compression.js'
 import { httpListener } from '../src/http/drivers/http.js'
 import { runActor } from '../src/kernel/thread/entry.js'
 import { controlPlaneDialer } from '../src/node/network/drivers/dial.js'
+
+function egress(route?: PodRoute) {
+  const agents = createAgents(controlPlaneDialer(route))
+  return { outbound: createOutbound(agents), forwarding: createForwarding(agents) }
+}
 
 void runActor(apiServerActor, {
   createCrypto,
@@ -22,15 +28,11 @@ void runActor(apiServerActor, {
   compression: createHeaderCompression,
   openAuditLog,
   ciphers: nodeCiphers,
-  outbound: httpOutbound,
   chaosRights: loadChaosRights,
   readTemplates: () => readTemplates(new URL('../src/apiserver/bootstrap/templates.json', import.meta.url)),
   usage: processUsage,
-  forwarding: httpForwarding,
-  throughPodNetwork(network) {
-    const agents = createAgents(controlPlaneDialer(network))
-    return { outbound: createOutbound(agents), forwarding: createForwarding(agents) }
-  },
+  ...egress(),
+  throughPodNetwork: egress,
   compileOpenApi: openApiFromPool({
     jobs: new URL('./jobs.js', import.meta.url),
     descriptions: new URL('../src/api/generated/descriptions.json.gz', import.meta.url),

@@ -44,4 +44,4 @@ interface URL {
   readonly href: string
   readonly hostname: string
 }
-declare var URL: { canParse(url: string): boolean }
+declare var URL: { new (url: string): URL; canParse(url: string): boolean }

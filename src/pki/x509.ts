@@ -94,7 +94,7 @@ function name({ commonName, organizations = [] }: Subject): Uint8Array {
   return derSequence(...organizations.map((organization) => attribute('2.5.4.10', organization)), attribute('2.5.4.3', commonName))
 }
 
-function ipBytes(ip: string): Uint8Array {
+export function ipBytes(ip: string): Uint8Array {
   if (!ip.includes(':')) return Uint8Array.from(ip.split('.').map(Number))
   const [head = '', tail] = ip.split('::')
   const groups = (text: string) => (text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16)))

@@ -9,9 +9,10 @@ import { connect as connectTls } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAlive } from '../../base/keep-alive.js'
 import { duplexOf } from '../../http/drivers/byte-duplex.js'
+import { failOnAbort } from '../../pki/drivers/http-agents.js'
 import type { ForwardedResponse, Forwarding } from '../ports/forwarding.js'
 import type { HeaderValues, NetworkAddress } from '../ports/outbound.js'
-import { type Agents, createAgents } from './agents.js'
+import type { Agents } from './agents.js'
 import { exchange } from './exchange.js'
 import { goReason } from './network-error.js'
 
@@ -35,10 +36,9 @@ export const createForwarding = (agents: Agents): Forwarding => ({
         ...(serverName ? { servername: serverName } : {}),
       })
       limitHandshake(request, at, connectTimeoutMs || connectTimeoutMsDefault)
-      request.once('socket', keepAlive)
       const fail = (reason: string, cause: Error): void =>
         reject(new CodedError('OutboundFailed', `Cannot reach ${endpoint.url}: ${messageOf(cause)}`, { details: { reason }, cause }))
-      request.on('error', (error) => fail(goReason(error), error))
+      failOnAbort(request, signal).on('error', (error) => fail(goReason(error), error))
       request.once('response', (response) => {
         const { statusCode = 0 } = response
         if (statusCode >= statusMin) return resolve(toForwardedResponse(response))
@@ -85,8 +85,6 @@ export const createForwarding = (agents: Agents): Forwarding => ({
   },
 })
 
-export const httpForwarding = createForwarding(createAgents())
-
 function limitHandshake(request: ClientRequest, { host, port }: NetworkAddress, timeoutMs: number): void {
   if (request.reusedSocket) return
   const timer = setTimeout(() => {
@@ -95,7 +93,7 @@ function limitHandshake(request: ClientRequest, { host, port }: NetworkAddress, 
     request.destroy(error).emit('error', error)
   }, timeoutMs)
   const cancel = (): void => clearTimeout(timer)
-  request.once('close', cancel).once('socket', (socket) => socket.once('secureConnect', cancel))
+  request.once('close', cancel).once('socket', cancel)
 }
 
 /** Resolves when the request drains or closes. */

@@ -2,8 +2,9 @@
 import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { failOnAbort } from '../../pki/drivers/http-agents.js'
 import type { Outbound } from '../ports/outbound.js'
-import { type Agents, createAgents } from './agents.js'
+import type { Agents } from './agents.js'
 import { goReason } from './network-error.js'
 
 /** The limit is large because a conversion response holds a whole list. */
@@ -53,10 +54,8 @@ export const createOutbound = (agents: Agents): Outbound => ({
         request.destroy(error)
       }, timeoutMs)
       request.once('close', () => clearTimeout(timer))
-      request.on('error', failed)
+      failOnAbort(request, signal).on('error', failed)
       request.end(body)
     })
   },
 })
-
-export const httpOutbound = createOutbound(createAgents())

@@ -55,14 +55,17 @@ export const extendersSchema = (read: ReadFile | undefined): Schema<Extenders> =
     if (extenders.filter(({ bindVerb }) => bindVerb).length > 1) fail('only one extender can have a bindVerb')
     const readFile = read ?? (() => fail('cannot read TLS files'))
     const configs = extenders.map(({ enableHTTPS, tlsConfig: given = {}, ...config }, i) => {
-      const tls: Record<string, unknown> = given.serverName ? { servername: given.serverName } : {}
+      const tls: Record<string, unknown> = given.serverName ? { serverName: given.serverName } : {}
       for (const part of ['ca', 'cert', 'key'] as const) {
         const file = given[`${part}File`]
         const pem = given[`${part}Data`] || (file && readFile(`extenders[${i}].tlsConfig.${part}File`, file))
-        if (pem) tls[part] = pem.includes('-----BEGIN ') ? pem : fail(`the ${part} is not in PEM format`, i, 'tlsConfig')
+        if (pem)
+          tls[part === 'cert' ? 'certificate' : part] = pem.includes('-----BEGIN ')
+            ? pem
+            : fail(`the ${part} is not in PEM format`, i, 'tlsConfig')
       }
       // As upstream, enableHTTPS without a CA turns verification off.
-      return { ...config, tls: { ...tls, rejectUnauthorized: !(given.insecure || (enableHTTPS && !tls.ca)) } }
+      return { ...config, tls: { ...tls, insecure: Boolean(given.insecure || (enableHTTPS && !tls.ca)) } }
     })
     const managed = extenders.flatMap(({ managedResources = [] }) => managedResources)
     return { configs, ignoredResources: managed.flatMap(({ name = '', ignoredByScheduler }) => (ignoredByScheduler ? [name] : [])) }

@@ -1,10 +1,11 @@
 /** Converts kube-apiserver's TLS flags: minimum version, cipher suites and SNI certificates. */
-import { certificateOf } from '../../api/meta/certificate.js'
+
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import type { ReadFile } from '../../flags/document.js'
 import type { KubeApiServerValues } from '../../flags/kube-apiserver.js'
 import { refuse } from '../../flags/parse.js'
 import { cipherNames, tls13Ciphers } from '../../flags/tls-ciphers.js'
+import { certificateOf } from '../../pki/certificate.js'
 import { derOfPem } from '../../pki/der.js'
 import { checkPem } from './credential-files.js'
 

@@ -1,33 +1,18 @@
-/** The certificates for a TLS connection to a registry. Node trusts only its own CAs, while Docker and containerd use the system's. */
+/** The certificates for a TLS connection to a registry. */
 import { createHash } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import tls, { type SecureContext } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { filesIn, textOf, trustedCertificates } from '../../pki/drivers/system-roots.js'
 import type { Environment } from '../types.js'
 import { configHomeOf, dockerHomeOf } from './settings.js'
 
-/** Debian and Alpine, Fedora, openSUSE, and macOS. */
-const systemBundles = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/ca-bundle.pem',
-  '/etc/ssl/cert.pem',
-]
-
-/** From Node 22.15, this also reads the keychain of macOS and the certificate store of Windows. */
-const { getCACertificates } = tls as { getCACertificates?: (type: 'default' | 'system') => string[] }
+export { trustedCertificates }
 
 /** Parsing some 150 CAs blocks the thread, so the last few results are kept. */
 const contexts = new Map<string, SecureContext>()
 const contextsMax = 8
-
-const textOf = (path: string | undefined): Promise<string> => (path ? readFile(path, 'utf8').catch(() => '') : Promise.resolve(''))
-
-async function filesIn(directories: readonly string[]): Promise<string[]> {
-  const lists = directories.map(async (directory) => (await readdir(directory).catch(() => [])).sort().map((name) => join(directory, name)))
-  return (await Promise.all(lists)).flat()
-}
 
 /** Each has a folder for each registry. */
 const certificateDirectories = (env: Environment): string[] =>
@@ -45,19 +30,6 @@ export async function registryCertificates(env: Environment): Promise<Map<string
       else if (text && !found.has(name)) found.set(name, text)
     }
   return found
-}
-
-/** The CAs that are trusted for every registry, and those in the files `more`. */
-export async function trustedCertificates(env: Environment, more: readonly string[] = []): Promise<string[]> {
-  const files = [
-    ...(env['SSL_CERT_FILE'] ? [env['SSL_CERT_FILE']] : systemBundles),
-    ...(await filesIn(env['SSL_CERT_DIR']?.split(':') ?? [])),
-    env['NODE_EXTRA_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'],
-    ...more,
-  ]
-  const builtIn = getCACertificates ? [...getCACertificates('default'), ...getCACertificates('system')] : tls.rootCertificates
-  const texts = [...builtIn, ...(await Promise.all(files.map(textOf)))]
-  return [...new Set(texts.flatMap((text) => text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []))]
 }
 
 /** `host` includes the port, if the image name has one. The files are read each time, so a running cluster sees a new CA. */

@@ -1,23 +1,34 @@
 /** Calls scheduler extenders with Node's HTTP client. */
 
-import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { type Agent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { exactJson } from '../../api/codec/exact-json.js'
 import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { ExtenderTransport } from '../extenders/extender.js'
+import { createPlainAgent, createTlsAgent, type Dial, failOnAbort } from '../../pki/drivers/http-agents.js'
+import type { ExtenderConfig, ExtenderTransport } from '../extenders/extender.js'
 
 const timeoutMsDefault = 5000
 const responseMiBMax = 64
 
-export const postToExtender: ExtenderTransport = async ({ urlPrefix, httpTimeout, tls }, verb, body) => {
+export function createExtenderTransport(dial: Dial): ExtenderTransport {
+  const agents = new WeakMap<ExtenderConfig, Agent>()
+  return (config, verb, body) => {
+    const agent =
+      agents.get(config) ?? (/^https:/i.test(config.urlPrefix) ? createTlsAgent(config.tls ?? {}, dial) : createPlainAgent(dial))
+    agents.set(config, agent)
+    return post(agent, config, verb, body)
+  }
+}
+
+async function post(agent: Agent, { urlPrefix, httpTimeout }: ExtenderConfig, verb: string, body: unknown): Promise<unknown> {
   const url = new URL(`${urlPrefix.replace(/\/+$/, '')}/${verb}`)
   const timeoutMs = Math.ceil(httpTimeout || timeoutMsDefault)
   const signal = AbortSignal.timeout(timeoutMs)
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const send = url.protocol === 'https:' ? httpsRequest : httpRequest
-      send(url, { method: 'POST', headers: { 'content-type': 'application/json' }, signal, ...tls }, resolve)
+      failOnAbort(send(url, { method: 'POST', headers: { 'content-type': 'application/json' }, signal, agent }, resolve), signal)
         .on('error', reject)
         .end(exactJson(body))
     })

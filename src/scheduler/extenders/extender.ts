@@ -23,10 +23,10 @@ export interface ExtenderConfig {
   readonly ignorable?: boolean
   /** Certificates and the key are in PEM. */
   readonly tls?: {
-    readonly rejectUnauthorized: boolean
-    readonly servername?: string
+    readonly insecure: boolean
+    readonly serverName?: string
     readonly ca?: string
-    readonly cert?: string
+    readonly certificate?: string
     readonly key?: string
   }
 }

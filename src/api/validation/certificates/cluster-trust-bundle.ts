@@ -1,7 +1,8 @@
 /** Validates ClusterTrustBundles, which must hold distinct CA certificates (pkg/apis/certificates/validation). */
+
+import { certificateOf } from '../../../pki/certificate.js'
 import { DerError } from '../../../pki/der.js'
 import { pemBlocks } from '../../../pki/pem.js'
-import { certificateOf } from '../../meta/certificate.js'
 import type { ClusterTrustBundle } from '../../types/certificates-v1beta1.js'
 import { immutable, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, field, invalid, tooLong } from '../field-path.js'

@@ -3,10 +3,10 @@
  * Failed. An issued certificate must match the requested key and the times in the status.
  */
 import { bytesOfBase64, sameBytes } from '../../../base/bytes.js'
+import { type Certificate, certificateOf } from '../../../pki/certificate.js'
 import { DerError } from '../../../pki/der.js'
 import { type PemBlock, pemBlocks } from '../../../pki/pem.js'
 import type { StrategyContext } from '../../kind.js'
-import { type Certificate, certificateOf } from '../../meta/certificate.js'
 import { certificateRequestIn } from '../../meta/certificate-request.js'
 import { parseTime } from '../../meta/time.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
