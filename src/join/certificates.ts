@@ -1,4 +1,5 @@
 /** Obtains a node's certificates by CertificateSigningRequest, and renews them. Each has a new key, which stays on the host. */
+
 import { generateKeyPairSync, randomBytes, randomInt, sign, X509Certificate } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { kubeletServerName } from '../api/meta/joined-nodes.js'
@@ -6,6 +7,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import type { Logger } from '../base/log.js'
 import type { Client } from '../client/client.js'
 import { certificateSigningRequests } from '../client/resources.js'
+import { sec1 } from '../pki/drivers/client-key.js'
 import { writeCertificateRequest } from '../pki/x509.js'
 import { poll } from './api.js'
 
@@ -23,7 +25,7 @@ const startOf = (cert: string): number => Date.parse(new X509Certificate(cert).v
 
 function generateKey() {
   const pair = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  return { ...pair, key: pair.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() }
+  return { ...pair, key: sec1(pair.privateKey) }
 }
 
 /** Waits for approval until the signal is aborted. Throws 'JoinRefused' if the request is denied. */

@@ -1,5 +1,6 @@
 /** The three PKIs of a data directory: pki/, front-proxy/ and etcd/. */
 
+import { kubeconfigKey } from '../../../pki/drivers/client-key.js'
 import type { DataDir } from '../../drivers/data-dir.js'
 import type { EtcdPki, FrontProxyPki, Pki, PkiRequest } from '../pki.js'
 import { keptCertificates, type PkiFolder, type Warn } from './kept-certificates.js'
@@ -7,7 +8,7 @@ import { createEtcdPki, createFrontProxyPki, createPki, profiles } from './pki.j
 
 const caFiles = { caCertificate: 'ca.crt', caKey: 'ca.key' }
 
-export function keptPki(dataDir: DataDir, request: PkiRequest, warn?: Warn): Promise<Pki> {
+export async function keptPki(dataDir: DataDir, request: PkiRequest, warn?: Warn): Promise<Pki> {
   const folder: PkiFolder<keyof Pki> = {
     name: 'pki',
     files: {
@@ -26,7 +27,9 @@ export function keptPki(dataDir: DataDir, request: PkiRequest, warn?: Warn): Pro
     dependent: 'kubeconfig',
     create: () => createPki(request),
   }
-  return keptCertificates(dataDir, folder, warn)
+  const pki = await keptCertificates(dataDir, folder, warn)
+  // An older data directory has this key in PKCS #8.
+  return { ...pki, adminKey: kubeconfigKey(pki.adminKey) }
 }
 
 export async function keptFrontProxy(dataDir: DataDir, clusterName: string, warn?: Warn): Promise<FrontProxyPki> {

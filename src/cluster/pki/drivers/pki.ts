@@ -1,5 +1,6 @@
 /** Creates a cluster's certificate authorities and issues their certificates. All keys are ECDSA P-256. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto'
+import { sec1 } from '../../../pki/drivers/client-key.js'
 import { issueCertificate } from '../../../pki/drivers/x509.js'
 import type { CertificateTemplate } from '../../../pki/x509.js'
 import type { EtcdPki, FrontProxyPki, Pki, PkiRequest } from '../pki.js'
@@ -50,7 +51,9 @@ function certify(issuer: string, signingKey: KeyObject, profile: Profile, key = 
     notBefore: new Date(now - 60_000),
     notAfter: new Date(now + (profile.usage === 'ca' ? 10 : 5) * yearMs),
   })
-  return { certificate, key: pkcs8(key) }
+  // Java's servers and etcd clients read only PKCS #8.
+  const isForKubeconfig = profile.usage === 'client' && profile !== profiles.etcdClient
+  return { certificate, key: isForKubeconfig ? sec1(key) : pkcs8(key) }
 }
 
 function newAuthority(commonName: string): { ca: Pick<Pki, 'caCertificate' | 'caKey'>; issue: (profile: Profile) => KeyPair } {
