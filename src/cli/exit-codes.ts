@@ -34,6 +34,7 @@ const byErrorCode: Readonly<Record<string, number>> = {
   NoSuchNode: exitCodes.noSuchActor,
   InvalidManifest: exitCodes.badFile,
   ListenFailed: exitCodes.unavailable,
+  NodeRequired: exitCodes.unavailable,
   RuntimeUnavailable: exitCodes.unavailable,
   StoreUnreachable: exitCodes.unavailable,
   NotAHub: exitCodes.usage,

@@ -2,6 +2,7 @@
 /** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
 import { CommanderError } from 'commander'
 import { messageOf } from '../base/errors.js'
+import { requireNode } from '../base/require-node.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
 import { buildProgram } from './program/program.js'
 
@@ -17,6 +18,7 @@ async function main(): Promise<void> {
     code = await work()
   })
   try {
+    requireNode(process.versions)
     await program.parseAsync()
   } catch (error) {
     if (error instanceof CommanderError) code = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage

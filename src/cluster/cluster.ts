@@ -3,6 +3,7 @@
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
+import { requireNode } from '../base/require-node.js'
 import { controllerNames } from '../controllers/catalog.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { readArgumentFile } from './config/drivers/argument-files.js'
@@ -52,6 +53,7 @@ type Purpose = Pick<ClusterSettings, 'isForHunt' | 'skipsMinReady'>
 async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
   checkOptions(given)
   const options = withHubOptions(given)
+  requireNode(process.versions)
   requireRealTimers()
   const failures: StartFailure[] = []
   for (;;) {

@@ -1,4 +1,6 @@
 /** The library's entry to the image store that a user's clusters share. */
+
+import { requireNode } from '../base/require-node.js'
 import { anyArray, anyObject, boolean, callback, number, oneOf, signal, string } from '../base/schema.js'
 import type { ImageStore, ImageStoreOptions } from '../images/types.js'
 import { checkCall, withCheckedOptions } from '../kernel/thread/check-options.js'
@@ -7,6 +9,7 @@ const transfer = { signal, onProgress: callback }
 
 /** Opens the image store. Its code loads on the first call, so programs that only start clusters do not pay for it. */
 export async function openImageStore(options: ImageStoreOptions = {}): Promise<ImageStore> {
+  requireNode(process.versions)
   checkCall('openImageStore()', options, { dir: string, mirrors: string, maxImageBytes: number, env: anyObject })
   return withCheckedOptions<ImageStore>('images', (await import('../images/drivers/store.js')).openImageStore(options), {
     get: ['rejects', 'value'],

@@ -44,6 +44,8 @@ export type {
   WorkerOptions,
 } from '../user-actors/types.js'
 
+import { requireNode } from '../base/require-node.js'
+
 export interface RunOptions {
   /** Seeds all random numbers and, in a simulation, all timing. Default 1. */
   readonly seed?: string | number
@@ -147,6 +149,7 @@ async function openTrace(file: string | undefined) {
 
 /** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `ok: false`. */
 export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome & Assessment> {
+  requireNode(process.versions)
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
   const [file, seed, epochMs] = [pathOf(module), String(options.seed ?? 1), Date.now()]

@@ -42,6 +42,8 @@ export type {
   WorkloadStep,
 } from '../hunt/types.js'
 
+import { requireNode } from '../base/require-node.js'
+
 const files: Files = { readDocument, readManifests, besideFile }
 
 interface Inputs {
@@ -57,6 +59,7 @@ interface Inputs {
  * `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
+  requireNode(process.versions)
   const given = resolveSettings(options)
   const accepted = await readAccepted(given.accepted, readDocument)
   const { settings, notes: choices } = await withProject(given, files)

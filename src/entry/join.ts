@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { ApiError } from '../api/meta/status.js'
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { requireNode } from '../base/require-node.js'
 import { required, string } from '../base/schema.js'
 import { openDataDir } from '../cluster/drivers/data-dir.js'
 import { describeActors, killActor } from '../cluster/handle/actor-info.js'
@@ -24,6 +25,7 @@ export type { JoinedNode, JoinOptions } from '../join/types.js'
 
 /** Joins a cluster, or restarts the node in `dataDir`, and resolves when the node is Ready. Rejects with a CodedError. */
 export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode> {
+  requireNode(process.versions)
   requireRealTimers()
   const lifecycle = new NodeLifecycle(options)
   // A caller who wants the error gets it from stop().

@@ -4,6 +4,7 @@
  */
 import { CodedError } from '../base/errors.js'
 import { pnpFlags } from '../base/node-flags.js'
+import { requireNode } from '../base/require-node.js'
 import { poolVariable } from '../cluster/remote/drivers/pool-address.js'
 
 const stopMsMax = 30_000
@@ -13,6 +14,7 @@ const parentBytesMax = 80
 /** For `globalSetup` of Vitest and Jest. It does nothing if the run has a pool, as on a rerun in watch mode. */
 // biome-ignore lint/style/noDefaultExport: the runners call the default export
 export default function setup(): void {
+  requireNode(process.versions)
   if (process.env[poolVariable]) return
   const size = process.env['TROUPE_POOL_SIZE'] ?? ''
   if (!/^([1-9]\d*)?$/.test(size))

@@ -8,6 +8,7 @@ import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { createRandom } from '../../base/random.js'
+import { requireNode } from '../../base/require-node.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../../kernel/supervision/supervisor.js'
 import { withCheckedOptions } from '../../kernel/thread/check-options.js'
 import { createThreadHost, type ThreadHost } from '../../kernel/thread/host.js'
@@ -48,6 +49,7 @@ const startTimeoutMs = 60_000
 /** Starts a store; resolves when every replica responds. Rejects with a CodedError (ClusterErrorCode), having cleaned up. */
 export async function createStore(options: StoreOptions = {}): Promise<Store> {
   checkOptions(options, optionNames)
+  requireNode(process.versions)
   requireRealTimers()
   const { signal } = options
   const run = new StoreRun()

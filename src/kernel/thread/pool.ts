@@ -6,6 +6,7 @@
 import { Piscina } from 'piscina'
 import { CodedError, fromWire, type WireError } from '../../base/errors.js'
 import { pnpFlags } from '../../base/node-flags.js'
+import { requireNode } from '../../base/require-node.js'
 
 /** A job's return value. Expected failures are returned as coded errors, and bugs are thrown. */
 export type JobOutcome<Result> = { readonly result: Result } | { readonly error: WireError }
@@ -32,6 +33,7 @@ export function createJobPool({
   readonly threadsMax: number
   readonly queueMax?: number
 }): JobPool {
+  requireNode(process.versions)
   const pool = new Piscina({
     filename: entry.href,
     minThreads: 0,
