@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { CodedError, messageOf } from '../base/errors.js'
+import { shellOf } from '../base/shell.js'
 import { writePrivateFile } from '../cluster/drivers/data-dir.js'
 import { findTool } from '../kernel/drivers/host-tools.js'
 import { hostNamespace, ip, nft, runIn } from '../node/network/drivers/commands.js'
@@ -55,7 +56,7 @@ export async function checkCriHost({ options, hasProxy, cniConfDir }: NodeSettin
   // Even if its directory is gone, that node's pods may still run.
   if (owner && (!existsSync(owner) || (await isOtherDirectory(owner, dataDir))))
     throw unavailable(
-      `${join(directory, cniFile)} belongs to another node on this host. Run "troupe leave --data-dir ${owner}", or remove the file.`,
+      `${join(directory, cniFile)} belongs to another node on this host. Run "troupe leave --data-dir ${shellOf(process).word(owner)}", or remove the file.`,
     )
   return socket
 }

@@ -1,4 +1,6 @@
 /** Runs one of the package's lessons, with or without its bug: to its verdict, or under the stepper. */
+
+import { posixShell, type Shell } from '../base/shell.js'
 import type { SimulationResult } from '../sim/simulation.js'
 import { createStepper, type Stepper } from '../sim/stepper/stepper.js'
 import type { Turn } from '../sim/timeline.js'
@@ -48,14 +50,14 @@ const diagramLinesMax = 60
 export const diagramOf = ({ header, records }: TraceFile): string => formatMermaid(readRun(header, records), { linesMax: diagramLinesMax })
 
 /** Opens a stepper before the first step. */
-export async function stepLesson(loaded: LoadedLesson, options: LessonOptions, turn: Turn): Promise<Stepper> {
+export async function stepLesson(loaded: LoadedLesson, options: LessonOptions, turn: Turn, shell: Shell = posixShell): Promise<Stepper> {
   const { seed = '1' } = options
   const replay = (schedule: string): string =>
     [
       `troupe study run ${loaded.lesson.name}`,
       ...(loaded.fixed ? ['--fixed'] : []),
-      ...(seed === '1' ? [] : [`--seed ${seed}`]),
-      `--schedule '${schedule}'`,
+      ...(seed === '1' ? [] : [`--seed ${shell.word(seed)}`]),
+      `--schedule ${shell.quote(schedule)}`,
     ].join(' ')
   const { schedule } = await runLesson(loaded, options, turn)
   return createStepper(steppableModel(loaded.system, { seed, turn }, replay), { schedule })

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { access, constants, mkdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { type Shrunk, shrinkLive } from '../../chaos/live-shrink.js'
 import { formatDuration } from '../../chaos/plan/duration.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
@@ -144,8 +145,7 @@ function replayCommand({ ephemeral, name, nodes, runtime, manifests = [] }: RunO
     runtime ?? 'sim',
     ...manifests.flatMap((path) => ['--manifests', path]),
   ]
-  const quoted = (word: string): string => (/^[\w./:=,@+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
-  return ['troupe', 'chaos', 'run', file, ...(ephemeral ? fresh : ['--name', name])].map(quoted).join(' ')
+  return ['troupe', 'chaos', 'run', file, ...(ephemeral ? fresh : ['--name', name])].map(shellOf(process).word).join(' ')
 }
 
 function describeShrunk({ ephemeral }: RunOptions, original: Plan, { plan, symptom, runs, stopped, replay }: Saved): string {

@@ -3,6 +3,7 @@ import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { peekState } from '../../cluster/drivers/data-dir.js'
 import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.js'
 import { removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
@@ -58,7 +59,7 @@ async function findByName(name: string): Promise<KnownCluster | undefined> {
   if (findStarting(name)) await down({ name })
   const [cluster, ...others] = (await knownClusters()).filter((one) => one.name === name)
   if (cluster && others.length > 0) {
-    const choices = [cluster, ...others].map(({ dataDir }) => `\n  --data-dir ${dataDir}`).join('')
+    const choices = [cluster, ...others].map(({ dataDir }) => `\n  --data-dir ${shellOf(process).word(dataDir)}`).join('')
     throw new CodedError('InvalidOption', `Cannot delete cluster "${name}": several have this name. Choose one with${choices}`)
   }
   if (cluster) return cluster

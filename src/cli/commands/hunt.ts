@@ -6,6 +6,7 @@ import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
 import { writeText } from '../../trace/drivers/save.js'
@@ -59,7 +60,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   for (const [i, { plan }] of flags.plan ? [] : result.findings.entries()) {
     const file = join(out, `finding-${i + 1}.yaml`)
     await writeText(file, toYaml(plan))
-    process.stderr.write(`Reproduce finding ${i + 1} with --plan ${file}\n`)
+    process.stderr.write(`Reproduce finding ${i + 1} with --plan ${shellOf(process).word(file)}\n`)
   }
   await writeText(report, htmlReport(result))
   if (junit) await writeText(junit, junitReport(result))

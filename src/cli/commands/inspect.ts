@@ -1,6 +1,7 @@
 /** `troupe status`, `ps`, `kubeconfig`, `kill` and `down`. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { shellOf } from '../../base/shell.js'
 import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import type { ActorInfo } from '../../index.js'
 import { fullTable, terminalTable } from '../actor-table.js'
@@ -34,7 +35,10 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
       `Data         ${dataDir}`,
       ...(container ? [`Container    ${container.name}, in ${container.engine}`] : []),
       ...(etcd
-        ? [`etcd         ${etcd.endpoints.join(',')}`, `             --cacert ${etcd.ca} --cert ${etcd.certificate} --key ${etcd.key}`]
+        ? [
+            `etcd         ${etcd.endpoints.join(',')}`,
+            `             ${['--cacert', etcd.ca, '--cert', etcd.certificate, '--key', etcd.key].map(shellOf(process).word).join(' ')}`,
+          ]
         : []),
       `Process      ${pid}, up ${Math.round((Date.now() - startedAt) / 1000)} s`,
       `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,

@@ -1,6 +1,7 @@
 /** The output of `troupe sim`: results, replay commands and coverage tables. */
 
 import type { Assessment } from '../../base/obligations.js'
+import { shellOf } from '../../base/shell.js'
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
@@ -26,7 +27,7 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
       ...(!ok && spec.skip && result.injected
         ? [`faults: ${result.injected.filter((_, i) => !spec.skip?.includes(i + 1)).join(', ') || 'none'}`]
         : []),
-      ...(!ok || hasCrashed(result) ? [`replay: ${replayLine(spec)}`] : []),
+      ...(!ok || hasCrashed(result) ? [`replay: ${replayLine(spec, shellOf(process))}`] : []),
     ].join('\n'),
   )
 }

@@ -1,6 +1,7 @@
 /** Runs many simulations on all cores, and reports them in the order of their specs. */
 import { availableParallelism } from 'node:os'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
 import { type Coverage, mergeCoverage } from '../../sim/coverage.js'
@@ -105,9 +106,13 @@ const lost =
   (spec: RunSpec) =>
   (error: unknown): never => {
     if (codeOf(error) !== undefined) throw error
-    throw new CodedError('Internal', `Seed ${spec.seed} ended without a result: ${messageOf(error)}\nreplay: ${replayLine(spec)}`, {
-      cause: error,
-    })
+    throw new CodedError(
+      'Internal',
+      `Seed ${spec.seed} ended without a result: ${messageOf(error)}\nreplay: ${replayLine(spec, shellOf(process))}`,
+      {
+        cause: error,
+      },
+    )
   }
 
 function createProgress(what: string, of: number | undefined): { show(runs: number, failed: number): void; clear(): void } {

@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { createInterface } from 'node:readline'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunSpec } from '../../sim/run.js'
@@ -80,7 +81,7 @@ async function simulation(options: StepOptions): Promise<Stepper> {
     )
   const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
   const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant, skip }
-  const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: replayLine })
+  const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: (stepped) => replayLine(stepped, shellOf(process)) })
   // The model checker's seed decides the order, where the timeline's only varies latencies.
   if (schedule !== undefined || (strategy === undefined && !(options.seed !== undefined && checkerOf(own))))
     return createStepper(run, { schedule: schedule ?? '' })
@@ -104,5 +105,5 @@ async function lesson(
       throw new CodedError('InvalidOption', `Cannot use --${option} with --lesson: a lesson defines its own actors and bug`)
   const { stepLesson } = await import('../../study/run-lesson.js')
   const { loadLesson } = await import('../../study/drivers/lesson-files.js')
-  return stepLesson(await loadLesson(name, fixed), { seed, schedule }, nextTurn)
+  return stepLesson(await loadLesson(name, fixed), { seed, schedule }, nextTurn, shellOf(process))
 }

@@ -1,6 +1,7 @@
 /** `troupe store serve`: runs only the store, behind the etcd API, until it is interrupted. */
 
 import { resolve } from 'node:path'
+import { shellOf } from '../../base/shell.js'
 import { createStore } from '../../index.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
@@ -23,13 +24,9 @@ export async function serve({ etcdPort, dataDir, replicas, host, json = false }:
     ...(dataDir === undefined ? {} : { dataDir: resolve(dataDir) }),
   })
   print({ ...store.etcd, dataDir: store.dataDir, pid: process.pid }, json, ({ endpoints, ca, certificate, key }) =>
-    [
-      'export ETCDCTL_API=3',
-      `export ETCDCTL_ENDPOINTS=${endpoints.join(',')}`,
-      `export ETCDCTL_CACERT=${ca}`,
-      `export ETCDCTL_CERT=${certificate}`,
-      `export ETCDCTL_KEY=${key}`,
-    ].join('\n'),
+    Object.entries({ API: '3', ENDPOINTS: endpoints.join(','), CACERT: ca, CERT: certificate, KEY: key })
+      .map(([name, value]) => shellOf(process).setVariable(`ETCDCTL_${name}`, value))
+      .join('\n'),
   )
   const code = await stopped
   await store.stop()

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import { lessonOf, lessons } from '../../study/catalog.js'
 import { checkFile, gradeFile } from '../../study/drivers/grader.js'
@@ -47,9 +48,12 @@ export async function run(name: string, { trace, json = false, fixed = false, ..
   const { result, file } = await runLesson(loaded, options, nextTurn)
   if (trace !== undefined) await saveTrace(trace, file)
   const [{ title, question }, { bug }, { seed }] = [loaded.lesson, lessonOf(name), options]
-  const step = ['troupe step', `--lesson ${name}`, ...(fixed ? ['--fixed'] : []), ...(seed === undefined ? [] : [`--seed ${seed}`])].join(
-    ' ',
-  )
+  const step = [
+    'troupe step',
+    `--lesson ${name}`,
+    ...(fixed ? ['--fixed'] : []),
+    ...(seed === undefined ? [] : [`--seed ${shellOf(process).word(seed)}`]),
+  ].join(' ')
   print(
     { lesson: name, fixed, ...result, question, step, page: `docs/study/${name}.md` },
     json,
@@ -95,7 +99,7 @@ export async function copy(name: string, directory = '.', { json = false }: Outp
     throw new CodedError('FileUnusable', `Cannot copy "${name}" to ${directory}: ${messageOf(error)}`, { cause: error })
   }
   print({ files }, json, () => files.join('\n'))
-  process.stderr.write(`Edit it, then run: troupe study ${isLab ? 'grade' : 'check'} ${files[0]}\n`)
+  process.stderr.write(`Edit it, then run: troupe study ${isLab ? 'grade' : 'check'} ${shellOf(process).word(files[0] ?? '')}\n`)
   return exitCodes.ok
 }
 

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
+import { shellOf } from '../../base/shell.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
@@ -128,9 +129,10 @@ async function readOptions(flags: UpFlags, command: readonly string[]): Promise<
 }
 
 function printRemembered({ name, dataDir, config, cluster, recalled }: UpOptions): void {
+  if (!recalled) return
   const isElsewhere = dataDir === undefined && config === undefined && cluster.dataDir !== defaultDataDir(name)
   if (isElsewhere) process.stderr.write(`Remembered data directory: ${cluster.dataDir}\n`)
-  const flags = recalled?.remembered ?? []
+  const flags = recalled.remembered
   if (flags.length > 0) process.stderr.write(`Remembered options (drop with --forget): ${flags.join(' ')}\n`)
 }
 
@@ -268,10 +270,11 @@ function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isC
 function announce(registration: Registration, options: UpOptions): void {
   const { server, kubeconfig, name, runtime, kubernetesVersion = defaultKubernetesVersion } = registration
   const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
+  const shell = shellOf(process)
   const setUp = setUpCommands(options, nameFlag)
   const commands = setUp ?? [
     'kubectl get nodes',
-    `kubectl create deployment web --image=${options.isCri ? 'busybox' : shellImage} -- sh -c 'while true; do echo hello; sleep 1; done'`,
+    `kubectl create deployment web --image=${options.isCri ? 'busybox' : shellImage} -- sh -c ${shell.quote('while true; do echo hello; sleep 1; done')}`,
   ]
   const stop = `"troupe down${nameFlag}"${options.detach ? '' : ' or Ctrl-C'}`
   print(registration, options.json ?? false, () =>
@@ -283,7 +286,7 @@ function announce(registration: Registration, options: UpOptions): void {
       ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
       '',
       'Use it from another shell:',
-      `  export KUBECONFIG=${kubeconfig}`,
+      `  ${shell.setVariable('KUBECONFIG', kubeconfig)}`,
       ...commands.map((command) => `  ${command}`),
       '',
       `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,

@@ -6,6 +6,7 @@ import { delimiter, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
+import { posixShell } from '../../base/shell.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
 import { cacheDirectory } from '../../kernel/thread/cache-directory.js'
@@ -26,8 +27,7 @@ export interface Settings {
 export const header = '#!/bin/sh\n# Written by `troupe envtest`.\n'
 const main = fileURLToPath(new URL('./main.js', import.meta.url))
 
-export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
-const script = (...command: string[]): string => `${header}exec ${command.map(quoted).join(' ')} "$@"\n`
+const script = (...command: string[]): string => `${header}exec ${command.map(posixShell.quote).join(' ')} "$@"\n`
 
 /** By default V8 compiles on four threads, which on a small machine take the cores from the first requests. */
 const poolSizeByCores = '--v8-pool-size=0'

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { type KubernetesVersion, kubernetesVersions, minorOf } from '../../base/kubernetes-version.js'
-import { quoted, type Settings, writeLaunchers } from './launchers.js'
+import { posixShell } from '../../base/shell.js'
+import { type Settings, writeLaunchers } from './launchers.js'
 
 const [text, toggle] = [{ type: 'string' }, { type: 'boolean' }] as const
 
@@ -18,7 +19,7 @@ const options = {
 const formats = new Map<unknown, (path: string) => string>([
   ['overview', (path) => `Path: ${path}\n`],
   ['path', (path) => `${path}\n`],
-  ['env', (path) => `export KUBEBUILDER_ASSETS=${quoted(path)}\n`],
+  ['env', (path) => `export KUBEBUILDER_ASSETS=${posixShell.quote(path)}\n`],
 ])
 
 function refuse(message: string): never {

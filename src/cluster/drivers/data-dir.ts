@@ -16,6 +16,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import { isTemporaryFile, writeAtomically } from '../../kernel/drivers/atomic-write.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type DirectoryLock, isLockFile, lockDirectory } from './directory-lock.js'
@@ -114,6 +115,8 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
     },
     async release() {
       await sweeping
+      // Windows keeps a deleted file in its directory until it is closed.
+      if (process.platform === 'win32') lock.release()
       try {
         if (ephemeral) await removeTree(dir)
       } finally {
@@ -143,7 +146,8 @@ async function checkContents(dir: string): Promise<void> {
     (name) => !isLockFile(dir, name) && !isTemporaryFile(name) && !/^(version\.\d+\.new|lost\+found)$/.test(name),
   )
   if (names.length === 0) return
-  if (names.includes(deletingMarker)) throw new Error(`its deletion was interrupted. Finish it with "troupe delete --data-dir ${dir}"`)
+  if (names.includes(deletingMarker))
+    throw new Error(`its deletion was interrupted. Finish it with "troupe delete --data-dir ${shellOf(process).word(dir)}"`)
   const version = await readFile(join(dir, 'version'), 'utf8').catch(() => undefined)
   // A user's folder can have a file named `version` too. A cluster or node writes its state or its keys first.
   const isBare = names.every((name) => name === 'version' || /^(state\.json\.\d+\.new|temporary\.json)$/.test(name))

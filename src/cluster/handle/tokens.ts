@@ -3,6 +3,7 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Secret } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import { posixShell } from '../../base/shell.js'
 import { configMaps, resourceType, secrets } from '../../client/resources.js'
 import { bootstrapGroup, joinObjects } from '../join-objects.js'
 import type { Started } from '../lifecycle.js'
@@ -66,7 +67,7 @@ export function createToken(connection: Connection, cluster: Started, now: numbe
       token,
       server,
       caCertHash,
-      joinCommand: `troupe join ${server} --token ${token} --ca-cert-hash ${caCertHash}`,
+      joinCommand: `troupe join ${posixShell.word(server)} --token ${token} --ca-cert-hash ${caCertHash}`,
     }
   })
 }

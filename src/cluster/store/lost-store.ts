@@ -4,6 +4,7 @@
  */
 import { type Clock, sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
 
 const pollMs = 1_000
@@ -33,7 +34,7 @@ export async function watchForLoss(
           'StartFailed',
           `Cannot start the store: ${lost.length} of ${replicas.length} replicas have unusable data, and the rest are not a majority.\n` +
             `${lost.map((one) => `  ${one}\n`).join('')}` +
-            `Nothing was changed. Run "troupe store snapshot save FILE --data-dir ${directory}" to save the most complete replica, then restore that snapshot.`,
+            `Nothing was changed. Run "troupe store snapshot save FILE --data-dir ${shellOf(process).word(directory)}" to save the most complete replica, then restore that snapshot.`,
         ),
       )
     }

@@ -2,6 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { cmdShell } from '../../base/shell.js'
 import { isFile, spawnProblem } from './host-tools.js'
 
 export { isNotInstalled, spawnProblem } from './host-tools.js'
@@ -16,16 +17,6 @@ function findBatchFile(program: string): string | undefined {
   return found && /\.(bat|cmd)$/i.test(found) ? found : undefined
 }
 
-/**
- * Quotes a word so that it stays text in cmd.exe, in a batch file that passes on %*, and in the program's C runtime. A doubled quote
- * keeps cmd.exe inside its quotes. %cd:~,% expands to nothing, and ends whatever variable name the percent sign before it could start.
- */
-function quoteForCmd(word: string): string {
-  if (/^[\w./:@+-]+$/.test(word)) return word
-  const escaped = word.replace(/\\+(?="|$)|["%]/g, (text) => (text === '%' ? '%%cd:~,%' : text + text))
-  return `"${escaped}"`
-}
-
 /** Throws 'InvalidOption' for an argument that cannot reach a batch file, and 'CommandFailed' for a spawn error that Node throws. */
 export function spawnCommand(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
   const batchFile = process.platform === 'win32' ? findBatchFile(program) : undefined
@@ -36,7 +27,7 @@ export function spawnCommand(program: string, args: readonly string[], options: 
   }
   if (args.some((arg) => /[\r\n]/.test(arg)))
     throw new CodedError('InvalidOption', `Cannot run "${program}": it is a batch file, whose arguments cannot contain line breaks`)
-  const line = [batchFile, ...args].map(quoteForCmd).join(' ')
+  const line = [batchFile, ...args].map(cmdShell.word).join(' ')
   // No AutoRun, extensions on for %cd:~,%, and no !VARIABLE!.
   const switches = ['/d', '/e:on', '/v:off', '/s', '/c']
   return spawn(process.env['ComSpec'] || 'cmd.exe', [...switches, `"${line}"`], { ...options, windowsVerbatimArguments: true })
