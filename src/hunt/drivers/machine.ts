@@ -1,6 +1,7 @@
 /** The cores and memory that a hunt may use, within the limits of its container. */
 import { readFileSync } from 'node:fs'
-import { availableParallelism, freemem } from 'node:os'
+import { availableParallelism } from 'node:os'
+import { availableMemory } from '../../kernel/drivers/available-memory.js'
 import type { Machine } from '../ports.js'
 
 function readNumbers(file: string): number[] {
@@ -18,6 +19,6 @@ export function readMachine(): Machine {
   const limit = process.constrainedMemory() || Number.POSITIVE_INFINITY
   return {
     cores: Math.min(availableParallelism(), quota > 0 ? quota / period : Number.POSITIVE_INFINITY),
-    freeBytes: Math.min(freemem(), limit - process.memoryUsage.rss()),
+    freeBytes: Math.min(availableMemory(), limit - process.memoryUsage.rss()),
   }
 }

@@ -1,6 +1,7 @@
 /** The machine as Node.status describes it. */
 import { existsSync, readFileSync, statfsSync } from 'node:fs'
-import { arch, availableParallelism, freemem, platform, release, totalmem } from 'node:os'
+import { arch, availableParallelism, platform, release, totalmem } from 'node:os'
+import { availableMemory } from '../../../kernel/drivers/available-memory.js'
 
 /** The fields of RuntimeInfo that do not depend on the runtime. `directory` is on the file system that holds containers. */
 export function describeMachine(directory: string) {
@@ -13,7 +14,7 @@ export function describeMachine(directory: string) {
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     ephemeralBytes: disk.blocks * disk.bsize,
-    availableMemoryBytes: freemem(),
+    availableMemoryBytes: availableMemory(),
     availableEphemeralBytes: disk.bavail * disk.bsize,
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(read('/etc/os-release'))?.[1] ?? platform(),
     machineId: read('/etc/machine-id'),
