@@ -37,3 +37,10 @@ export function pnpFlags({ env, execArgv }: Process): string[] {
   if (!flags.some((flag) => flag.endsWith('.mjs'))) return [...new Set(flags)]
   return [...new Set(flags), `--experimental-loader=data:text/javascript,${encodeURIComponent(ownImportsHook)}`]
 }
+
+/** V8's heap flags hold for the whole process, and win over the limit that a worker thread is given. */
+export function heapLimitWarning({ env, execArgv }: Process): string | undefined {
+  const flag = nodeFlags(env['NODE_OPTIONS'] ?? '', execArgv).findLast((word) => /^--max[-_](old[-_]space|heap)[-_]size/.test(word))
+  if (!flag || flag.endsWith('=0')) return undefined
+  return `Node's ${flag} replaces the heap limit of every actor's thread, so an actor that fills its heap is not given a larger one`
+}

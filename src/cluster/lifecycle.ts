@@ -1,6 +1,7 @@
 /** The order in which a cluster's parts start and stop. */
 
 import { CodedError, messageOf } from '../base/errors.js'
+import { heapLimitWarning } from '../base/node-flags.js'
 import { createClient } from '../client/client.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { createSystemClock } from '../kernel/thread/platform.js'
@@ -115,6 +116,8 @@ export class Lifecycle {
     this.#progress({ step: 'directory', done: 1, of: 1 })
     const warn = (message: string): void => this.#warn(message)
     for (const message of this.#settings.components?.warnings ?? []) warn(message)
+    const heapWarning = heapLimitWarning(process)
+    if (heapWarning) warn(heapWarning)
     let settings = await withRestoredReplicas(this.#settings, options, dataDir)
     settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
     if (settings.externalEtcd)
