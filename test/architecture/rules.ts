@@ -2,6 +2,8 @@
  * Turns the policy of layers.ts into dependency-cruiser rules for imports, and lists the modules that must not be loaded together at run
  * time.
  */
+
+import { readFileSync } from 'node:fs'
 import { browserOnly, islands, layers, outside, packages, pure, standardParts } from './layers.js'
 
 interface Restriction {
@@ -16,6 +18,9 @@ export interface Rule {
 }
 
 const rule = (name: string, comment: string, from: Restriction, to: Restriction): Rule => ({ name, comment, severity: 'error', from, to })
+
+const { peerDependenciesMeta } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
+const peers = `(^|/)node_modules/(${Object.keys(peerDependenciesMeta).join('|')})/`
 
 const patternOf = (layer: string): string => (layer.endsWith('.ts') ? `^src/${layer}$` : `^src/${layer}/`)
 
@@ -108,7 +113,7 @@ const hygiene = [
     'no-dev-dependency',
     'shipped code needs shipped packages',
     { path: '^(src|actors)/', pathNot: browserOnly },
-    { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['npm-peer'] },
+    { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], pathNot: peers },
   ),
   rule(
     'browser-packages-are-declared',
@@ -126,7 +131,7 @@ const hygiene = [
     'peers-only-in-runners',
     "peer dependencies are optional, so only a test runner's own entry point may load one",
     { path: '^(src|actors)/', pathNot: '^src/runners/(vitest|jest-environment)[.]ts$' },
-    { dependencyTypes: ['npm-peer'] },
+    { path: peers },
   ),
   rule('no-unresolvable', 'every import exists', {}, { couldNotResolve: true }),
   rule('no-orphans', 'every module is used', { orphan: true, pathNot: '[.]d[.]ts$' }, {}),

@@ -21,6 +21,8 @@ export function run(node, cwd, command, ...args) {
     TROUPE_STATE_DIR: join(scratch, 'state'),
     NO_COLOR: '1',
     npm_config_audit: 'false',
+    DO_NOT_TRACK: '1',
+    DENO_NO_UPDATE_CHECK: '1',
     YARN_ENABLE_TELEMETRY: '0',
     YARN_ENABLE_IMMUTABLE_INSTALLS: '0',
     YARN_ENABLE_HARDENED_MODE: '0',
@@ -38,7 +40,8 @@ export function run(node, cwd, command, ...args) {
 export async function createRepository() {
   const dir = join(scratch, 'repository')
   for (const name of readdirSync(root))
-    if (!/^(\.(?!gitignore)|dist$|node_modules$)/.test(name)) cpSync(join(root, name), join(dir, name), { recursive: true })
+    if (!/^(\.(?!gitignore|gitattributes|npmrc|ci$|github)|dist$|node_modules$)/.test(name))
+      cpSync(join(root, name), join(dir, name), { recursive: true })
   const config = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap((setting) => ['-c', setting])
   for (const args of [['init'], ['add', '.'], ['commit', '-qm', 'test']]) await run(process.execPath, dir, 'git', ...config, ...args)
   symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'))
