@@ -9,7 +9,7 @@ const dir = t.testdir()
 const preload = resolve(import.meta.dirname, '../../../test/cluster/fixtures/windows.cjs')
 const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}`, TROUPE_STATE_DIR: dir }
 
-for (const flags of ['--runtime=sim --nodes=1', '--nodes=0'])
+for (const flags of ['--nodes=1', '--runtime=process --nodes=0'])
   t.test(`up ${flags} takes commands through a named pipe`, async (t) => {
     const up = startTroupe(['up', '--ephemeral', '--json', ...flags.split(' ')], env)
     t.teardown(() => up.child.kill())
@@ -25,7 +25,7 @@ for (const flags of ['--runtime=sim --nodes=1', '--nodes=0'])
   })
 
 t.test('what needs Unix is refused with an alternative', async (t) => {
-  t.match(await troupe(['up', '--ephemeral'], env), { code: 5, stderr: /on Windows. Use the sim runtime/ })
+  t.match(await troupe(['up', '--ephemeral', '--runtime=process'], env), { code: 5, stderr: /on Windows. Use the sim runtime/ })
   t.match(await troupe(['up', '--ephemeral', '--runtime=oci'], env), { code: 5, stderr: /troupe up --in docker/ })
   t.match(await troupe(['envtest'], env), { code: 2, stderr: /WSL 2/ })
 })

@@ -185,13 +185,13 @@ export const clusterOptions = {
   }),
   /**
    * Container runtime, or a preference list such as 'oci,process'. Default 'auto', which is 'process' unless the data directory was
-   * created with 'oci'.
+   * created with 'oci', and 'sim' on Windows.
    */
   runtime: option(typed<RuntimePreference>(textOrTexts), {
     default: 'auto',
     flag: '--runtime <list>',
     format: 'runtimes',
-    help: 'Container runtime: oci, cri, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci',
+    help: 'Container runtime: oci, cri, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci, and sim on Windows',
   }),
   /** Only for `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/docker.md. */
   container: option({

@@ -7,7 +7,19 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, constants, fstatSync, ftruncateSync, openSync, readFileSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -30,7 +42,7 @@ const retryDelayMs = 30
 export function isLockFile(dir: string, name: string): boolean {
   const path = join(dir, name)
   if (name !== lockName && name !== socketName) return false
-  const stat = statSync(path, { throwIfNoEntry: false })
+  const stat = lstatSync(path, { throwIfNoEntry: false })
   if (name === socketName) return stat?.isSocket() ?? true
   return !stat || (stat.isFile() && /^(\0*|\d+ \d*( (flock|socket|pid) \S*)?\n)$/.test(readLock(dir)))
 }
@@ -76,13 +88,15 @@ async function tryLock(dir: string): Promise<DirectoryLock | undefined> {
   // A holder unlinks the file on release, and a lock on an unlinked file excludes nobody.
   const isCurrent = () => statSync(path, { bigint: true, throwIfNoEntry: false })?.ino === fstatSync(fd, { bigint: true }).ino
   const outcome = await flock(fd, '-x')
+  const record = readLock(dir)
   const isFree = outcome !== 'busy' && !(await isHeldOtherwise(dir, outcome))
   const socket = isFree && outcome === 'unavailable' ? await listenIn(dir) : undefined
   const close = () => {
     if (typeof socket === 'object') socket.release()
     closeSync(fd)
   }
-  if (!isFree || socket === 'busy' || !isCurrent()) return void close()
+  // Without a kernel lock, another start can have claimed the directory during these checks.
+  if (!isFree || socket === 'busy' || !isCurrent() || readLock(dir) !== record) return void close()
   let isHeld = true
   const release = () => {
     if (!isHeld) return

@@ -36,7 +36,8 @@ export interface StartFailure {
  * InvalidOption or RuntimeUnavailable.
  */
 export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failures: readonly StartFailure[] = []): Promise<RuntimeChoice> {
-  const wanted = parseRuntimes(runtime)
+  const given = parseRuntimes(runtime)
+  const wanted = given.length === 0 && process.platform === 'win32' ? (['sim'] as const) : given
   const stored = dataDir === undefined ? undefined : await storedRuntime(dataDir)
   const candidates = candidateRuntimes(wanted, stored)
   const skipped = wanted.length && wanted[0] !== candidates[0] ? [`${wanted[0]}: an existing data directory keeps its runtime`] : []

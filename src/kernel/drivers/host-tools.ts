@@ -35,7 +35,8 @@ const candidatesOn = (path: string, name: string): string[] => path.split(delimi
 
 /** The absolute path of a program on toolPath(). An absolute name is only checked. */
 export function findTool(name: string): string | undefined {
-  return (isAbsolute(name) ? [name] : candidatesOn(toolPath(), name)).find(isExecutable)
+  const file = process.platform === 'win32' && !name.endsWith('.exe') ? `${name}.exe` : name
+  return (isAbsolute(name) ? [name] : candidatesOn(toolPath(), file)).find(isExecutable)
 }
 
 /**
