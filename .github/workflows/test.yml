@@ -41,3 +41,28 @@ jobs:
       - name: Every suite
         if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: bash .ci/run --full
+
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+        node: [20, 24]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm ci
+      - run: npm test
+      - name: Start and stop a cluster with default settings
+        shell: bash
+        run: |
+          node dist/src/cli/main.js up --detach
+          node dist/src/cli/main.js status --check
+          node dist/src/cli/main.js down

@@ -8,6 +8,7 @@ import t from 'tap'
 import { checkDisk } from '../../src/cli/doctor/disk.js'
 import { checkKubectl } from '../../src/cli/doctor/kubectl.js'
 import { checkRegistry } from '../../src/cli/doctor/registry.js'
+import { noShellScripts } from '../support/platform.js'
 import { troupe } from '../support/troupe.js'
 
 const dir = t.testdir({ 'not-pem': 'text', 'ca.pem': rootCertificates.join('\n'), bin: {} })
@@ -67,7 +68,7 @@ t.test('CA files', async (t) => {
   t.match(await check('absent'), [{ status: 'warning', message: /ENOENT/ }])
 })
 
-t.test('kubectl and its version skew', async (t) => {
+t.test('kubectl and its version skew', { skip: noShellScripts }, async (t) => {
   const check = () => withEnv({ PATH: join(dir, 'bin') }, checkKubectl)
   t.match(await check(), { status: 'warning', message: /not on the PATH/, fix: /Install kubectl 1.36/ })
   for (const [version, status] of Object.entries({ 'v1.34.9': 'warning', 'v1.35.0-eks': 'ok', 'v1.37.1': 'ok', 'v1.38.0': 'warning' })) {

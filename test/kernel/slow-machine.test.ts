@@ -1,6 +1,7 @@
 /** With default options, neither long work nor a suspended machine ends an actor. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
+import { noSignals } from '../support/platform.js'
 import { onThreads, tree, worker } from './stages.js'
 
 const exits = ({ events }) => events.filter(({ type }) => type === 'ended').map(({ reason }) => reason.type)
@@ -15,7 +16,7 @@ t.test('work that blocks the event loop is not a hang, but an injected hang is',
   })
 })
 
-t.test('suspended time counts against neither the watchdog nor a start deadline', async (t) => {
+t.test('suspended time counts against neither the watchdog nor a start deadline', { skip: noSignals }, async (t) => {
   await onThreads(tree([worker('busy')]), { hangMs: 1_000 }, async (stage) => {
     await stage.echo('busy').call('echo', {})
     const work = stage.echo('busy').call('spin', { ms: 400 }, { timeoutMs: 60_000 })

@@ -6,6 +6,7 @@ import t from 'tap'
 import { currentIdMapping } from '../../src/images/drivers/ownership.js'
 import { readImageFile, resolveInImage } from '../../src/node/runtime/drivers/oci/image-files.js'
 import { filesIn, temporaryStore } from '../support/image-store.js'
+import { noFileModes } from '../support/platform.js'
 import { unpack } from './unpack.js'
 
 t.setTimeout(290_000)
@@ -22,7 +23,7 @@ function adopt(folder: string): string[] {
 const releases = { '3b4467b': ['unpacked', 'packed'], '0bc0581a': ['unpacked', 'layered', 'packed'] }
 
 for (const [release, tags] of Object.entries(releases))
-  t.test(`the store of ${release}`, { timeout: 280_000 }, async (t) => {
+  t.test(`the store of ${release}`, { skip: noFileModes, timeout: 280_000 }, async (t) => {
     const { store, home } = temporaryStore(t)
     // Unpacked layers hold overlayfs whiteouts, which not every file system can store.
     const hasLayers = spawnSync('mknod', [join(home, 'whiteout'), 'c', '0', '0']).status === 0

@@ -9,11 +9,13 @@ import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { isLocked } from '../../../src/cluster/drivers/directory-lock.js'
 import { startOf } from '../../../src/cluster/drivers/process-identity.js'
 import { findTool } from '../../../src/kernel/drivers/host-tools.js'
+import { isWindows, noLinks, noSpecialFiles } from '../../support/platform.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-lock-'))
 t.teardown(() => rmSync(root, { recursive: true }))
 /** Longer than a socket's address may be. */
 const newDir = () => mkdtempSync(join(root, 'd'.repeat(100)))
+const shortDir = () => mkdtempSync(join(root, 'd'))
 
 const container = [findTool('unshare') ?? 'unshare', '-Urpn', '--fork', '--kill-child', '--mount-proc']
 const needsNamespaces = { skip: spawnSync(container[0], [...container.slice(1), 'true']).status !== 0 && 'needs user namespaces' }
@@ -58,7 +60,7 @@ for (const [method, env] of Object.entries({ flock: {}, socket: withoutFlock }))
   t.test(`${method}: a paused holder keeps the lock, and a killed one loses it`, async (t) => {
     const dir = newDir()
     const first = await contender(t, dir, { env })
-    process.kill(first.pid, 'SIGSTOP')
+    if (!isWindows) process.kill(first.pid, 'SIGSTOP')
     await t.rejects(openDataDir(dir), { code: 'DataDirInUse', details: { pid: first.pid } })
     t.equal((await contender(t, dir, { env: withoutFlock })).outcome, 'DataDirInUse')
     await first.crash()
@@ -78,10 +80,10 @@ t.test('one of many simultaneous starts takes over a stale lock', async (t) => {
 })
 
 t.test('a lock file that names a running process is stale unless that process holds it', async (t) => {
-  const [dir, copy] = [newDir(), newDir()]
+  const [dir, copy] = [shortDir(), shortDir()]
   const held = await openDataDir(dir)
   // After a reboot too, a process can have the recorded pid and start time.
-  cpSync(dir, copy, { recursive: true })
+  cpSync(dir, copy, { recursive: true, filter: (path) => !path.endsWith('.sock') })
   await t.resolves(openDataDir(copy).then((opened) => opened.release()))
   await held.release()
 })
@@ -104,7 +106,9 @@ t.test('the lock of a release that records only a pid', async (t) => {
   const old = await contender(t, dir, { script: locksByPid })
   await t.rejects(openDataDir(dir), { code: 'DataDirInUse', details: { pid: old.pid } })
   await old.crash()
-  for (const stale of [readFileSync(join(dir, 'lock')), `${process.pid} 1\n`, '', '\0\0\0']) {
+  // Node cannot read a process's start time on Windows.
+  const reusedPid = isWindows ? [] : [`${process.pid} 1\n`]
+  for (const stale of [readFileSync(join(dir, 'lock')), ...reusedPid, '', '\0\0\0']) {
     writeFileSync(join(dir, 'lock'), stale)
     await t.resolves(openDataDir(dir).then((opened) => opened.release()))
   }
@@ -113,8 +117,8 @@ t.test('the lock of a release that records only a pid', async (t) => {
     await contender(t, dir, { prefix: container, script: locksByPid })
     await t.rejects(openDataDir(dir), { code: 'DataDirInUse' })
   })
-  await t.test('in an invisible namespace, with a runtime server', async (t) => {
-    const short = mkdtempSync(join(root, 'd'))
+  await t.test('in an invisible namespace, with a runtime server', { skip: noSpecialFiles }, async (t) => {
+    const short = shortDir()
     writeFileSync(join(short, 'version'), '1\n')
     writeFileSync(join(short, 'state.json'), '{}')
     writeFileSync(join(short, 'lock'), `${old.pid} 1\n`)
@@ -125,7 +129,7 @@ t.test('the lock of a release that records only a pid', async (t) => {
   })
 })
 
-t.test('a file of the user that is named "lock" is kept', async (t) => {
+t.test('a file of the user that is named "lock" is kept', { skip: noLinks() }, async (t) => {
   const [plain, linked, folder] = [newDir(), newDir(), newDir()]
   writeFileSync(join(plain, 'lock'), 'mine')
   writeFileSync(join(root, 'target'), '')

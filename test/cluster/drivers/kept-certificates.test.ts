@@ -5,6 +5,7 @@ import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { keptEtcdPki, keptFrontProxy, keptPki } from '../../../src/cluster/pki/drivers/pki-folders.js'
 import { realTime } from '../../../src/kernel/thread/real-time.js'
+import { noFileModes } from '../../support/platform.js'
 
 const request = { clusterName: 'test', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1', '::1'] }
 const leaves = ['etcd/client', 'etcd/server', 'front-proxy/client', 'pki/admin', 'pki/apiserver']
@@ -47,7 +48,7 @@ t.test('a missing or damaged leaf is reissued, and nothing else changes', async 
     t.ok(
       certificate.checkIssued(ca) && certificate.verify(ca.publicKey) && certificate.checkPrivateKey(createPrivateKey(read(`${leaf}.key`))),
     )
-    t.equal(statSync(path(`${leaf}.key`)).mode & 0o777, 0o600)
+    t.equal(statSync(path(`${leaf}.key`)).mode & 0o777, 0o600, 'the key is private', { skip: noFileModes })
   }
 })
 

@@ -19,6 +19,7 @@ import { parseYamlDocuments } from '../../../src/api/codec/yaml.js'
 import { mergeKubeconfig, openKubeconfig, removeFromKubeconfig } from '../../../src/cluster/pki/drivers/kubeconfig-file.js'
 import { createPki } from '../../../src/cluster/pki/drivers/pki.js'
 import { renderKubeconfig } from '../../../src/cluster/pki/kubeconfig.js'
+import { noFileModes, noLinks } from '../../support/platform.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-kubeconfig-'))
 t.teardown(() => rmSync(root, { recursive: true }))
@@ -94,7 +95,7 @@ t.test('a new file, and one that a release wrote, are JSON', async (t) => {
   const path = join(fileWith(), 'new', 'config')
   await mergeKubeconfig(path, a)
   t.same(JSON.parse(textOf(path)), JSON.parse(a))
-  t.equal(statSync(path).mode & 0o777, 0o600)
+  t.equal(statSync(path).mode & 0o777, 0o600, 'it is private', { skip: noFileModes })
   const released = fileWith(otherA)
   await mergeKubeconfig(released, a)
   t.equal(textOf(released), a)
@@ -141,7 +142,7 @@ t.test('a file that cannot be merged is refused and kept', async (t) => {
   await t.rejects(openKubeconfig(root, 'a'), { code: 'FileUnusable', message: /directory/ })
 })
 
-t.test('a link stays a link, and the key is never readable by every user', async (t) => {
+t.test('a link stays a link, and the key is never readable by every user', { skip: noFileModes }, async (t) => {
   for (const [before, after] of [
     [0o640, 0o640],
     [0o644, 0o600],
@@ -155,8 +156,9 @@ t.test('a link stays a link, and the key is never readable by every user', async
 })
 
 t.test('processes that merge at once all get their entries, after kubectl releases its lock', async (t) => {
-  const [path, link] = [fileWith(work), fileWith()]
-  symlinkSync(path, link)
+  const path = fileWith(work)
+  const link = noLinks() ? path : fileWith()
+  if (link !== path) symlinkSync(path, link)
   writeFileSync(`${path}.lock`, '')
   const script = `const { mergeKubeconfig } = await import('${import.meta.resolve('../../../src/cluster/pki/drivers/kubeconfig-file.js')}')
     const merged = Promise.all(process.argv.slice(2).map((one) => mergeKubeconfig(process.argv[1], one)))

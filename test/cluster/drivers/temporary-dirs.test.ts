@@ -15,9 +15,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
+import { isWindows, noLinks } from '../../support/platform.js'
 
 const parent = mkdtempSync(join(tmpdir(), 'troupe-sweep-'))
-process.env['TMPDIR'] = parent
+Object.assign(process.env, { TMPDIR: parent, TEMP: parent })
 t.teardown(() => rmSync(parent, { recursive: true }))
 
 /** The temporary data directories of a process that has been killed. */
@@ -40,20 +41,29 @@ t.test('a start removes the directories of killed runs, and nothing else', async
   cpSync(killed, copied, { recursive: true })
   mkdirSync(unmarked)
   writeFileSync(join(unmarked, 'version'), '1\n')
-  symlinkSync(unmarked, link)
-  symlinkSync(unmarked, join(killed, 'volume'))
-  editMarker(reusedPid, { pid: process.pid })
+  const hasLinks = !noLinks()
+  if (hasLinks) for (const path of [link, join(killed, 'volume')]) symlinkSync(unmarked, path)
+  editMarker(reusedPid, { pid: process.pid, start: '1' })
   editMarker(otherMachine, { scope: 'elsewhere' })
   editMarker(damaged, { pid: null })
-  const isRoot = process.getuid() === 0
+  const isRoot = process.getuid?.() === 0
   if (isRoot) chownSync(otherUser, 65_534, 65_534)
   await (await openDataDir(adopted)).release()
 
   const running = await openDataDir(undefined)
   await (await openDataDir(undefined)).release()
-  const kept = { adopted, otherMachine, damaged, copied, unmarked, link, running: running.path, ...(isRoot && { otherUser }) }
+  const kept = {
+    adopted,
+    otherMachine,
+    damaged,
+    copied,
+    unmarked,
+    ...(hasLinks && { link }),
+    running: running.path,
+    ...(isRoot && { otherUser }),
+  }
   for (const [name, dir] of Object.entries(kept)) t.ok(existsSync(join(dir, 'version')), name)
   await running.release()
   t.notOk(existsSync(killed))
-  t.equal(existsSync(reusedPid), process.platform !== 'linux', 'Linux can tell that a pid was reused')
+  t.equal(existsSync(reusedPid), isWindows, 'Unix can tell that a pid was reused')
 })

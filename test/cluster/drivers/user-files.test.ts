@@ -23,6 +23,7 @@ import { envtest } from '../../../src/cli/commands/envtest.js'
 import { servingPairIn } from '../../../src/cluster/config/drivers/argument-files.js'
 import { writeNextSnapshot, writeSnapshot } from '../../../src/cluster/store/drivers/backup-files.js'
 import { writeText } from '../../../src/trace/drivers/save.js'
+import { noFileModes, noLinks, noShellScripts, noSpecialFiles } from '../../support/platform.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-files-'))
 t.teardown(() => rmSync(root, { recursive: true }))
@@ -43,7 +44,7 @@ async function* chunks(text, failure) {
 const writers = { text: writeText, snapshot: (path, text) => writeSnapshot(path, chunks(text)) }
 
 for (const [kind, write] of Object.entries(writers)) {
-  t.test(`${kind}: links, owner, mode and neighbours are kept`, async (t) => {
+  t.test(`${kind}: links, owner, mode and neighbours are kept`, { skip: noFileModes }, async (t) => {
     const dir = folder({ file: 'old', 'file.tmp': 'mine', 'link.tmp': 'mine' })
     symlinkSync('file', join(dir, 'link'))
     symlinkSync('future', join(dir, 'dangling'))
@@ -58,7 +59,7 @@ for (const [kind, write] of Object.entries(writers)) {
     for (const path of [dir, join(dir, 'loop'), join(dir, 'no/such')]) await t.rejects(write(path, ''), { code: 'FileUnusable' })
   })
 
-  t.test(`${kind}: a pipe or a descriptor is written to, not replaced`, async (t) => {
+  t.test(`${kind}: a pipe or a descriptor is written to, not replaced`, { skip: noSpecialFiles }, async (t) => {
     const dir = folder({ log: 'earlier ' })
     execFileSync('mkfifo', [join(dir, 'pipe')])
     t.equal((await Promise.all([readFile(join(dir, 'pipe'), 'utf8'), write(join(dir, 'pipe'), 'new')]))[0], 'new')
@@ -107,7 +108,7 @@ t.test('scheduled backups prune only the scheduled snapshots of their own cluste
   t.same(Object.values(contentsOf(directory)).sort(), ['mine', 'mine', 'other 2', 'troupe 3', 'troupe 7'], 'the clock was set back')
 })
 
-t.test('audit log rotation removes only its own backups, and keeps a link', async (t) => {
+t.test('audit log rotation removes only its own backups, and keeps a link', { skip: noLinks() }, async (t) => {
   const time = '2020-01-01T00-00-00.000'
   const mine = [`audit-${time}.log.keep`, `audit-0-${time}.log`, `audit-other-${time}.log`]
   const dir = folder(Object.fromEntries([...mine, `audit-${time}.log`, `audit-${time}.log.gz`].map((name) => [name, 'old'])))
@@ -136,7 +137,7 @@ t.test('--cert-dir with half a pair is refused', async (t) => {
   t.same(await servingPairIn(folder({ 'apiserver.key': 'key' }), own), own, 'unless an interrupted start left it')
 })
 
-t.test('envtest --dir replaces no program and no link of the user', async (t) => {
+t.test('envtest --dir replaces no program and no link of the user', { skip: noShellScripts }, async (t) => {
   const [program, link] = [folder({ 'kube-apiserver': 'mine' }), folder()]
   symlinkSync('/not/mounted/kubectl', join(link, 'kubectl'))
   for (const dir of [program, link]) {

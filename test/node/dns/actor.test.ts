@@ -10,6 +10,7 @@ import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
 import type { DnsResponse } from '../../../src/node/dns/message.js'
 import { createMemoryApi, type Loose, type MemoryApi } from '../../support/memory-api.js'
+import { noLoopbackRange } from '../../support/platform.js'
 import { realContext, until } from '../support/kubelet-harness.js'
 
 const port = 10_053
@@ -73,7 +74,9 @@ const query = (name: string, more: Partial<packet.Packet> = {}): Buffer =>
 const option = (udpPayloadSize: number): packet.Answer =>
   ({ type: 'OPT', name: '.', udpPayloadSize, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [] }) as packet.Answer
 
-t.test('responses follow the current Services', async (t) => {
+const skip = await noLoopbackRange()
+
+t.test('responses follow the current Services', { skip }, async (t) => {
   const { api, resolver } = await start(t, '127.244.9.53')
   t.same(await resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
   t.match(await resolver.resolveSrv(`_http._tcp.web.default.${local}`), [{ name: `web.default.${local}`, port: 80 }])
@@ -93,7 +96,7 @@ t.test('responses follow the current Services', async (t) => {
   )
 })
 
-t.test('a TCP client that half-closes after its query gets a late response', async (t) => {
+t.test('a TCP client that half-closes after its query gets a late response', { skip }, async (t) => {
   const [ip, sockets] = ['127.244.9.70', createNameSockets([])]
   t.teardown(() => sockets.close())
   await sockets.serve({ ip, port }, ({ bytes }) => new Promise((resolve) => setTimeout(resolve, 50, bytes)))
@@ -101,7 +104,7 @@ t.test('a TCP client that half-closes after its query gets a late response', asy
   t.same(await buffer(connect(port, ip).end(query)), query)
 })
 
-t.test('large responses are truncated over UDP and complete over TCP', async (t) => {
+t.test('large responses are truncated over UDP and complete over TCP', { skip }, async (t) => {
   const ip = '127.244.9.54'
   const { api, resolver } = await start(t, ip)
   api.put('services', service('many', { clusterIP: 'None', clusterIPs: ['None'] }))
@@ -139,7 +142,7 @@ t.test('large responses are truncated over UDP and complete over TCP', async (t)
   t.same(both, [200, 200])
 })
 
-t.test('invalid queries get an error code or are ignored', async (t) => {
+t.test('invalid queries get an error code or are ignored', { skip }, async (t) => {
   const ip = '127.244.9.55'
   await start(t, ip)
   const name = `web.default.${local}`
@@ -156,7 +159,7 @@ t.test('invalid queries get an error code or are ignored', async (t) => {
   t.equal(await codeOf(query(name, { type: 'response' })), 'silence', 'a response gets no reply')
 })
 
-t.test('other names are forwarded to the host resolvers', async (t) => {
+t.test('other names are forwarded to the host resolvers', { skip }, async (t) => {
   const outside = createNameSockets([])
   t.teardown(() => outside.close())
   const records: DnsResponse['answers'] = [{ name: 'www.example.com', ttl: 60, data: { type: 'A', address: '192.0.2.53' } }]
@@ -182,7 +185,7 @@ t.test('other names are forwarded to the host resolvers', async (t) => {
   await t.rejects(resolver.resolve4(`circle.default.${local}`), { code: 'ESERVFAIL' })
 })
 
-t.test('a restarted actor binds the address as soon as it is free', async (t) => {
+t.test('a restarted actor binds the address as soon as it is free', { skip }, async (t) => {
   const ip = '127.244.9.61'
   const predecessor = createNameSockets([])
   await predecessor.serve({ ip, port }, async () => ({
@@ -199,7 +202,7 @@ t.test('a restarted actor binds the address as soon as it is free', async (t) =>
   t.same(await (await starting).resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
 })
 
-t.test('other names fail without host resolvers', async (t) => {
+t.test('other names fail without host resolvers', { skip }, async (t) => {
   const { resolver } = await start(t, '127.244.9.59')
   await t.rejects(resolver.resolve4('www.example.com'), { code: 'ESERVFAIL' })
 })

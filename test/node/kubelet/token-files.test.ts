@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { createFileVolumes } from '../../../src/node/kubelet/drivers/volumes.js'
 import { volumeContent } from '../../../src/node/kubelet/volumes.js'
+import { noFileModes } from '../../support/platform.js'
 
 const volume = { name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }
 const cases = [
@@ -14,7 +15,7 @@ const cases = [
 ]
 
 for (const [name, securityContext, ofInit, asRoot] of cases)
-  t.test(`mode and owner of a token file with ${name}`, async (t) => {
+  t.test(`mode and owner of a token file with ${name}`, { skip: noFileModes }, async (t) => {
     const pod = { spec: { securityContext, initContainers: [{ securityContext: ofInit }], containers: [{}] } }
     const directory = await createFileVolumes().setUp(t.testdir(), await volumeContent(volume, { pod, token: async () => 'x' }))
     const { mode, uid, gid } = statSync(join(directory, 'token'))

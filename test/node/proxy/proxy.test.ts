@@ -10,6 +10,7 @@ import { type Forward, forwardKey } from '../../../src/node/network/forward.js'
 import { proxyActor } from '../../../src/node/proxy/actor.js'
 import { forwardingTable } from '../../../src/node/proxy/rules.js'
 import { createMemoryApi, type Loose } from '../../support/memory-api.js'
+import { noLoopbackRange } from '../../support/platform.js'
 import { realContext, until } from '../support/kubelet-harness.js'
 
 const service = (name: string, spec: Loose, more: Loose = {}): Loose => ({
@@ -39,6 +40,8 @@ const show = (forwards: Forward[]) =>
     (forward) =>
       `${forwardKey(forward)} -> ${forward.targets.map(({ ip, port }) => `${ip}:${port}`).join(' ')}${forward.reach === 'client' ? ' local' : ''}`,
   )
+
+const skip = await noLoopbackRange()
 
 t.test('the forwarding table', async (t) => {
   t.test('slices of a service are merged, ports matched by name and protocol', async (t) => {
@@ -146,7 +149,7 @@ const forward = (over: Partial<Forward>): Forward => ({
   ...over,
 })
 
-t.test('sockets', async (t) => {
+t.test('sockets', { skip }, async (t) => {
   const now = () => performance.now()
   const balancer = createBalancer(createRandom(7))
   const forwarder = createUserspaceForwarder({ now })
@@ -214,7 +217,7 @@ t.test('sockets', async (t) => {
   })
 })
 
-t.test('proxies of two nodes share a machine', async (t) => {
+t.test('proxies of two nodes share a machine', { skip }, async (t) => {
   const clock = realContext('test', 'api').context.clock
   const api = createMemoryApi({ clock, random: createRandom(2) })
   const server = await greeter('127.244.9.30', 18080)

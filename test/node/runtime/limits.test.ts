@@ -6,6 +6,7 @@ import { containerWeightOf, createControlGroups, podWeightOf } from '../../../sr
 import { cgroupParent, configurePodCgroup } from '../../../src/node/runtime/drivers/cri/pod-cgroup.js'
 import { resourcesRequest } from '../../../src/node/runtime/drivers/cri/requests.js'
 import { hostRanges, subordinateRanges } from '../../../src/node/runtime/drivers/oci/id-ranges.js'
+import { noShellScripts } from '../../support/platform.js'
 
 t.test("pods' id ranges fit in one line of the server's maps, and leave out its root", async (t) => {
   const map = (...counts) =>
@@ -53,7 +54,7 @@ t.test('cri containers get no swap where the kernel accounts for it', async (t) 
   t.same(['v1', 'v1Without', 'v2', 'v2Without'].map(swapOn), [4096, undefined, '0', undefined])
 })
 
-t.test('under the systemd driver, a pod has a slice with its limits', { skip: process.platform === 'win32' }, async (t) => {
+t.test('under the systemd driver, a pod has a slice with its limits', { skip: noShellScripts }, async (t) => {
   const bin = t.testdir()
   const install = (script) => writeFileSync(join(bin, 'systemctl'), `#!/bin/sh\n${script}`, { mode: 0o755 })
   t.intercept(process, 'env', { value: { PATH: bin } })
