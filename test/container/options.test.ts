@@ -51,14 +51,14 @@ t.test("the host's files and registry settings are copied", async (t) => {
     manifests: '{ apiVersion: v1, kind: Namespace, metadata: { name: a } }',
   }
   const { inputs, hostPorts } = await gatherInputs(options, undefined, env)
-  const request = JSON.parse(inputs.get('start.json').text)
+  const request = JSON.parse(inputs.get('start.json'))
   const sourceOf = (path) => inputs.get(path.replace('/etc/troupe/', ''))
   t.equal(sourceOf(request.options.kubeApiServer['token-auth-file']), join(dir, 'tokens.csv'))
   t.equal(sourceOf(request.options.addonOptions.logs.caFile), join(dir, 'ca.pem'))
   t.match(request.options, { runtime: 'oci', kubeApiServer: { 'anonymous-auth': false }, manifests: [{ kind: 'Namespace' }] })
   t.same([request.env, hostPorts], [{ https_proxy: env.https_proxy }, [3128]])
-  t.match(inputs.get('ca-bundle.pem').text, pem)
-  t.match(inputs.get('certs.d/registry.example/ca.crt').text, pem)
+  t.match(inputs.get('ca-bundle.pem').toString(), pem)
+  t.match(inputs.get('certs.d/registry.example/ca.crt').toString(), pem)
   await t.rejects(gatherInputs({ kubelet: { config: join(dir, 'absent') } }, undefined, env), { code: 'FileUnusable', message: /absent/ })
 })
 
@@ -71,8 +71,8 @@ t.test("only the loopback ports that the variables name lead to the host, and a 
     TROUPE_INSECURE_REGISTRIES: 'localhost:5001',
   }
   t.same(loopbackPorts(env), [3128, 5000, 5001])
-  t.match(buildProxy('docker', env, 'linux').args.join(' '), /^(--build-arg \w+ ){3}--network host$/)
-  t.match(buildProxy('docker', env, 'darwin').env, {
+  t.match(buildProxy({ hostNetwork: 'host' }, env).args.join(' '), /^(--build-arg \w+ ){3}--network host$/)
+  t.match(buildProxy({ hostNetwork: 'virtual-machine' }, env).env, {
     HTTPS_PROXY: 'http://ann:secret@host.docker.internal:3128',
     HTTP_PROXY: env.HTTP_PROXY,
   })

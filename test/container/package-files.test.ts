@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { contentHash } from '../../src/cli/container/image.js'
-import { packageFiles } from '../../src/cli/container/package-files.js'
+import { nativeBuildFor } from '../../src/cli/container/native-build.js'
+import { nativePackageFiles, packageFiles } from '../../src/cli/container/package-files.js'
 
 /** Outside the checkout, whose own node_modules would be found. */
 function scratch(t): string {
@@ -93,4 +94,16 @@ t.test('a missing dependency is named', async (t) => {
     code: 'RuntimeUnavailable',
     message: /"absent", which troupe needs/,
   })
+})
+
+t.test("koffi gets the build for the engine's platform, which is the installed one if its version matches", async (t) => {
+  const root = layouts.checkout(scratch(t))
+  const buildFor = (platform: string) => nativeBuildFor(packageFiles(root), platform)
+  t.equal(buildFor('linux/amd64'), undefined, 'koffi was left out of the install')
+  const name = '@koromix/koffi-linux-x64'
+  for (const one of ['koffi', name]) addPackage(join(root, 'node_modules', one), one, [], { version: '3.0.1' })
+  write(join(root, 'node_modules', name, 'koffi.node'), '')
+  t.ok((await buildFor('linux/amd64').files()).has(`node_modules/${name}/koffi.node`))
+  t.equal(buildFor('linux/arm64').id, '@koromix/koffi-linux-arm64@3.0.1')
+  t.equal(nativePackageFiles(name, '3.0.2', root), undefined)
 })

@@ -1,17 +1,18 @@
 /** A Podman with its own storage, in namespaces of its own, and a base image made from this machine's programs. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { findTool, toolPath } from '../../src/kernel/drivers/host-tools.js'
+import { until } from './cluster.js'
 import { tarOf } from './image-builder.js'
 import { baseLayer, withLibraries } from './image-recipes.js'
 import { missingForOci } from './oci.js'
 
 const marker = 'TROUPE_TEST_PODMAN'
 /** Those of the Containerfile, and some whose BusyBox versions lack options. */
-const programs = 'crun ip nft conntrack slirp4netns setcap unshare nsenter mount umount script flock setpriv cp'.split(' ')
+const programs = 'crun ip tc nft conntrack slirp4netns setcap unshare nsenter mount umount script flock setpriv cp'.split(' ')
 
 /** Call it first in a test file. It runs the file again in new network, mount and PID namespaces, and returns a directory only there. */
 export async function enterPodman(): Promise<string> {
@@ -51,6 +52,13 @@ function configure(scratch: string): string {
 }
 
 export const podman = (...args: string[]): string => execFileSync('podman', args, { encoding: 'utf8' }).trim()
+
+/** Serves Podman's and Docker's API until the test file's PID namespace ends. Returns the URL. */
+export async function servePodman(socket: string): Promise<string> {
+  spawn('podman', ['system', 'service', '--time=0', `unix://${socket}`], { stdio: 'ignore' }).unref()
+  await until("Podman's service", () => existsSync(socket))
+  return `unix://${socket}`
+}
 
 export async function importBaseImage(name: string): Promise<void> {
   const [node, ...libraries] = withLibraries(process.execPath)

@@ -107,8 +107,8 @@ async function start(
 
   const { inputs, hostPorts } = await gatherInputs({ ...options, port }, settings.restore, process.env)
   const record = await openVolume(run, dataDir, { engine, name }, signal)
-  const image = await ensureImage({ ...settings, signal })
-  const container = await launchContainer({ ...record, image, inputs, ephemeral: dataDir.ephemeral, signal })
+  const { image, info } = await ensureImage({ ...settings, signal })
+  const container = await launchContainer({ ...record, image, info, inputs, ephemeral: dataDir.ephemeral, signal })
   run.defer(() => container.remove())
   tunnel = container.tunnel
   serveHost(tunnel, hostPorts)

@@ -1,15 +1,18 @@
 /** Runs the `docker` or `podman` command. Troupe uses only the options that both have. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { Readable } from 'node:stream'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ContainerOptions } from '../../cluster/config/cluster-options.js'
 import { isNotInstalled } from '../../kernel/drivers/spawn-command.js'
 
 export type Engine = ContainerOptions['engine']
 
-interface RunOptions {
+export interface RunOptions {
   readonly cwd?: string
+  /** Added to this process's variables. */
   readonly env?: NodeJS.ProcessEnv
+  readonly input?: AsyncIterable<Uint8Array>
   readonly signal?: AbortSignal | undefined
   /** Also copy its output to stderr. */
   readonly echo?: boolean
@@ -18,16 +21,22 @@ interface RunOptions {
 const errorLinesMax = 12
 
 /** Resolves with its standard output. Throws 'RuntimeUnavailable' with the end of its error output, or 'Aborted'. */
-export async function runEngine(engine: Engine, args: readonly string[], { echo, signal, ...options }: RunOptions = {}): Promise<string> {
+export async function runEngine(engine: Engine, args: readonly string[], options: RunOptions = {}): Promise<string> {
+  const { cwd, echo, signal } = options
+  // The container must have the engine's own architecture: crun does not start under emulation.
+  const env = { ...process.env, ...options.env, DOCKER_DEFAULT_PLATFORM: undefined }
+  const input = Readable.from(options.input ?? [])
   const output = { stdout: '', stderr: '' }
   const run = async (): Promise<unknown[]> => {
-    const child = spawn(engine, args, { ...options, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+    const child = spawn(engine, args, { cwd, env, signal, windowsHide: true })
+    // An engine that stops reading reports why by itself.
+    input.on('error', () => child.stdin.destroy()).pipe(child.stdin.on('error', () => {}))
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => {
         output[name] += text
         if (echo) process.stderr.write(text)
       })
-    return once(child, 'close')
+    return once(child, 'close').finally(() => input.destroy())
   }
   const [code] = await run().catch((cause: NodeJS.ErrnoException) => {
     if (signal?.aborted) return []
@@ -35,6 +44,7 @@ export async function runEngine(engine: Engine, args: readonly string[], { echo,
     throw new CodedError('RuntimeUnavailable', `Cannot run ${engine}: ${problem}`, { cause })
   })
   if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted')
+  if (input.errored) throw new CodedError('FileUnusable', `Cannot send files to ${engine}: ${messageOf(input.errored)}`)
   if (code === 0) return output.stdout
   const lines = (echo ? '' : output.stderr).trim().split('\n').slice(-errorLinesMax)
   throw new CodedError('RuntimeUnavailable', `"${engine} ${args[0]}" failed: ${lines.join('\n') || `exit code ${code}`}`)

@@ -2,7 +2,7 @@
 import { listOf } from '../../images/drivers/settings.js'
 import { isLoopback } from '../../images/local-names.js'
 import type { Environment } from '../../images/types.js'
-import type { Engine } from './engine.js'
+import type { EngineInfo } from './engine-info.js'
 
 const bothCases = (...names: string[]): string[] => names.flatMap((name) => [name, name.toLowerCase()])
 const proxyVariables = bothCases('HTTP_PROXY', 'HTTPS_PROXY')
@@ -31,17 +31,32 @@ export function loopbackPorts(env: Environment): number[] {
   return [...new Set(ports)]
 }
 
+interface BuildProxy {
+  readonly args: string[]
+  readonly env: Record<string, string>
+  /** To print if the build fails. */
+  readonly advice?: string
+}
+
+/** With slirp4netns, RootlessKit's usual network driver. */
+const rootlessKitGateway = '10.0.2.2'
+const rootlessAdvice =
+  'Rootless Docker reaches a proxy on localhost only if its daemon runs with slirp4netns and DOCKERD_ROOTLESS_ROOTLESSKIT_DISABLE_HOST_LOOPBACK=false. ' +
+  'Set that, or name the proxy by another address of this machine'
+
 /** Arguments and variables for a build. The values stay off the command line, because they can contain passwords. */
-export function buildProxy(engine: Engine, host: Environment, platform: string): { args: string[]; env: Record<string, string> } {
+export function buildProxy({ isPodman, hostNetwork }: EngineInfo, host: Environment): BuildProxy {
   const env = pick(host, buildVariables)
   const args = Object.keys(env).flatMap((name) => ['--build-arg', name])
   const local = proxyVariables.flatMap((name) => {
     const url = onLoopback(env[name] ?? '')
     return url ? [{ name, url }] : []
   })
-  if (platform === 'linux') return { args: local.length > 0 ? [...args, '--network', 'host'] : args, env }
-  // The build runs in a virtual machine, which has another name for the host's loopback.
-  for (const { name, url } of local)
-    env[name] = Object.assign(url, { hostname: engine === 'docker' ? 'host.docker.internal' : 'host.containers.internal' }).href
-  return { args, env }
+  if (local.length === 0) return { args, env }
+  if (hostNetwork === 'host') return { args: [...args, '--network', 'host'], env }
+  // The build runs in another network, which has its own name for the host's loopback.
+  const isRootless = hostNetwork === 'rootlesskit'
+  const hostname = isRootless ? rootlessKitGateway : isPodman ? 'host.containers.internal' : 'host.docker.internal'
+  for (const { name, url } of local) env[name] = Object.assign(url, { hostname }).href
+  return { args, env, ...(isRootless && { advice: rootlessAdvice }) }
 }

@@ -1,5 +1,5 @@
 /** Collects what the container needs from the host: the options, the files that they name, and the settings for pulls. */
-import { statSync } from 'node:fs'
+import { accessSync, constants, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { unreadable } from '../../client/drivers/user-file.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
@@ -17,7 +17,7 @@ export async function gatherInputs(
   restore: string | undefined,
   env: Environment,
 ): Promise<Pick<Launch, 'inputs'> & Pick<StartRequest, 'hostPorts'>> {
-  const inputs = new Map<string, string | { text: string }>()
+  const inputs = new Map<string, string | Buffer>()
   const copy = (path: string): string => {
     requireFile(path)
     const name = `files/${inputs.size}/${basename(path)}`
@@ -30,16 +30,17 @@ export async function gatherInputs(
     env: passedVariables(env),
     hostPorts: [...new Set([...loopbackPorts(env), ...(given.hostLoopbackPorts ?? [])])],
   }
-  inputs.set(requestName, { text: JSON.stringify(request) })
-  inputs.set(caBundleName, { text: `${(await trustedCertificates(env)).join('\n')}\n` })
+  inputs.set(requestName, Buffer.from(JSON.stringify(request)))
+  inputs.set(caBundleName, Buffer.from(`${(await trustedCertificates(env)).join('\n')}\n`))
   // The agent's DOCKER_CONFIG is `inputPath`.
-  for (const [name, text] of await registryCertificates(env)) inputs.set(`certs.d/${name}`, { text })
+  for (const [name, text] of await registryCertificates(env)) inputs.set(`certs.d/${name}`, Buffer.from(text))
   return { inputs, hostPorts: request.hostPorts }
 }
 
 function requireFile(path: string): void {
   try {
     if (!statSync(path).isFile()) throw new Error('it is not a regular file')
+    accessSync(path, constants.R_OK)
   } catch (error) {
     throw unreadable(path, error)
   }

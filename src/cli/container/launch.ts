@@ -1,22 +1,21 @@
 /** Creates the cluster's container, copies the host's files into it and starts it with the tunnel attached. */
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { copyFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { networkInterfaces } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { unreadable } from '../../client/drivers/user-file.js'
 import { removeContainer, runEngine } from './engine.js'
+import type { EngineInfo } from './engine-info.js'
 import { inputPath, volumePath } from './protocol.js'
 import type { ContainerRecord } from './record.js'
+import { type FileSet, sendFiles } from './send-files.js'
 import { Tunnel } from './tunnel.js'
 
 export interface Launch extends ContainerRecord {
+  readonly info: EngineInfo
   readonly image: string
   /** Its volume has no name, and is removed with it. */
   readonly ephemeral: boolean
-  /** What goes into `inputPath`, by relative path: the host's path of a file, or its text. */
-  readonly inputs: ReadonlyMap<string, string | { readonly text: string }>
+  /** What goes into `inputPath`. */
+  readonly inputs: FileSet
   readonly signal: AbortSignal | undefined
 }
 
@@ -32,35 +31,50 @@ export interface Container {
 export const caBundleName = 'ca-bundle.pem'
 const exitMsMax = 30_000
 
-/** `isPodman` is also true for the `docker` command of the podman-docker package. */
-function createArguments({ name, image, ephemeral }: Launch, isPodman: boolean, platform: string): string[] {
+/** Podman's remote client before 5.8 refuses an empty list. Podman detaches only if each key in turn arrives in a read of its own. */
+const unlikelyDetachKeys = [...'~troupe~never~detaches~from~this'].join(',')
+
+type Interfaces = ReturnType<typeof networkInterfaces>
+
+/** What the container's name for the host must lead to. Podman and the engines in virtual machines have such a name by themselves. */
+function hostAddress({ isPodman, hostNetwork }: EngineInfo, interfaces: () => Interfaces): string | undefined {
+  if (isPodman || hostNetwork === 'virtual-machine') return undefined
+  if (hostNetwork === 'host') return 'host-gateway'
+  // Rootless Docker reaches the host at its outside addresses. It has bridges of its own with the addresses of a root daemon's.
+  return Object.entries(interfaces())
+    .flatMap(([link, addresses = []]) => (/^(docker|br-)/.test(link) ? [] : addresses))
+    .find(({ family, internal }) => family === 'IPv4' && !internal)?.address
+}
+
+export function createArguments({ name, image, ephemeral, info }: Launch, interfaces: () => Interfaces = networkInterfaces): string[] {
+  const host = hostAddress(info, interfaces)
   return [
     ...['create', '--rm', '--interactive', '--name', name, '--hostname', name, '--pull', 'never'],
     // The runtime makes namespaces, mounts, control groups and firewall rules. Podman's default limit is 2,048 processes and threads.
     ...['--privileged', '--cgroupns', 'private', '--pids-limit=-1'],
+    ...(info.remapsUsers ? ['--userns=host'] : []),
     // A log would store everything that passes through the tunnel.
     ...['--log-driver', 'none'],
-    ...['--mount', `type=volume,${ephemeral ? '' : `src=${name},`}dst=${volumePath}${isPodman ? ',suid,dev,exec' : ''}`],
+    ...['--mount', `type=volume,${ephemeral ? '' : `src=${name},`}dst=${volumePath}${info.isPodman ? ',suid,dev,exec' : ''}`],
     ...['--env', `NODE_EXTRA_CA_CERTS=${inputPath}/${caBundleName}`],
-    // Podman and Docker Desktop have a name for the host by themselves.
-    ...(!isPodman && platform === 'linux' ? ['--add-host', 'host.docker.internal:host-gateway'] : []),
+    ...(host ? ['--add-host', `host.docker.internal:${host}`] : []),
     image,
   ]
 }
 
 export async function launchContainer(launch: Launch): Promise<Container> {
-  const { engine, name, signal } = launch
-  const isPodman = engine === 'podman' || /podman/i.test(await runEngine(engine, ['--version'], { signal }))
+  const { engine, name, info, inputs, signal } = launch
   try {
     // Not interrupted, because the engine would finish it after the clean-up.
-    await runEngine(engine, createArguments(launch, isPodman, process.platform))
-    await copyInputs(launch)
+    await runEngine(engine, createArguments(launch))
+    await sendFiles(info, inputs, (source) => ['cp', source, `${name}:${inputPath}`], { signal })
   } catch (error) {
     await removeContainer(engine, name).catch(() => {})
     throw error
   }
   // Podman looks for its detach keys even without a terminal. A session of its own keeps Ctrl-C from reaching the container.
-  const args = ['start', '--attach', '--interactive', ...(isPodman ? ['--detach-keys='] : []), name]
+  const detachKeys = info.isPodman ? [`--detach-keys=${info.isRemotePodman ? unlikelyDetachKeys : ''}`] : []
+  const args = ['start', '--attach', '--interactive', ...detachKeys, name]
   const child = spawn(engine, args, { stdio: ['pipe', 'pipe', 'inherit'], detached: true, windowsHide: true })
   const exited = new Promise<string>((resolve) => {
     child.once('error', (error) => resolve(error.message))
@@ -74,21 +88,5 @@ export async function launchContainer(launch: Launch): Promise<Container> {
       await Promise.race([exited, sleep(exitMsMax, undefined, { ref: false })])
       await removeContainer(engine, name)
     },
-  }
-}
-
-async function copyInputs({ engine, name, inputs, signal }: Launch): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'troupe-inputs-'))
-  try {
-    for (const [file, source] of inputs) {
-      const target = join(directory, file)
-      mkdirSync(dirname(target), { recursive: true })
-      if (typeof source !== 'string') writeFileSync(target, source.text)
-      else await copyFile(source, target).catch((error: unknown) => Promise.reject(unreadable(source, error)))
-    }
-    // A relative source has no drive letter to be taken for a container's name.
-    await runEngine(engine, ['cp', './.', `${name}:${inputPath}`], { cwd: directory, signal })
-  } finally {
-    rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   }
 }

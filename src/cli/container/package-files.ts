@@ -3,10 +3,10 @@ import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 
-/** The log add-on's exporters, which a user may have installed beside Troupe. */
-const optionalPeers = ['@elastic/elasticsearch', '@opensearch-project/opensearch']
+/** Copied if they are installed: koffi, which some faults need, and the log add-on's exporters. */
+const optionalPackages = ['koffi', '@elastic/elasticsearch', '@opensearch-project/opensearch']
 /** Native modules and V8's cached code belong to the host. The others are not needed to run. */
-const leftOut = /\.(node|bare|cjs\.code|map|d\.[cm]?ts)$/
+const isPortable = (file: string): boolean => !/\.(node|bare|cjs\.code|map|d\.[cm]?ts)$/.test(file)
 
 interface Placed {
   readonly source: string
@@ -17,14 +17,14 @@ interface Placed {
   readonly modules: Map<string, Placed>
 }
 
-/** The source of each file, by its path in the layout. Optional dependencies, which are native modules, are left out. */
+/** The source of each file, by its path in the layout. Native modules are left out. */
 export function packageFiles(directory: string): Map<string, string> {
   const root: Placed = { source: realpathSync(directory), target: '', modules: new Map() }
   const files = new Map([['package.json', join(root.source, 'package.json')]])
   for (const folder of ['dist/actors', 'dist/src']) addFolder(files, join(root.source, folder), `${folder}/`)
   const queue = [root]
   for (const dependent of queue)
-    for (const [name, source] of dependenciesOf(dependent.source, dependent === root ? optionalPeers : [])) {
+    for (const [name, source] of dependenciesOf(dependent.source, dependent === root ? optionalPackages : [])) {
       const visible = visibleFrom(dependent, name)
       if (visible?.source === source) continue
       // The first version of a package goes to the top, and any other below the package that needs it.
@@ -34,6 +34,15 @@ export function packageFiles(directory: string): Map<string, string> {
       queue.push(placed)
       addFolder(files, source, placed.target)
     }
+  return files
+}
+
+/** Every file of a package, by its path in the layout, if that version is installed for the package in `directory`. */
+export function nativePackageFiles(name: string, version: string, directory: string): Map<string, string> | undefined {
+  const source = locate(name, directory)
+  if (!source || JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')).version !== version) return undefined
+  const files = new Map<string, string>()
+  addFolder(files, source, `node_modules/${name}/`, () => true)
   return files
 }
 
@@ -61,10 +70,10 @@ function locate(name: string, from: string): string | undefined {
   return dirname(from) === from ? undefined : locate(name, dirname(from))
 }
 
-function addFolder(files: Map<string, string>, source: string, target: string): void {
+function addFolder(files: Map<string, string>, source: string, target: string, isWanted = isPortable): void {
   for (const entry of readdirSync(source, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
     if (entry.name === 'node_modules' || entry.name.startsWith('.')) continue
-    if (entry.isDirectory()) addFolder(files, join(source, entry.name), `${target}${entry.name}/`)
-    else if (!leftOut.test(entry.name)) files.set(target + entry.name, join(source, entry.name))
+    if (entry.isDirectory()) addFolder(files, join(source, entry.name), `${target}${entry.name}/`, isWanted)
+    else if (isWanted(entry.name)) files.set(target + entry.name, join(source, entry.name))
   }
 }

@@ -1,6 +1,7 @@
-/** Reads tar streams, plain or compressed with gzip or zstd. The libraries load on first use. */
+/** Reads tar streams, plain or compressed with gzip or zstd, and writes plain ones. The libraries load on first use. */
 import { pipeline, Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { pipeline as copy } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { invalidImage } from '../manifest.js'
@@ -89,4 +90,21 @@ export async function readTar(chunks: Chunks, visit: (header: TarHeader, content
   } finally {
     source.destroy()
   }
+}
+
+export interface TarFile {
+  readonly name: string
+  readonly size: number
+  readonly content: Chunks | Iterable<Uint8Array>
+}
+
+/** Takes each file from `files` only when the reader has come that far. */
+export async function* writeTar(files: Iterable<TarFile>): AsyncGenerator<Uint8Array> {
+  const pack = (await import('tar-stream')).pack()
+  const addAll = async (): Promise<void> => {
+    for (const { content, ...header } of files) await copy(Readable.from(content), pack.entry(header) as unknown as NodeJS.WritableStream)
+    pack.finalize()
+  }
+  addAll().catch((error: Error) => pack.destroy(error))
+  yield* pack as Chunks
 }

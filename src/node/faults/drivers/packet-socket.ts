@@ -1,6 +1,7 @@
 /** A packet socket for the IPv4 frames of every link in this network namespace. Node has none, so it calls libc. See packet(7). */
 import { getSystemErrorName, promisify } from 'node:util'
 import { messageOf } from '../../../base/errors.js'
+import { koffiAdvice } from '../../runtime/drivers/koffi-advice.js'
 import type { Packet } from '../packet-queue.js'
 
 export interface PacketSocket {
@@ -32,9 +33,7 @@ async function loadLibc() {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch))
     throw new Error(`it runs only on Linux on x64 and arm64, not on ${process.platform} on ${process.arch}`)
   const { default: koffi } = await import('koffi').catch((error: unknown) => {
-    throw new Error(
-      `the optional dependency koffi does not load (try "npm install --include=optional"): ${messageOf(error).split('\n')[0]}`,
-    )
+    throw new Error(`the optional dependency koffi does not load (${koffiAdvice()}): ${messageOf(error).split('\n')[0]}`)
   })
   const libc = koffi.load(null)
   koffi.struct('ifreq', { name: koffi.array('char', 16), data: 'void *', rest: koffi.array('char', 16) })

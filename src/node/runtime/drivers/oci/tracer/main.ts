@@ -3,6 +3,7 @@
  * whatever reason, the kernel detaches and resumes the container's threads.
  */
 import { messageOf } from '../../../../../base/errors.js'
+import { koffiAdvice } from '../../koffi-advice.js'
 import type { TracerMessage, TracerRequest } from './messages.js'
 import type { Tracer } from './tracer.js'
 
@@ -11,7 +12,7 @@ const send = (message: TracerMessage): void => void process.send?.(message)
 async function load(): Promise<Tracer> {
   if (process.arch !== 'x64') throw new Error(`I/O and clock faults need x86-64, and this machine is ${process.arch}`)
   await import('./ptrace.js').catch((error: unknown) => {
-    throw new Error(`cannot load the optional dependency koffi (try "npm install koffi"): ${messageOf(error).split('\n')[0]}`)
+    throw new Error(`cannot load the optional dependency koffi (${koffiAdvice()}): ${messageOf(error).split('\n')[0]}`)
   })
   const tracer = new (await import('./tracer.js')).Tracer(send, process.argv.includes('--restore-clocks'))
   process.on('SIGCHLD', () => tracer.handleStops())
