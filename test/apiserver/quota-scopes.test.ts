@@ -1,5 +1,5 @@
 import t from 'tap'
-import { isInScopes } from '../../src/api/quota/usage.js'
+import { isInScopes, quotaUsage } from '../../src/api/quota/usage.js'
 import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 
 const space = '/api/v1/namespaces/default'
@@ -32,4 +32,31 @@ t.test("a Pod's negative grace period becomes 1", async (t) => {
   const spec = { terminationGracePeriodSeconds: -1 }
   t.equal((await world.must(201, 'POST', `${space}/pods`, pod('negative', spec))).spec.terminationGracePeriodSeconds, 1)
   t.equal((await merge('/pods/negative', { spec })).body.spec.terminationGracePeriodSeconds, 1)
+})
+
+t.test("a claim's allocated storage is charged, even beyond the limit", async (t) => {
+  const hard = { 'requests.storage': '2Gi' }
+  const claim = (name) => ({ metadata: { name }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } })
+  await world.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name: 'disk' }, spec: { hard } })
+  await merge('/resourcequotas/disk/status', { status: { hard, used: { 'requests.storage': '0' } } })
+  await world.must(201, 'POST', `${space}/persistentvolumeclaims`, claim('a'))
+  t.equal((await merge('/persistentvolumeclaims/a/status', { status: { allocatedResources: { storage: '3Gi' } } })).code, 200)
+  t.match(await world.ask('POST', `${space}/persistentvolumeclaims`, claim('b')), { body: { message: /used: requests.storage=3Gi/ } })
+})
+
+t.test('usage follows what an object holds', async (t) => {
+  const used = (plural, name, object) => String(quotaUsage({ group: '', plural }, { metadata: {}, ...object }).get(name))
+  const metadata = { annotations: { 'volume.beta.kubernetes.io/storage-class': 'old' } }
+  const spec = { resources: { requests: { storage: '1500m' } } }
+  t.equal(used('persistentvolumeclaims', 'old.storageclass.storage.k8s.io/requests.storage', { metadata, spec }), '2')
+  const balancer = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false, ports: [{ nodePort: 30001 }, {}] }
+  t.equal(used('services', 'services.nodeports', { spec: balancer }), '1')
+  const sized = (cpu) => [{ name: 'c', resources: { requests: { cpu } } }]
+  const resizing = (to, reason) => ({
+    spec: { containers: sized(to) },
+    status: { containerStatuses: sized('2'), conditions: [{ type: 'PodResizePending', reason }] },
+  })
+  t.equal(used('pods', 'cpu', resizing('1', 'Deferred')), '2')
+  t.equal(used('pods', 'cpu', resizing('9', 'Deferred')), '9')
+  t.equal(used('pods', 'cpu', resizing('9', 'Infeasible')), '2')
 })

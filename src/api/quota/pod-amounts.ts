@@ -4,17 +4,18 @@
  * that, and the overhead is added.
  */
 import { Quantity } from '../meta/quantity.js'
-import type { Container, PodSpec } from '../types/core-v1.js'
+import type { Container, PodSpec, PodStatus } from '../types/core-v1.js'
 
 export type Amounts = Map<string, Quantity>
 
-export function podAmounts(spec: PodSpec, list: 'requests' | 'limits'): Amounts {
+/** With `status`, a container that is being resized counts with the larger of what it has and what it is to get. */
+export function podAmounts(spec: PodSpec, list: 'requests' | 'limits', status?: PodStatus): Amounts {
   const total: Amounts = new Map()
-  for (const container of spec.containers ?? []) add(total, amountsOf(container, list))
+  for (const container of spec.containers ?? []) add(total, heldBy(container, list, status))
   const sidecars: Amounts = new Map()
   const initial: Amounts = new Map()
   for (const container of spec.initContainers ?? []) {
-    const own = amountsOf(container, list)
+    const own = heldBy(container, list, container.restartPolicy === 'Always' ? status : undefined)
     if (container.restartPolicy === 'Always') {
       add(total, own)
       add(sidecars, own)
@@ -32,8 +33,19 @@ export function podAmounts(spec: PodSpec, list: 'requests' | 'limits'): Amounts 
   return total
 }
 
+function heldBy(container: Container, list: 'requests' | 'limits', status: PodStatus = {}): Amounts {
+  const { containerStatuses = [], initContainerStatuses = [], conditions = [] } = status
+  const actual = [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container.name)
+  if (!actual?.resources) return amountsOf(container, list)
+  const isInfeasible = conditions.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible')
+  const held: Amounts = isInfeasible ? new Map() : amountsOf(container, list)
+  raiseTo(held, amountsOf(actual, list))
+  raiseTo(held, amountsOf({ resources: { requests: actual.allocatedResources ?? {} } }, list))
+  return held
+}
+
 /** Returns one container's requests or limits. */
-export function amountsOf({ resources }: Container, list: 'requests' | 'limits'): Amounts {
+export function amountsOf({ resources }: Pick<Container, 'resources'>, list: 'requests' | 'limits'): Amounts {
   return new Map(Object.entries(resources?.[list] ?? {}).map(([name, amount]) => [name, Quantity.parse(amount)]))
 }
 

@@ -3,6 +3,7 @@ import type { ApiObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import { needsNodePorts } from '../meta/service-ports.js'
 import type { PersistentVolumeClaim, Pod, PodSpec, ResourceQuota, ScopedResourceSelectorRequirement, Service } from '../types/core-v1.js'
+import { classOfClaim } from '../volumes/matching.js'
 import { deviceAmounts } from './device-amounts.js'
 import { type Amounts, podAmounts } from './pod-amounts.js'
 
@@ -46,14 +47,14 @@ function isTerminated({ metadata, status }: Pod, now: number): boolean {
   return isStuck || status?.phase === 'Succeeded' || status?.phase === 'Failed'
 }
 
-function podUsage({ spec }: Pod, usage: Amounts): Amounts {
+function podUsage({ spec, status }: Pod, usage: Amounts): Amounts {
   usage.set('pods', one)
   if (!spec) return usage
-  for (const [name, amount] of podAmounts(spec, 'requests')) {
+  for (const [name, amount] of podAmounts(spec, 'requests', status)) {
     usage.set(`requests.${name}`, amount)
     if (isComputeName(name)) usage.set(name, amount)
   }
-  for (const [name, amount] of podAmounts(spec, 'limits')) if (isComputeName(name)) usage.set(`limits.${name}`, amount)
+  for (const [name, amount] of podAmounts(spec, 'limits', status)) if (isComputeName(name)) usage.set(`limits.${name}`, amount)
   return usage
 }
 
@@ -62,18 +63,24 @@ function isComputeName(name: string): boolean {
 }
 
 function serviceUsage({ spec = {} }: Service, usage: Amounts): void {
-  const ports = Quantity.of(spec.ports?.length ?? 0)
-  if (spec.type === 'LoadBalancer') usage.set('services.loadbalancers', one)
-  if (needsNodePorts(spec)) usage.set('services.nodeports', ports)
+  const { ports = [], type } = spec
+  if (type === 'LoadBalancer') usage.set('services.loadbalancers', one)
+  if (type !== 'LoadBalancer' && type !== 'NodePort') return
+  usage.set('services.nodeports', Quantity.of(ports.filter(({ nodePort }) => nodePort || needsNodePorts(spec)).length))
 }
 
-function claimUsage({ spec }: PersistentVolumeClaim, usage: Amounts): void {
-  const storage = spec?.resources?.requests?.storage
-  const prefix = spec?.storageClassName ? `${spec.storageClassName}.storageclass.storage.k8s.io/` : undefined
+/** Storage that an expansion has allocated stays charged when the request is lowered again. */
+function claimUsage(claim: PersistentVolumeClaim, usage: Amounts): void {
+  const prefix = classOfClaim(claim) && `${classOfClaim(claim)}.storageclass.storage.k8s.io/`
   if (prefix) usage.set(`${prefix}persistentvolumeclaims`, one)
-  if (storage === undefined) return
-  usage.set('requests.storage', Quantity.parse(storage))
-  if (prefix) usage.set(`${prefix}requests.storage`, Quantity.parse(storage))
+  const request = claim.spec?.resources?.requests?.storage
+  if (request === undefined) return
+  const [requested, allocated] = [Quantity.parse(request), Quantity.parse(claim.status?.allocatedResources?.['storage'] ?? 0)]
+  const larger = allocated.cmp(requested) > 0 ? allocated : requested
+  // A quota's status takes only whole bytes.
+  const storage = Quantity.of(larger.value(), larger.format)
+  usage.set('requests.storage', storage)
+  if (prefix) usage.set(`${prefix}requests.storage`, storage)
 }
 
 /** Whether the object matches all of the quota's scopes. */
@@ -150,16 +157,16 @@ function usesOtherNamespaces(spec: PodSpec | undefined): boolean {
   return terms.some(({ namespaces, namespaceSelector }) => Boolean(namespaces?.length) || namespaceSelector !== undefined)
 }
 
-/** A quota on cpu or memory requires every container to specify it. Returns the missing ones as `name for: c1,c2`. */
+/** A quota on cpu or memory requires it of every container, or else pod-level resources. Returns the missing ones as `name for: c1,c2`. */
 export function missingForQuota({ spec }: Pod, hard: readonly string[]): string[] {
+  if (Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).length > 0) return []
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
   const missing = new Map<string, string[]>()
   for (const name of [...hard].sort()) {
     const [, list = 'requests', resource = ''] = /^(?:(requests|limits)\.)?(cpu|memory)$/.exec(name) ?? []
     if (resource === '') continue
     const lacking = containers.filter(({ resources }) => resources?.[list as 'requests' | 'limits']?.[resource] === undefined)
-    const podLevel = spec?.resources?.[list as 'requests' | 'limits']?.[resource] !== undefined
-    if (lacking.length > 0 && !podLevel) missing.set(name, [...new Set(lacking.map((container) => container.name))].sort())
+    if (lacking.length > 0) missing.set(name, [...new Set(lacking.map((container) => container.name))].sort())
   }
   return [...missing].map(([name, names]) => `${name} for: ${names.join(',')}`)
 }

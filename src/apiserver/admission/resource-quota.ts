@@ -61,7 +61,8 @@ function charge(attributes: Attributes, context: AdmissionContext, quota: KubeOb
     concerned.map((resource) => [resource, Quantity.parse(used[resource] as string).add(delta.get(resource) as Quantity)]),
   )
   const exceeded = concerned.filter((resource) => (next.get(resource) as Quantity).cmp(Quantity.parse(hard[resource] as string)) > 0)
-  if (exceeded.length > 0) {
+  // A status reports what has already happened.
+  if (exceeded.length > 0 && attributes.subresource !== 'status') {
     const print = (value: (resource: string) => unknown): string => exceeded.map((resource) => `${resource}=${value(resource)}`).join(',')
     const requested = print((resource) => delta.get(resource))
     throw forbiddenBy(
