@@ -11,6 +11,8 @@ export const kubelet = component(
     'cluster-dns': flag('list', "the cluster's DNS", "DNS server address for pods' resolv.conf. Only one is allowed."),
     'cluster-domain': flag('text', 'cluster.local', 'DNS domain of the cluster.'),
     config: flag('file', '', 'KubeletConfiguration file (kubelet.config.k8s.io/v1beta1). Flags override it.'),
+    'container-log-max-files': flag('integer', '5', 'Number of log files to keep for a container.', { min: 2 }),
+    'container-log-max-size': flag('text', '10Mi', "Size at which a container's log is rotated. A negative size turns rotation off."),
     'eviction-hard': flag('list', '', 'Node-pressure eviction thresholds, such as memory.available<100Mi,nodefs.available<5%.'),
     'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
     'max-pods': flag('integer', '110', 'Maximum number of pods per node.', { max: 245 }),
@@ -42,7 +44,7 @@ export const kubelet = component(
     ],
     [
       'the runtime is chosen with --runtime',
-      'container-runtime-endpoint image-service-endpoint container-log-max-files container-log-max-size containerized max-open-files pod-infra-container-image runtime-cgroups runtime-request-timeout seccomp-default serialize-image-pulls registry-burst registry-qps image-credential-provider-bin-dir image-credential-provider-config image-gc-high-threshold image-gc-low-threshold minimum-image-ttl-duration maximum-image-ttl-duration minimum-container-ttl-duration maximum-dead-containers maximum-dead-containers-per-container',
+      'container-runtime-endpoint image-service-endpoint containerized max-open-files pod-infra-container-image runtime-cgroups runtime-request-timeout seccomp-default serialize-image-pulls registry-burst registry-qps image-credential-provider-bin-dir image-credential-provider-config image-gc-high-threshold image-gc-low-threshold minimum-image-ttl-duration maximum-image-ttl-duration minimum-container-ttl-duration maximum-dead-containers maximum-dead-containers-per-container',
     ],
     [
       'nodes share one machine, so there are no node cgroups, reservations, resource managers or soft eviction',

@@ -1,5 +1,6 @@
 /** Converts the kubelet's flags and KubeletConfiguration file to the settings of src/node/kubelet/config.ts. */
 import { parseInterval } from '../../api/meta/duration.js'
+import { Quantity } from '../../api/meta/quantity.js'
 import { anyObject, anything, convert, list, object, oneOf, required, string, wholeNumber } from '../../base/schema.js'
 import { nullable, type ReadFile, readConfiguration } from '../../flags/document.js'
 import { type KubeletValues, maxPids } from '../../flags/kubelet.js'
@@ -15,6 +16,8 @@ interface TaintSettings {
 export interface KubeletSettings {
   readonly maxPods?: number
   readonly podPidsLimit?: number
+  readonly logFileBytesMax?: number
+  readonly logFilesMax?: number
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: readonly TaintSettings[]
   readonly clusterDns?: string
@@ -37,7 +40,14 @@ const restartPeriod = convert(anything, (period, fail) => {
   return ms >= 1000 && ms <= 300_000 ? ms : fail('it must be a duration between 1s and 300s')
 })
 
+function logSizeOf(text: string, fail: (problem: string) => never): number {
+  const bytes = Number((Quantity.tryParse(text) ?? fail('it must be a quantity such as 10Mi')).value())
+  return bytes < 0 ? Number.MAX_SAFE_INTEGER : bytes
+}
+
 const fileSchema = object({
+  containerLogMaxSize: convert(string, logSizeOf),
+  containerLogMaxFiles: wholeNumber(2),
   maxPods: wholeNumber(),
   podPidsLimit: convert(wholeNumber(-1), (limit, fail) => (limit > maxPids ? fail(`it must be at most ${maxPids}`) : limit)),
   registerWithTaints: list(object({ key: required(string), value: string, effect: required(oneOf(...effects)) })),
@@ -58,8 +68,13 @@ export function kubeletSettings(values: KubeletValues, read: ReadFile, reader = 
     values.config === undefined ? {} : readKubeletConfiguration(values.config, read("kubelet's --config", values.config))
   const dns = values['cluster-dns']
   if (dns && dns.length > 1) refuse('cluster-dns', `kubelet's --cluster-dns has ${dns.length} addresses, it must have one`)
+  const { 'container-log-max-size': logSize, 'container-log-max-files': logFilesMax } = values
+  const refuseSize = (problem: string): never =>
+    refuse('container-log-max-size', `kubelet's --container-log-max-size is "${logSize}", ${problem}`)
   return {
     ...file,
+    ...(logSize === undefined ? {} : { logFileBytesMax: logSizeOf(logSize, refuseSize) }),
+    ...(logFilesMax === undefined ? {} : { logFilesMax }),
     ...(values['max-pods'] === undefined ? {} : { maxPods: values['max-pods'] }),
     ...(values['pod-max-pids'] === undefined ? {} : { podPidsLimit: values['pod-max-pids'] }),
     ...(values['node-labels'] ? { labels: checkLabels(values['node-labels']) } : {}),
@@ -121,8 +136,9 @@ function readKubeletConfiguration(file: string, text: string): KubeletSettings &
   const maxRestartDelayMs = fields.crashLoopBackOff?.maxContainerRestartPeriod
   const thresholds = Object.entries(fields.evictionHard ?? {}).map((pair) => pair.join('<'))
   const sysctls = fields.allowedUnsafeSysctls ?? []
-  const { podPidsLimit } = fields
-  const plain = Object.entries({ maxPods, podPidsLimit, taints, clusterDns, clusterDomain, providerId, gates, maxRestartDelayMs })
+  const { podPidsLimit, containerLogMaxSize: logFileBytesMax, containerLogMaxFiles: logFilesMax } = fields
+  const limits = { maxPods, podPidsLimit, logFileBytesMax, logFilesMax }
+  const plain = Object.entries({ ...limits, taints, clusterDns, clusterDomain, providerId, gates, maxRestartDelayMs })
   return {
     ...Object.fromEntries(plain.filter(([, value]) => value !== undefined)),
     // As upstream, a relative path starts at the configuration file's directory.

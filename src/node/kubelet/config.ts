@@ -1,6 +1,8 @@
 /** A kubelet's configuration: plain data, sent to its thread when it starts. */
+
 import type { Taint } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'
+import { defaultLogLimits, type LogLimits } from '../runtime/log-limits.js'
 
 export interface KubeletConfig extends Versioned {
   /** The node's name. */
@@ -31,6 +33,8 @@ export interface KubeletConfig extends Versioned {
   readonly maxPods?: number
   /** The most processes and threads in a pod. 0 and -1 mean no limit. See pidsLimitOf() for the default. */
   readonly podPidsLimit?: number
+  readonly logFileBytesMax?: number
+  readonly logFilesMax?: number
   /** Overrides the capacity that the runtime reports. */
   readonly capacity?: Readonly<Record<string, string>>
   /** The node's spec.providerID. */
@@ -79,3 +83,8 @@ export const pidsLimitOf = ({ podPidsLimit = 4096 }: KubeletConfig): number | un
 
 /** The number of addresses at the start of a node's range that are not assigned to pods. */
 export const reservedAddresses = 10
+
+export const logLimitsOf = (config: KubeletConfig): LogLimits => ({
+  fileBytesMax: config.logFileBytesMax ?? defaultLogLimits.fileBytesMax,
+  filesMax: config.logFilesMax ?? defaultLogLimits.filesMax,
+})

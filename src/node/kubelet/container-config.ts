@@ -3,7 +3,7 @@
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
 import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
-import { type KubeletConfig, runsContainers } from './config.js'
+import { type KubeletConfig, logLimitsOf, runsContainers } from './config.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
 import { oomScoreAdjust } from './oom-score.js'
 import { hasFeature } from './pod-fields.js'
@@ -64,6 +64,7 @@ export async function containerConfig(state: PodState, container: Container, par
     ...targetOf(state, container, parts.info),
     oomScoreAdj: oomScoreAdjust(allocatedPod(state), container, parts.info.memoryBytes),
     logPath: parts.logPath,
+    logLimits: logLimitsOf(parts.config),
     stdin: container.stdin ?? false,
     stdinOnce: container.stdinOnce ?? false,
     tty: container.tty ?? false,

@@ -1,8 +1,9 @@
 /** The read-only paths of the kubelet API (pkg/kubelet/server). Logs, exec and port-forward are streams (protocol.ts). */
+import { Quantity } from '../../api/meta/quantity.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { metricsContentType } from '../../base/metrics.js'
 import { cadvisorMetrics } from './cadvisor.js'
-import { pidsLimitOf } from './config.js'
+import { logLimitsOf, pidsLimitOf } from './config.js'
 import { nodeLogs } from './node-logs.js'
 import { podMetrics, probeMetrics } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
@@ -50,6 +51,8 @@ export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWo
             podCIDR: podCidr,
             maxPods,
             podPidsLimit,
+            containerLogMaxSize: String(Quantity.of(logLimitsOf(config).fileBytesMax, 'BinarySI')),
+            containerLogMaxFiles: logLimitsOf(config).filesMax,
             clusterDomain,
             featureGates: gatesOn,
             featureGatesOff: gatesOff,

@@ -15,6 +15,7 @@
  *
  * drivers/catalog.ts selects the implementation.
  */
+import type { LogLimits } from './log-limits.js'
 import type { ContainerMeasurement, FileSystemUsage } from './measurements.js'
 
 /** Abilities that pod fields depend on. kubelet/pod-fields.ts maps each field to one of them. */
@@ -267,6 +268,7 @@ export interface ContainerConfig extends ContainerResources {
   readonly mounts: readonly Mount[]
   /** Absolute path of the log file, CRI format. */
   readonly logPath: string
+  readonly logLimits?: LogLimits
   readonly stdin: boolean
   readonly stdinOnce: boolean
   readonly tty: boolean

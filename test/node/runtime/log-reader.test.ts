@@ -55,7 +55,7 @@ t.test("rotation uses upstream's names, keeps five files in order, and continues
   const path = join(directory, '1.log')
   const rotateAndRead = async (letters) => {
     for (const letter of letters) {
-      rotateLogFile(path)
+      rotateLogFile(path, 5)
       appendFileSync(path, letter)
     }
     let text = ''

@@ -202,7 +202,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   /** Starts the process, logs its output and records its exit. Resolves once it runs. */
   protected async run(entry: Entry, start: () => ContainerProcess | Promise<ContainerProcess>, afterExit = () => {}): Promise<void> {
     const { config, group } = entry
-    const log = openLogFile(config.logPath)
+    const log = openLogFile(config.logPath, config.logLimits)
     entry.log = log
     const child = await Promise.resolve().then(start)
     entry.process = child

@@ -1,15 +1,13 @@
 /**
  * Writes a container's log in CRI's format, `<RFC 3339 nano> <stream> <F|P> <text>`. The runtime server writes it, so no line is lost while
- * the kubelet is down. Lines over 16 KiB are split into partial lines. The file is rotated at 10 MiB, and five files are kept (the
- * kubelet's containerLogMaxSize and containerLogMaxFiles).
+ * the kubelet is down. Lines over 16 KiB are split into partial lines.
  */
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { defaultLogLimits, type LogLimits } from '../log-limits.js'
 import { entriesOf } from './placeholders.js'
 
 const lineBytesMax = 16 * 1024
-export const fileBytesMax = 10 * 1024 * 1024
-export const filesMax = 5
 
 export interface LogFile {
   write(stream: 'stdout' | 'stderr', chunk: Buffer): void
@@ -20,7 +18,7 @@ export interface LogFile {
 }
 
 /** Opens the log for appending, and creates its directory. */
-export function openLogFile(path: string): LogFile {
+export function openLogFile(path: string, { fileBytesMax, filesMax }: LogLimits = defaultLogLimits): LogFile {
   mkdirSync(dirname(path), { recursive: true })
   let file = openSync(path, 'a', 0o640)
   let size = statSync(path).size
@@ -29,7 +27,7 @@ export function openLogFile(path: string): LogFile {
   const partial = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) }
 
   const rotate = () => {
-    rotateLogFile(path)
+    rotateLogFile(path, filesMax)
     size = 0
     try {
       mkdirSync(dirname(path), { recursive: true })
@@ -87,7 +85,7 @@ export function rotatedFiles(path: string): string[] {
 }
 
 /** Renames the log to `PATH.YYYYMMDD-HHMMSS` (pkg/kubelet/logs), and drops the oldest files. */
-export function rotateLogFile(path: string): void {
+export function rotateLogFile(path: string, filesMax: number): void {
   const rotated = rotatedFiles(path)
   // Names must ascend, also with two rotations in one second or after the clock was set back.
   const newest = rotated[0]?.slice(path.length + 1) ?? ''

@@ -3,10 +3,11 @@ import { closeSync, fstatSync, openSync, read, type Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import type { Runtime } from '../runtime.js'
-import { filesMax, rotatedFiles } from './log-file.js'
+import { rotatedFiles } from './log-file.js'
 
 const chunkBytes = 64 * 1024
 /** A quiet log is polled less and less often, because the logs add-on follows every container. */
+const openFilesMax = 5
 const pollMsMin = 50
 const pollMsMax = 500
 /** A file's modification time can be this much earlier than the timestamp of its last line. */
@@ -32,7 +33,7 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
     while (!signal.aborted) {
       const isOver = !follow || finished()
       // Before the read, so that a file that has been rotated is read to its end. Open files keep their disk space.
-      if (follow && files.length < filesMax) files.push(...(await openNewer(path, files.at(-1))))
+      if (follow && files.length < openFilesMax) files.push(...(await openNewer(path, files.at(-1))))
       const [file] = files
       // Without `follow`, lines written during the read are left out: a tail of one line is one line.
       const left = file && !follow ? file.stats.size - file.position : chunkBytes

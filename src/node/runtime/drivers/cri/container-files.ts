@@ -3,9 +3,10 @@ import { createReadStream, existsSync, statSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
+import { defaultLogLimits, type LogLimits } from '../../log-limits.js'
 import type { ContainerConfig, Mount, SandboxConfig } from '../../runtime.js'
 import { createMessageFile, messageFileOf } from '../container-table.js'
-import { fileBytesMax, rotatedFiles, rotateLogFile } from '../log-file.js'
+import { rotatedFiles, rotateLogFile } from '../log-file.js'
 import { readLogFile } from '../log-reader.js'
 import { bindPinned } from '../mount-points.js'
 import { expandNodeMounts } from '../node-files.js'
@@ -43,10 +44,10 @@ export async function readTerminationMessage(directory: string, fallbackLog: str
 }
 
 /** Rotates a full log, or completes an interrupted rotation. If the container has exited meanwhile, the file is moved back. */
-export async function rotateLog(path: string, reopen: () => Promise<unknown>): Promise<void> {
+export async function rotateLog(path: string, reopen: () => Promise<unknown>, limits: LogLimits = defaultLogLimits): Promise<void> {
   const size = statSync(path, { throwIfNoEntry: false })?.size
-  if (size !== undefined && size < fileBytesMax) return
-  if (size !== undefined) rotateLogFile(path)
+  if (size !== undefined && size < limits.fileBytesMax) return
+  if (size !== undefined) rotateLogFile(path, limits.filesMax)
   const [last] = rotatedFiles(path)
   await reopen().catch(() => (existsSync(path) || !last ? undefined : rename(last, path).catch(() => {})))
 }

@@ -21,6 +21,7 @@ interface ContainerRecord extends Pick<Container, 'sandboxId' | 'podUid' | 'name
   readonly directory: string
   readonly hasSubPaths: boolean
   readonly fallbackToLogs: boolean
+  readonly logLimits?: ContainerConfig['logLimits']
 }
 
 type Entry = Container & ContainerRecord
@@ -164,8 +165,8 @@ export class CriContainers {
   }
 
   async rotateLogs(): Promise<void> {
-    for (const { id, logPath, state } of this.#entries.values())
-      if (state.type === 'running') await rotateLog(logPath, () => this.#cri.call('ReopenContainerLog', { id }))
+    for (const { id, logPath, logLimits, state } of this.#entries.values())
+      if (state.type === 'running') await rotateLog(logPath, () => this.#cri.call('ReopenContainerLog', { id }), logLimits)
   }
 
   /** A running container that someone removed, with crictl for example, counts as killed. */
@@ -179,9 +180,9 @@ export class CriContainers {
 }
 
 function recordOf(sandbox: Pick<Sandbox, 'id' | 'config'>, config: ContainerConfig, parent: string): ContainerRecord {
-  const { name, attempt, image, imageId = image, logPath } = config
+  const { name, attempt, image, imageId = image, logPath, logLimits } = config
   return {
-    ...{ name, attempt, image, imageId, logPath },
+    ...{ name, attempt, image, imageId, logPath, logLimits },
     sandboxId: sandbox.id,
     podUid: sandbox.config.uid,
     directory: join(parent, sandbox.config.uid, sandbox.id, randomUUID()),
