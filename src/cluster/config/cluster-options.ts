@@ -177,6 +177,10 @@ export const clusterOptions = {
   }),
   /** Number of nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
   nodes: option(count, { default: 3, flag: '--nodes <n>', help: 'Number of nodes' }),
+  /** Labels of single nodes, each as 'NODE:KEY=VALUE', such as 'node-2:tier=db'. A configuration file can also list them under `nodes`. */
+  nodeLabels: option(texts, { flag: '--node-label <node:key=value>', format: 'repeated', help: 'Label one node (repeatable)' }),
+  /** Taints of single nodes, each as 'NODE:KEY[=VALUE]:EFFECT', such as 'node-2:dedicated=db:NoSchedule'. */
+  nodeTaints: option(texts, { flag: '--node-taint <node:key=value:effect>', format: 'repeated', help: 'Taint one node (repeatable)' }),
   /** Names of nodes that `nodes` covers but that are not started, such as `['node-2']`. `troupe up` sets it for nodes that were removed. */
   skipNodes: option(texts, {
     isOneOff: true,

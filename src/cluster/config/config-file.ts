@@ -1,5 +1,5 @@
 /** Reads the file of `troupe up --config`, which has the cluster's options under their names in the library. */
-import { object, trueOrFalse } from '../../base/schema.js'
+import { anyObject, convert, either, list, object, required, select, string, trueOrFalse, wholeNumber } from '../../base/schema.js'
 import { parseValue, readDocument } from '../../flags/document.js'
 import { type ClusterOptions, clusterOptions } from './cluster-options.js'
 import { schemasOf } from './option-table.js'
@@ -7,7 +7,32 @@ import { schemasOf } from './option-table.js'
 /** The options that are plain data, and the `--ephemeral` flag. */
 export type ConfigFile = Omit<ClusterOptions, 'signal' | 'onLog'> & { readonly ephemeral?: boolean }
 
-const schema = object({ ...schemasOf(clusterOptions, 'inFile'), ephemeral: trueOrFalse })
+const labels = convert(anyObject, (given, fail) =>
+  Object.entries(given).map(([key, value]) =>
+    typeof value === 'string' ? `${key}=${value}` : fail('it must be a string. Put it in quotes, or write "" for an empty value', key),
+  ),
+)
+const taint = convert(
+  object({ key: required(string), value: string, effect: required(string) }),
+  ({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`,
+)
+const nodeList = list(object({ labels, taints: list(either(string, taint)) }))
+/** As in kind, `nodes` can be a list with an entry for each node. */
+const nodes = select<unknown>('a number or a list', (value) => (Array.isArray(value) ? nodeList : wholeNumber()))
+
+const schema = convert(object({ ...schemasOf(clusterOptions, 'inFile'), nodes, ephemeral: trueOrFalse }), (file) => {
+  if (!Array.isArray(file.nodes)) return file
+  const entries: readonly { labels?: string[]; taints?: string[] }[] = file.nodes
+  const named = (field: 'labels' | 'taints'): string[] =>
+    entries.flatMap((entry, i) => (entry[field] ?? []).map((text) => `node-${i + 1}:${text}`))
+  const { nodeLabels = [], nodeTaints = [] } = file as ConfigFile
+  return {
+    ...file,
+    nodes: entries.length,
+    nodeLabels: [...named('labels'), ...nodeLabels],
+    nodeTaints: [...named('taints'), ...nodeTaints],
+  }
+})
 
 /** Checks names and types; ranges are checked when the cluster starts. Throws 'FileUnusable'. */
 export const readConfigFile = (file: string, text: string): ConfigFile => parseValue(file, schema, readDocument(file, text)) as ConfigFile

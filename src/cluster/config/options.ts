@@ -11,6 +11,7 @@ import type { ComponentArguments } from '../../flags/catalog.js'
 import { type ClusterOptions, clusterOptions, type ExternalEtcd } from './cluster-options.js'
 import type { KubeletSettings } from './kubelet-settings.js'
 import { requestedVersion } from './kubernetes-version.js'
+import { type NodeConfig, nodeConfigsOf } from './node-config.js'
 import { entriesOf, valueAt, withDefaults } from './option-table.js'
 import { parseRuntimes, type RuntimeName } from './runtime-preference.js'
 import type { SchedulerSettings } from './scheduler-configuration.js'
@@ -22,6 +23,8 @@ export interface ClusterSettings {
   readonly name: string
   readonly kubernetesVersion: KubernetesVersion
   readonly nodes: readonly NodeSettings[]
+  /** By node name. */
+  readonly nodeConfigs?: Readonly<Record<string, NodeConfig>>
   readonly runtime: RuntimeName
   readonly replicas: number
   readonly host: string
@@ -201,8 +204,11 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
   const { skipNodes = [] } = options
   if (!skipNodes.every((skipped) => allNodes.some((node) => node.name === skipped)))
     refuse('skipNodes', skipNodes, `among the cluster's ${nodes} nodes`)
+  const names = allNodes.map((node) => node.name)
+  const configured = Object.entries(nodeConfigsOf(options, names)).filter(([node]) => !skipNodes.includes(node))
   return {
     name,
+    ...(configured.length > 0 && { nodeConfigs: Object.fromEntries(configured) }),
     kubernetesVersion: requestedVersion(options) ?? defaultKubernetesVersion,
     nodes: allNodes.map((node) => (skipNodes.includes(node.name) ? { ...node, isSkipped: true } : node)),
     runtime,
@@ -253,6 +259,12 @@ export function saysComponents(options: ComponentArguments): boolean {
 export function withComponents(settings: ClusterSettings, components: ComponentSettings): ClusterSettings {
   if (components.apiServer.secondaryServiceCidr && settings.runtime !== 'sim')
     refuse('runtime', settings.runtime, "sim when kube-apiserver's --service-cluster-ip-range has an IPv6 range")
+  if (settings.runtime === 'sim' && (components.kubelet.logFileBytesMax ?? components.kubelet.logFilesMax) !== undefined)
+    refuse(
+      'runtime',
+      settings.runtime,
+      "one that runs containers when the kubelet's log rotation is set, because simulated logs are not rotated",
+    )
   const { host = settings.host, port = settings.port, serviceCidr = settings.serviceCidr } = components
   return { ...settings, host, port, serviceCidr, components }
 }

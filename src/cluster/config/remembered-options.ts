@@ -1,5 +1,5 @@
 /** How the options that a data directory remembers combine with those of a new start. The table of options drives it. */
-import { isAddonEnabled } from '../../addons/framework/names.js'
+import { isAddonEnabled, namesOf } from '../../addons/framework/names.js'
 import { formatDuration } from '../../api/meta/duration.js'
 import { CodedError } from '../../base/errors.js'
 import { nearest } from '../../base/nearest.js'
@@ -48,6 +48,32 @@ export function withoutUnusedAddonOptions(options: ConfigFile, addons: ConfigFil
     options,
     off.map((name) => ['addonOptions', name]),
   )
+}
+
+/** The part of `wanted` that `actual` does not have. A list is covered by one with more items, unless it is empty. */
+export function missingOptions(wanted: ConfigFile, actual: ConfigFile): ConfigFile {
+  let missing: unknown = {}
+  for (const { path, option } of entries) {
+    const value = valueAt(wanted, path)
+    if (value === undefined || (option.fields && !option.flag)) continue
+    const paths = isKeyed(option) ? keyPaths(value, path, option.format === 'addonOptions' ? 2 : 1) : [path]
+    for (const one of paths)
+      if (!covers(valueAt(actual, one) ?? option.default, valueAt(wanted, one), option))
+        missing = withValue(missing, one, valueAt(wanted, one))
+  }
+  return missing as ConfigFile
+}
+
+const keyPaths = (value: unknown, path: readonly string[], depth: number): (readonly string[])[] =>
+  depth === 0 ? [path] : Object.entries(Object(value)).flatMap(([key, inner]) => keyPaths(inner, [...path, key], depth - 1))
+
+function covers(actual: unknown, wanted: unknown, option: Option): boolean {
+  if (option.format === 'switch') return Boolean(actual) === Boolean(wanted)
+  const isAddons = option === clusterOptions.addons
+  const itemsOf = (value: unknown): string[] => (isAddons ? namesOf(value as string) : [value ?? []].flat().map(textOf))
+  const [has, wants] = [itemsOf(actual), itemsOf(wanted)]
+  if (isKeyed(option) || wants.length === 0) return has.join() === wants.join()
+  return wants.every((item) => (isAddons ? isAddonEnabled(has, item) : has.includes(item)))
 }
 
 /** The options as flags, for display. Passwords in URLs are hidden. */

@@ -12,13 +12,14 @@ const actor = 'cloud-addon'
 function instancesOf({ pool, settings }: Parts): CloudInstance[] {
   return pool.list().map(({ name, number, running, zone }) => {
     const { ip, podCidr } = settings.nodes[number - 1] ?? pool.settingsOf(number)
+    const labels = { ...settings.components?.kubelet.labels, ...settings.nodeConfigs?.[name]?.labels }
     return {
       name,
       providerID: localProviderPrefix + name,
       state: running ? 'running' : 'stopped',
       type: `troupe.${settings.runtime}`,
       region: 'local',
-      zone: zone ?? settings.components?.kubelet.labels?.[zoneLabel] ?? `local-${'abc'[(number - 1) % 3]}`,
+      zone: zone ?? labels[zoneLabel] ?? `local-${'abc'[(number - 1) % 3]}`,
       address: ip,
       podCidr,
     }

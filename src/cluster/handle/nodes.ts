@@ -1,10 +1,11 @@
 /** cluster.nodes. */
 import { zoneLabel } from '../../addons/cloud/protocol.js'
 import { formatTime } from '../../api/meta/time.js'
-import type { Node, Taint } from '../../api/types/core-v1.js'
+import type { Node } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
 import { csiNodes, leases, nodes, pods, type ResourceType } from '../../client/resources.js'
 import { isConflict } from '../../client/status-error.js'
+import { kubeletLabelsOf, taintOf } from '../config/node-config.js'
 import type { ClusterSettings } from '../config/options.js'
 import { type Connection, unlessMissing } from './connection.js'
 import { isReady } from './diagnostics.js'
@@ -22,8 +23,6 @@ export interface Parts {
 
 const unreachable = 'node.kubernetes.io/unreachable'
 const healthTaints = [unreachable, 'node.kubernetes.io/not-ready']
-/** The kubelet overwrites these unless its configuration has them. */
-const kubeletLabel = /^(beta\.)?kubernetes\.io\/(hostname|os|arch)$/
 
 export function createNodes(parts: Parts): ClusterNodes {
   const { connection, pool } = parts
@@ -77,13 +76,12 @@ async function add(parts: Parts, options: NodeOptions, signal: AbortSignal): Pro
     { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, spec, status: { capacity } },
     { signal },
   )
-  const own = Object.entries(labels).filter(([key]) => kubeletLabel.test(key) || common?.labels?.[key] !== undefined)
   await pool.start({
     name,
     number,
     running: true,
     zone: labels[zoneLabel],
-    kubelet: { capacity, labels: { ...common?.labels, ...Object.fromEntries(own) } },
+    kubelet: { capacity, labels: kubeletLabelsOf(labels, common?.labels) },
   })
   return untilSchedulable(parts, name, signal)
 }
@@ -97,13 +95,6 @@ function problemOf({ name, labels, taints = [], capacity, timeoutMs: _, signal: 
   if ([labels, capacity].some((one) => one !== undefined && (one === null || typeof one !== 'object' || Array.isArray(one))))
     return 'labels and capacity must be objects'
   return Array.isArray(taints) ? undefined : 'taints must be an array'
-}
-
-function taintOf(taint: Taint | string): Taint {
-  if (typeof taint !== 'string') return taint
-  const [, key, value, effect] = /^([^=:]+)(?:=([^:]*))?:(\w+)$/.exec(taint) ?? []
-  if (!key || !effect) throw new CodedError('InvalidOption', `taint "${taint}" must have the form KEY[=VALUE]:EFFECT`)
-  return { key, value, effect } as Taint
 }
 
 /** The lowest number above the initial nodes whose default name and pod range no Node has. */

@@ -9,6 +9,7 @@ import { Checkpoints } from './checkpoints.js'
 import { createClusterClient } from './client.js'
 import { createClusterClock } from './clock.js'
 import { createCloud } from './cloud.js'
+import { configureNodes } from './configure-nodes.js'
 import { Connection } from './connection.js'
 import { kubeconfigFor } from './credentials.js'
 import { describeCluster } from './diagnostics.js'
@@ -44,6 +45,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
   await pool.resume()
+  await connection.call('label and taint the nodes', atStart, (signal) => configureNodes(cluster, connection, signal))
   const cloud = await createCloud(cluster, { connection, pool, settings, clock })
   cluster.nodeControl.usePool(pool)
   if (cluster.options.federation) await startHub(cluster, async (objects) => apply(await readManifests(objects), atStart))

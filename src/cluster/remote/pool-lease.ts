@@ -17,6 +17,8 @@ const portableOptions: readonly string[] = [
     'name',
     'kubernetesVersion',
     'nodes',
+    'nodeLabels',
+    'nodeTaints',
     'skipNodes',
     'runtime',
     'apiServers',

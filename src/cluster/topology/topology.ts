@@ -19,6 +19,7 @@ import type { KubeletClientPki } from '../../apiserver/kubelets/protocol.js'
 import { limits } from '../../base/limits.js'
 import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { EtcdListener } from '../../store/config.js'
+import { kubeletLabelsOf } from '../config/node-config.js'
 import type { ClusterSettings, NodeSettings } from '../config/options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from '../pki/pki.js'
 import { controllerAccounts, controllerWorkers, prefillOf } from './controllers.js'
@@ -217,6 +218,7 @@ export function namesFor(
 
 function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
   const { components } = settings
+  const own = settings.nodeConfigs?.[node.name]
   const hasZeroTtl =
     environment.prefills && settings.nodes.length <= zeroTtlNodesMax && !components?.controllersOff.includes('ttl-controller')
   const kubelets =
@@ -237,6 +239,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...(settings.isForHunt ? { skipsSimulatedWaits: true } : {}),
             ...(hasZeroTtl ? { annotations: { [nodeTtlAnnotation]: '0' } } : {}),
             ...components?.kubelet,
+            ...(own ? { labels: kubeletLabelsOf(own.labels, components?.kubelet.labels) } : {}),
           }),
         ]
   const proxy = () =>
