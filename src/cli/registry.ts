@@ -10,6 +10,7 @@ import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../base/errors.js'
+import type { ConfigFile } from '../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
@@ -33,6 +34,11 @@ export interface Registration {
   /** Milliseconds since the epoch. */
   readonly startedAt: number
 }
+
+/** What `troupe up` started a cluster with. It can hold passwords, so it is not part of the Registration, which commands print. */
+export type StartOptions = ConfigFile & { readonly isCri?: boolean; readonly containerRuntimeEndpoint?: string | undefined }
+
+type StoredRecord = Registration & Identity & { readonly options?: StartOptions }
 
 /** A user without a passwd entry has a home directory only if $HOME is set. */
 function home(variable: string): string {
@@ -94,18 +100,18 @@ async function isRunning(record: Registration & Identity): Promise<boolean> {
 
 const fileOf = (name: string) => join(stateDir(), `${name}.json`)
 
-function recordOf(name: string): (Registration & Identity) | undefined {
-  const record = readRecord<Registration & Identity>(fileOf(name))
+function recordOf(name: string): StoredRecord | undefined {
+  const record = readRecord<StoredRecord>(fileOf(name))
   return typeof record?.pid === 'number' && typeof record.socket === 'string' ? record : undefined
 }
 
 /** Throws 'InvalidOption' if another process has taken the name. */
-export async function register(registration: Registration): Promise<void> {
+export async function register(registration: Registration, options?: StartOptions): Promise<void> {
   const { name } = registration
   await mkdir(stateDir(), { recursive: true, mode: 0o700 })
   await unregister(name)
   try {
-    writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity() })}\n`, { mode: 0o600, flag: 'wx' })
+    writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity(), options })}\n`, { mode: 0o600, flag: 'wx' })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     const cause = recordOf(name) ? 'another cluster has it' : `"${fileOf(name)}" is in the way`
@@ -128,9 +134,12 @@ export async function unregister(name: string): Promise<void> {
 export async function find(name: string): Promise<Registration | undefined> {
   const record = recordOf(name)
   if (!record || !(await isRunning(record))) return undefined
-  const { processStart: _, scope: __, ...registration } = record
+  const { processStart: _start, scope: _scope, options: _options, ...registration } = record
   return registration
 }
+
+/** Undefined if an older version or another command started the cluster. */
+export const startOptionsOf = (name: string): StartOptions | undefined => recordOf(name)?.options
 
 export interface ClusterProcess {
   /** Absent when the process is in another PID namespace. Only this pid may get a signal. */
@@ -184,10 +193,22 @@ export function noteStarting(name: string, step: string | undefined): void {
   }
 }
 
+async function registeredNames(): Promise<string[]> {
+  const files = await readdir(stateDir()).catch(() => [] as string[])
+  return files.filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -'.json'.length))
+}
+
+/** Removes what killed processes left under the names PREFIX.PID, which no later start would replace. */
+export async function removeLeftovers(prefix: string): Promise<void> {
+  for (const name of await registeredNames()) {
+    const record = name.startsWith(`${prefix}.`) ? recordOf(name) : undefined
+    if (record && !(await isRunning(record))) for (const path of [fileOf(name), record.socket]) rmSync(path, { force: true })
+  }
+}
+
 /** This user's running clusters and joined nodes. */
 export async function runningClusters(): Promise<Registration[]> {
-  const files = await readdir(stateDir()).catch(() => [] as string[])
-  const found = await Promise.all(files.filter((file) => file.endsWith('.json')).map((file) => find(file.slice(0, -'.json'.length))))
+  const found = await Promise.all((await registeredNames()).map(find))
   return found.flatMap((registration) => registration ?? [])
 }
 

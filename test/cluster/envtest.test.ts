@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { createWebhookClient } from '../../src/apiserver/egress/webhook-client.js'
+import { launcherDataDir } from '../../src/cli/envtest/etcd.js'
 import { probePort } from '../../src/cluster/drivers/port.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { renderKubeconfig } from '../../src/cluster/pki/kubeconfig.js'
@@ -19,6 +20,7 @@ t.setTimeout(240_000)
 
 const scratch = mkdtempSync(join(tmpdir(), "troupe envtest's-"))
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
+process.env['TROUPE_STATE_DIR'] = join(scratch, 'state')
 const envtest = (...args) => troupe(['envtest', ...args], { XDG_CACHE_HOME: scratch })
 const assets = (await envtest()).stdout.trim()
 
@@ -113,6 +115,29 @@ t.test('the default is an API server alone; its data outlives it, and --nodes ru
   const whole = await startApiServer(t, path, etcd.url)
   await until('the Deployment is ready', async () => (await whole.api.request('GET', `${deployments}/web`)).body.status.readyReplicas === 1)
   t.same([await whole.stop(), await etcd.stop()], [0, 0])
+})
+
+t.test('the API server waits for an etcd on 0.0.0.0, and troupe commands reach the cluster', async (t) => {
+  const port = await probePort('127.0.0.1', 0)
+  const url = `http://0.0.0.0:${port}`
+  const waiting = launcherDataDir(url, new AbortController().signal)
+  await start(t, join(assets, 'etcd'), ['-data-dir', join(scratch, 'any'), '--listen-client-urls', url], () =>
+    fetch(`http://127.0.0.1:${port}/health`),
+  )
+  t.equal(await waiting, join(scratch, 'any', 'troupe'))
+  await t.rejects(fetch(`http://127.0.0.2:${port}/health`), 'it listens only on 127.0.0.1')
+  const command = (...args) => troupe(args, { TROUPE_STATE_DIR: process.env['TROUPE_STATE_DIR'], XDG_DATA_HOME: join(scratch, 'share') })
+  const listed = () => until('the cluster is listed', async () => JSON.parse((await command('list', '--json')).stdout)[0]?.name)
+  const killed = await startApiServer(t, assets, url)
+  await listed()
+  await killed.stop('SIGKILL')
+  const { api, stop } = await startApiServer(t, assets, url)
+  const name = await listed()
+  t.equal((await api.request('POST', deployments, web)).status, 201)
+  t.equal((await command('reset', '--name', name)).code, 0)
+  t.same((await api.request('GET', deployments)).body.items, [])
+  await stop()
+  t.same(readdirSync(process.env['TROUPE_STATE_DIR']), [], 'no record stays, not even that of the killed one')
 })
 
 t.test('with a list of controllers, objects are collected and namespaces deleted, but a Deployment gets no ReplicaSet', async (t) => {

@@ -14,8 +14,8 @@ import { exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
-import { commandSocket, find, register, unregister } from '../registry.js'
-import { serveCommands } from '../socket/server.js'
+import { publish } from '../publish.js'
+import { find } from '../registry.js'
 
 const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
 const barWidth = 20
@@ -33,7 +33,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
   const unpublished: Promise<unknown>[] = []
   const onCluster = async (cluster: Cluster, ended: AbortSignal): Promise<void> => {
-    const unpublish = await publish(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
+    const unpublish = await publishHunt(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
     unpublished.push(Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
   }
   // A replay must not overwrite the files of the hunt that it came from.
@@ -81,21 +81,14 @@ async function writing(path: string, work: Promise<void>): Promise<void> {
 }
 
 /** Lets other commands find the cluster. Returns a function that undoes it. */
-async function publish(cluster: Cluster, isNameGiven: boolean, down: () => void): Promise<() => Promise<void>> {
-  const { name, server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
-  const [socket, startedAt] = [await commandSocket(name), Date.now()]
-  const commands = await serveCommands(socket, cluster, startedAt, down)
-  await register({ name, pid: process.pid, server, socket, kubeconfig, dataDir, runtime, ephemeral: true, startedAt }).catch(
-    async (error: unknown) => {
-      await commands.close()
-      // Hunts that start together, such as shards, all find the default name free.
-      if (isNameGiven || codeOf(error) !== 'InvalidOption') throw error
-      process.stderr.write(`${messageOf(error)}. The hunt goes on, but ps, kill and trace cannot reach it.\n`)
-    },
-  )
-  return async () => {
-    await unregister(name)
-    await commands.close()
+async function publishHunt(cluster: Cluster, isNameGiven: boolean, down: () => void): Promise<() => Promise<void>> {
+  try {
+    return (await publish(cluster, { name: cluster.name, ephemeral: true, startedAt: Date.now() }, down)).withdraw
+  } catch (error) {
+    // Hunts that start together, such as shards, all find the default name free.
+    if (isNameGiven || codeOf(error) !== 'InvalidOption') throw error
+    process.stderr.write(`${messageOf(error)}. The hunt goes on, but ps, kill and trace cannot reach it.\n`)
+    return async () => {}
   }
 }
 

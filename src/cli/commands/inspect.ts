@@ -20,7 +20,7 @@ export interface InspectOptions {
 }
 
 /** Longer than the cluster's own checks take when a part of it is silent. */
-const statusTimeoutMs = 45_000
+export const statusTimeoutMs = 45_000
 const crashesShownMax = 5
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {

@@ -14,8 +14,8 @@ export async function logs({ name, json, ...query }: LogsOptions): Promise<numbe
   const { socket } = await registrationOf(name)
   if (query.actor !== undefined) await requireActor(socket, query.actor)
   try {
-    for await (const entry of read(socket, query))
-      await new Promise((written) => process.stdout.write(`${json ? JSON.stringify(entry) : format(entry)}\n`, written))
+    for await (const entry of readJournal(socket, query))
+      await new Promise((written) => process.stdout.write(`${json ? JSON.stringify(entry) : formatEntry(entry)}\n`, written))
   } catch (error) {
     if (!query.follow || !isCutOff(error)) throw error
     process.stderr.write(`Cluster "${name}" stopped\n`)
@@ -23,18 +23,19 @@ export async function logs({ name, json, ...query }: LogsOptions): Promise<numbe
   return exitCodes.ok
 }
 
-const read = (socket: string, query: JournalQuery) => send(socket, 'POST /journal', { body: query, timeoutMs: 0 }).lines<JournalEntry>()
+export const readJournal = (socket: string, query: JournalQuery) =>
+  send(socket, 'POST /journal', { body: query, timeoutMs: 0 }).lines<JournalEntry>()
 
 /** A removed actor still has entries, and a dormant one may have none. */
 async function requireActor(socket: string, actor: string): Promise<void> {
   if (actor.includes('*')) return
-  for await (const _ of read(socket, { actor, tail: 1 })) return
+  for await (const _ of readJournal(socket, { actor, tail: 1 })) return
   const actors = await send(socket, 'GET /actors').json<{ name: string }[]>()
   if (!actors.some(({ name }) => name === actor))
     throw new CodedError('NoSuchActor', `No actor is named "${actor}". Use "troupe ps" to list actors, or "kubectl logs" for a pod`)
 }
 
-function format({ at, level, actor, message, fields = {}, stack }: JournalEntry): string {
+export function formatEntry({ at, level, actor, message, fields = {}, stack }: JournalEntry): string {
   const details = Object.entries(fields).map(([key, value]) => ` ${key}=${JSON.stringify(value)}`)
   const line = `${new Date(at).toISOString()} ${level.padEnd(5)} ${actor}: ${message}${details.join('')}`
   // Messages can quote API objects, whose text must not control the terminal.

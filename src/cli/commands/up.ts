@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -10,6 +10,7 @@ import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { shellOf } from '../../base/shell.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
+import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.js'
 import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
 import { checkRanges } from '../../cluster/config/options.js'
@@ -18,7 +19,7 @@ import { type Cluster, type ClusterOptions, createCluster } from '../../index.js
 import { spawnCommand, spawnProblem } from '../../kernel/drivers/spawn-command.js'
 import type { ContainerCluster } from '../container/cluster.js'
 import { containerBanner, containerOf } from '../container/record.js'
-import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
+import { detachedLogOf, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { addToIndex, dataDirOf } from '../known-clusters.js'
@@ -26,22 +27,21 @@ import { createLogWriter } from '../log-writer.js'
 import { print } from '../output.js'
 import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
+import { publish } from '../publish.js'
 import {
-  commandSocket,
   defaultDataDir,
   find,
   findStarting,
   noteStarting,
   ownKubeconfigOf,
   type Registration,
-  register,
+  type StartOptions,
   stoppingStep,
   unregister,
 } from '../registry.js'
 import { type Recalled, recall } from '../remembered.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { dataDirBeside } from '../runtime-data-dir.js'
-import { serveCommands } from '../socket/server.js'
 
 const writeLog = createLogWriter(process.stderr)
 
@@ -80,7 +80,11 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
   if (running && options.restore !== undefined)
     throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
-    process.stderr.write(`Cluster "${options.name}" is already running. Options for its start take effect only after "troupe down".\n`)
+    const { checkRunningOptions } = await import('../running-options.js')
+    checkRunningOptions(running, await comparable(options), flags.forget)
+    process.stderr.write(
+      `Cluster "${options.name}" is already running${options.cluster.manifests ? '. Its manifests are not applied again' : ''}\n`,
+    )
     if (options.cluster.kubeconfig) await mergeRunning(running, options.cluster.kubeconfig)
     announce(running, options)
     return exitCodes.ok
@@ -98,6 +102,18 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
     await launcher.failed(messageOf(error))
     throw error
   })
+}
+
+/** The options of a start, in a form that a command in another directory can compare. */
+async function comparable({ cluster, ephemeral, isCri, containerRuntimeEndpoint }: UpOptions): Promise<StartOptions> {
+  const manifests = (cluster.manifests as readonly string[] | undefined)?.map((path) => resolve(path))
+  return {
+    ...(await withAbsolutePaths(cluster)),
+    ...(manifests && { manifests }),
+    ...(ephemeral && { ephemeral }),
+    isCri,
+    containerRuntimeEndpoint,
+  }
 }
 
 async function mergeRunning(running: Registration, path: string): Promise<void> {
@@ -186,33 +202,6 @@ async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: UpC
   return { cluster, stopped: 'ended' in cluster ? Promise.race([stopped, cluster.ended]) : stopped }
 }
 
-/** Makes the cluster reachable by other `troupe` commands. `down` is called for `troupe down`. */
-async function publish(
-  cluster: UpCluster,
-  entry: Pick<Registration, 'name' | 'ephemeral' | 'startedAt'>,
-  down: (graceMs?: number) => void,
-): Promise<{ registration: Registration; withdraw(): Promise<void> }> {
-  const socket = await commandSocket(cluster.name)
-  const commands = await serveCommands(socket, cluster, entry.startedAt, down)
-  const { server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
-  const registration = {
-    ...entry,
-    pid: process.pid,
-    server,
-    socket,
-    kubeconfig,
-    dataDir,
-    runtime,
-    ...('kubernetesVersion' in cluster && { kubernetesVersion: cluster.kubernetesVersion }),
-    ...('container' in cluster && { container: cluster.container }),
-  }
-  await register(registration).catch(async (error: unknown) => {
-    await commands.close()
-    throw error
-  })
-  return { registration, withdraw: () => unregister(entry.name).then(commands.close) }
-}
-
 /** If the default data directory belongs to a runtime that is not wanted or does not work, starts in a directory beside it. */
 function foregroundOrBeside(flags: UpFlags, options: UpOptions, launcher?: Launcher): Promise<number> {
   return foreground(options, launcher).catch(async (error: unknown) => {
@@ -248,6 +237,7 @@ async function serve(options: UpOptions, cluster: UpCluster, startedAt: number, 
     cluster,
     { name: options.name, ephemeral: options.ephemeral === true, startedAt },
     requestDown,
+    await comparable(options),
   )
   noteStarting(options.name, undefined)
   announce(registration, options)
@@ -300,11 +290,7 @@ async function detach(options: UpOptions): Promise<number> {
   if (container)
     await (await import('../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
   const view = createProgressView(process.stderr, options.quiet === true)
-  const logPath = join(
-    options.cluster.dataDir ? `${resolve(options.cluster.dataDir)}.log` : defaultDataDir(`${options.name}.log`),
-    'up.log',
-  )
-  const outcome = await startDetached(options.name, logPath)
+  const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir))
   if (typeof outcome === 'number') return outcome
   view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)
   announce(outcome, options)

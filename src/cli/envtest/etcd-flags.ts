@@ -64,7 +64,7 @@ export const etcd = component(
   'etcd',
   {
     'data-dir': flag('text', '', 'The store keeps its data in the subdirectory `troupe`.'),
-    'listen-client-urls': flag('text', '', 'One http URL on loopback, at which /health is served.'),
+    'listen-client-urls': flag('text', 'http://localhost:2379', 'http URLs at which /health is served. 0.0.0.0 listens only on loopback.'),
     'advertise-client-urls': flag('text', '', 'Passed by envtest. There are no clients to advertise to.'),
     'listen-peer-urls': flag('text', '', 'Passed by envtest. There are no peers to listen for.'),
   },

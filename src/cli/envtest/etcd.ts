@@ -3,49 +3,60 @@
  * check and passes --data-dir on.
  */
 import { once } from 'node:events'
-import { createServer, get, type IncomingMessage } from 'node:http'
+import { createServer, get, type IncomingMessage, type RequestListener } from 'node:http'
 import { resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { readEtcdFlags, useRealEtcd } from './etcd-flags.js'
 import type { Warn } from './flags.js'
 
 const dataDirRoute = '/troupe/data-dir'
 const requestTimeoutMs = 10_000
+const retryMs = 25
 
-const isLoopbackUrl = (url: string): boolean => /^http:\/\/(localhost|127(\.\d+){3}|\[::1\]):\d+\/?$/.test(url)
-
-function readFlags(args: readonly string[], warn: Warn): { url: URL; dataDir: string } {
-  const { 'listen-client-urls': url = '', 'data-dir': dataDir } = readEtcdFlags(args, warn)
-  if (!isLoopbackUrl(url))
-    throw new CodedError('InvalidOption', `--listen-client-urls is "${url}", it must be one http URL on loopback, with a port`)
-  if (!dataDir) throw new CodedError('InvalidOption', '--data-dir is required')
-  return { url: new URL(url), dataDir: resolve(dataDir, 'troupe') }
+/** Undefined unless this is an http URL of this machine. An address that means all interfaces becomes loopback. */
+function loopbackAddressOf(url: string): { host: string; port: number } | undefined {
+  const [, host, port] = /^http:\/\/(localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):(\d+)\/?$/.exec(url) ?? []
+  if (!host) return undefined
+  return { host: ['localhost', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host.replace(/[[\]]/g, ''), port: Number(port) }
 }
 
 export async function runEtcd(args: readonly string[], warn: Warn, signal: AbortSignal): Promise<void> {
-  const { url, dataDir } = readFlags(args, warn)
-  const server = createServer((request, response) => {
+  const { 'listen-client-urls': urls = 'http://localhost:2379', 'data-dir': dataDir } = readEtcdFlags(args, warn)
+  if (!dataDir) throw new CodedError('InvalidOption', '--data-dir is required')
+  const respond: RequestListener = (request, response) => {
     if (request.url === '/health') response.setHeader('content-type', 'application/json').end('{"health":"true"}')
-    else if (request.url === dataDirRoute) response.end(dataDir)
+    else if (request.url === dataDirRoute) response.end(resolve(dataDir, 'troupe'))
     else response.writeHead(501).end(`Troupe's launcher does not serve the etcd API. ${useRealEtcd}.\n`)
-  })
-  await once(server.listen(Number(url.port), url.hostname.replace(/[[\]]/g, '')), 'listening').catch((cause: unknown) => {
-    throw new CodedError('ListenFailed', `Cannot listen on ${url.host}: ${messageOf(cause)}`, { cause })
-  })
+  }
+  for (const url of urls.split(',')) {
+    const address = loopbackAddressOf(url)
+    if (!address)
+      throw new CodedError('InvalidOption', `--listen-client-urls has "${url}", it must be an http URL on loopback or 0.0.0.0, with a port`)
+    await once(createServer(respond).listen({ ...address, signal }), 'listening', { signal }).catch((cause: unknown) => {
+      throw new CodedError('ListenFailed', `Cannot listen on ${address.host}:${address.port}: ${messageOf(cause)}`, { cause })
+    })
+  }
   if (!signal.aborted) await once(signal, 'abort')
-  server.close()
 }
 
-/** The data directory of the launcher at `endpoint`, or undefined if the endpoint is a real etcd. Throws StoreUnreachable. */
-export async function launcherDataDir(endpoint: string): Promise<string | undefined> {
-  if (!isLoopbackUrl(endpoint)) return undefined
-  try {
-    const request = get(new URL(dataDirRoute, endpoint), { agent: false, signal: AbortSignal.timeout(requestTimeoutMs) })
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
-    const body = await text(response)
-    return response.statusCode === 200 ? body : undefined
-  } catch (cause) {
-    throw new CodedError('StoreUnreachable', `Cannot reach etcd at ${endpoint}: ${messageOf(cause)}`, { cause })
+/**
+ * The data directory of the launcher at `endpoint`, or undefined if the endpoint is a real etcd. It waits for the port to open, because
+ * some suites start both programs at once. Throws StoreUnreachable.
+ */
+export async function launcherDataDir(endpoint: string, signal: AbortSignal): Promise<string | undefined> {
+  const address = loopbackAddressOf(endpoint)
+  if (!address) return undefined
+  for (const deadline = performance.now() + requestTimeoutMs; ; await sleep(retryMs, undefined, { signal })) {
+    try {
+      const request = get({ ...address, path: dataDirRoute, agent: false, signal: AbortSignal.timeout(requestTimeoutMs) })
+      const [response] = (await once(request, 'response')) as [IncomingMessage]
+      const body = await text(response)
+      return response.statusCode === 200 ? body : undefined
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== 'ECONNREFUSED' || performance.now() > deadline)
+        throw new CodedError('StoreUnreachable', `Cannot reach etcd at ${endpoint}: ${messageOf(cause)}`, { cause })
+    }
   }
 }

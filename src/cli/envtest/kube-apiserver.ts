@@ -1,9 +1,9 @@
 /** The `kube-apiserver` launcher: runs a cluster that is configured by kube-apiserver's flags. */
 import { once } from 'node:events'
 import { describeCrashes } from '../../base/crash-report.js'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import { disabledBy } from '../../cluster/config/controller-list.js'
-import { createCluster } from '../../index.js'
+import { type Cluster, createCluster } from '../../index.js'
 import { createLogWriter } from '../log-writer.js'
 import { launcherDataDir } from './etcd.js'
 import { dropHarmless, type Warn } from './flags.js'
@@ -17,7 +17,7 @@ export async function runApiServer(args: readonly string[], settings: Settings, 
   const given = readApiServerFlags(args, warn)
   const { 'etcd-servers': servers, 'etcd-cafile': ca, 'etcd-certfile': certificate, 'etcd-keyfile': key, ...flags } = given
   if (!servers) throw new CodedError('InvalidOption', '--etcd-servers is required')
-  const dataDir = await launcherDataDir(servers)
+  const dataDir = await launcherDataDir(servers, signal)
   const etcd = { endpoints: servers.split(','), ...(ca && { ca }), ...(certificate && { certificate }), ...(key && { key }) }
   const cluster = await createCluster({
     name: 'envtest',
@@ -38,7 +38,20 @@ export async function runApiServer(args: readonly string[], settings: Settings, 
       else writeLog(`${new Date(at).toISOString()} ${level} ${actor} ${text}`)
     },
   })
+  const withdraw = await publishAsEnvtest(cluster).catch((error: unknown) =>
+    writeLog(`troupe commands cannot reach this cluster: ${messageOf(error)}`),
+  )
   if (!signal.aborted) await once(signal, 'abort')
   await cluster.stop()
+  if (withdraw) await withdraw()
   if (cluster.crashes().length > 0) warn(describeCrashes(cluster.crashes()))
+}
+
+/** Registers the cluster as envtest.PID. The code loads only now, so that it does not delay the start. */
+async function publishAsEnvtest(cluster: Cluster): Promise<() => Promise<void>> {
+  const [{ publish }, { removeLeftovers }] = await Promise.all([import('../publish.js'), import('../registry.js')])
+  // fabric8's kube-api-test stops its servers with SIGKILL.
+  await removeLeftovers(cluster.name)
+  const entry = { name: `${cluster.name}.${process.pid}`, ephemeral: true, startedAt: Date.now() }
+  return (await publish(cluster, entry, () => process.kill(process.pid, 'SIGTERM'))).withdraw
 }

@@ -6,6 +6,7 @@ import { clusterName, collected, duration, integer, type Run } from './arguments
 export function addChaos(program: Command, run: Run): void {
   const chaos = program.command('chaos').description('Inject faults into a live cluster and check the result')
   const commands = () => import('../commands/chaos.js')
+  const single = () => import('../commands/chaos-inject.js')
   chaos
     .command('run')
     .description('Run a fault plan while a client writes to the cluster; the exit code is the verdict')
@@ -54,11 +55,23 @@ export function addChaos(program: Command, run: Run): void {
     .addOption(clusterName())
     .action((options) => run(async () => (await commands()).install(options)))
   chaos
+    .command('inject')
+    .description('Inject one fault and print its id; a lasting fault stays until it is healed')
+    .argument('<fault>', 'Fault type, a YAML or JSON file with one fault, or such an object in braces')
+    .argument('[parameters...]', 'NAME=VALUE, with dots for nested fields; lists and objects are written in YAML')
+    .addOption(clusterName())
+    .option('--timeout <time>', 'Stop waiting for a one-time fault after this long (default: 30s)', duration)
+    .option('--json', 'Print JSON')
+    .action((fault: string, parameters: string[], options) => run(async () => (await single()).inject(options, fault, parameters)))
+  chaos
     .command('heal')
     .description('Heal all faults and stop all plans and chaos objects, even if the API server is unreachable')
+    .argument('[id]', 'Heal only this fault of troupe chaos inject, and print how often it took effect')
     .addOption(clusterName())
     .option('--json', 'Print JSON')
-    .action((options) => run(async () => (await commands()).heal(options)))
+    .action((id: string | undefined, options) =>
+      run(async () => (id === undefined ? (await commands()).heal(options) : (await single()).healOne(options, id))),
+    )
   chaos
     .command('list-faults')
     .description('List the fault types')

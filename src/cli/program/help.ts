@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 /** Groups and their commands are printed in the order in which the commands are defined. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster:': ['up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor', 'help'],
-  'Inspect a cluster:': ['ps', 'logs', 'events', 'why', 'dashboard', 'search'],
+  'Inspect a cluster:': ['ps', 'logs', 'events', 'export', 'why', 'dashboard', 'search'],
   'Inject faults and find bugs:': ['kill', 'chaos', 'hunt'],
   'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
   'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
@@ -28,6 +28,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   kubeconfig: ['troupe kubeconfig > admin.conf'],
   logs: ['troupe logs scheduler', "troupe logs 'store-*' --follow --tail 20"],
   events: ['troupe events --follow'],
+  'export logs': ['troupe export logs artifacts/cluster'],
   why: ['troupe why pod/web-abc', 'troupe why deploy web -n shop --field spec.replicas'],
   kill: ['troupe kill store-1'],
   dashboard: ['troupe dashboard', 'troupe dashboard --port 8080 --no-open'],
@@ -63,7 +64,8 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'chaos check': ['troupe chaos check history.jsonl --model register'],
   'chaos validate': ['troupe chaos validate plan.yaml'],
   'chaos install': ['troupe chaos install'],
-  'chaos heal': ['troupe chaos heal'],
+  'chaos inject': ['troupe chaos inject api-error code=500 requests.resource=pods', 'troupe chaos inject fault.yaml'],
+  'chaos heal': ['troupe chaos heal', 'troupe chaos heal fault-1'],
   'chaos list-faults': ['troupe chaos list-faults'],
   hunt: ['troupe hunt --manifests config/crd --workload workload.yaml -- ./bin/manager'],
   'trace export': [

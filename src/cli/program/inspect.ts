@@ -1,6 +1,6 @@
 /** Commands that inspect and control a running cluster. */
 import type { Command } from 'commander'
-import { clusterName, gracePeriod, integer, type Run } from './arguments.js'
+import { clusterName, duration, gracePeriod, integer, type Run } from './arguments.js'
 
 export function addInspect(program: Command, run: Run): void {
   const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
@@ -29,6 +29,16 @@ export function addInspect(program: Command, run: Run): void {
       )
   journal('logs', "Print actors' logs, with their crashes and restarts")
   journal('events', "Print actors' starts, crashes and restarts", 'event')
+  program
+    .command('export')
+    .description('Save information about a cluster to files')
+    .command('logs')
+    .description('Save the logs of actors and pods, the events, and all objects except Secrets')
+    .argument('<dir>', 'Directory to write to; created if missing')
+    .addOption(clusterName())
+    .option('--timeout <time>', 'Time limit for each request to the API (default: 30s)', duration)
+    .option('--json', 'Print the directory, files and errors as JSON')
+    .action((directory: string, options) => run(async () => (await import('../commands/export-logs.js')).exportLogs(options, directory)))
   program
     .command('kill')
     .description('Kill an actor; its supervisor restarts it')

@@ -1,6 +1,7 @@
+import { exactJson } from '../../api/codec/exact-json.js'
 import { CodedError } from '../../base/errors.js'
 import { controlOf } from '../../cluster/control/endpoint.js'
-import type { CallOptions, Cluster, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
+import type { CallOptions, Cluster, LogOptions, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
 import { send } from './client.js'
 import { dashboardControls } from './dashboard.js'
 
@@ -16,6 +17,19 @@ export function controlsOf(cluster: Cluster) {
     ...dashboardControls(cluster),
     now,
     advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
+    'chaos-inject': async ({ fault }: { readonly fault: Record<string, unknown> }) => {
+      const { id, actors, hits } = await cluster.chaos.inject(fault)
+      return { id, actors, hits: await hits() }
+    },
+    'chaos-heal': async ({ id }: { readonly id: string }) => ({ hits: await cluster.chaos.heal(id) }),
+    diagnostics: () => cluster.diagnostics(),
+    'api-resources': (options: CallOptions) => cluster.client.apiResources(options),
+    /** A List as JSON text, which keeps 64-bit integers. Empty text if there is no object. */
+    list: async ({ resource, ...options }: CallOptions & { readonly resource: string }) => {
+      const items = await cluster.client.list(resource, { ...options, allNamespaces: true })
+      return items.length > 0 ? `${exactJson({ apiVersion: 'v1', kind: 'List', items }, 2)}\n` : ''
+    },
+    'pod-log': ({ name, ...options }: Named & LogOptions) => cluster.client.logs(`pod/${name}`, options),
     'token-create': (options: TokenOptions) => cluster.tokens.create(options),
     'token-list': (options: CallOptions) => cluster.tokens.list(options),
     'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),

@@ -1,0 +1,126 @@
+/** `troupe export logs`: saves what explains a failed job. A part that cannot be read never keeps the others from being saved. */
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import type { Pod } from '../../api/types/core-v1.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { detachedLogOf } from '../detach.js'
+import { exitCodes } from '../exit-codes.js'
+import { dataDirOf } from '../known-clusters.js'
+import { print } from '../output.js'
+import { find, registrationOf } from '../registry.js'
+import { send } from '../socket/client.js'
+import { type ControlOptions, send as control } from './control.js'
+import { statusTimeoutMs } from './inspect.js'
+import { formatEntry, readJournal } from './logs.js'
+
+const concurrency = 8
+
+class Export {
+  readonly directory: string
+  readonly files: string[] = []
+  readonly errors: string[] = []
+
+  constructor(directory: string) {
+    this.directory = resolve(directory)
+  }
+
+  async attempt<T>(part: string, read: () => Promise<T>): Promise<T | undefined> {
+    return read().catch((error: unknown) => void this.errors.push(`${part}: ${messageOf(error)}`))
+  }
+
+  /** Writes nothing if `read` fails or has no text. Throws 'FileUnusable'. */
+  async save(segments: readonly string[], read: () => Promise<string | undefined>): Promise<void> {
+    // An aggregated API server can name its resources as it likes.
+    const file = segments.map((segment) => segment.replace(/^\.|[^\w.-]/g, '_')).join('/')
+    const text = await this.attempt(file, read)
+    const path = join(this.directory, file)
+    try {
+      // The file of an earlier export must not pass for this one's.
+      await rm(path, { force: true })
+      if (text === undefined) return
+      await mkdir(dirname(path), { recursive: true })
+      await writeFile(path, text)
+    } catch (cause) {
+      throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(cause)}`, { cause })
+    }
+    this.files.push(file)
+  }
+}
+
+async function forEach<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
+  const queue = items.values()
+  const worker = async (): Promise<void> => {
+    for (const item of queue) await work(item)
+  }
+  await Promise.all(Array.from({ length: concurrency }, worker))
+}
+
+export async function exportLogs(options: ControlOptions, directory: string): Promise<number> {
+  if (directory === '') throw new CodedError('InvalidOption', "Cannot export the logs: the directory's path is empty")
+  const out = new Export(directory)
+  await saveProcessLog(out, options.name)
+  const { socket } = await registrationOf(options.name).catch((error: unknown) => {
+    if (out.files.length > 0) process.stderr.write(`Saved only the log of the cluster's last start: ${join(out.directory, 'up.log')}\n`)
+    throw error
+  })
+  await Promise.all([saveActors(out, socket), saveObjects(out, options)])
+  const { errors } = out
+  await out.save(['errors.txt'], async () => (errors.length > 0 ? `${errors.join('\n')}\n` : undefined))
+  print({ directory: out.directory, files: out.files.sort(), errors }, options.json === true, (result) => result.directory)
+  if (errors.length === 0) return exitCodes.ok
+  process.stderr.write(`The export is incomplete. errors.txt lists what is missing, starting with ${errors[0]}\n`)
+  return exitCodes.failed
+}
+
+/** This is all that remains of a background cluster that failed to start, or was killed. */
+async function saveProcessLog(out: Export, name: string): Promise<void> {
+  const running = await find(name)
+  const dataDir = running ? (running.ephemeral ? undefined : running.dataDir) : dataDirOf(name)
+  const path = detachedLogOf(name, dataDir)
+  if (existsSync(path)) await out.save(['up.log'], () => readFile(path, 'utf8'))
+}
+
+async function saveActors(out: Export, socket: string): Promise<void> {
+  await out.save(['actors.log'], async () => {
+    let text = ''
+    for await (const entry of readJournal(socket, {})) text += `${formatEntry(entry)}\n`
+    return text
+  })
+  for (const part of ['actors', 'status'])
+    await out.save(
+      [`${part}.json`],
+      async () => `${JSON.stringify(await send(socket, `GET /${part}`, { timeoutMs: statusTimeoutMs }).json(), null, 2)}\n`,
+    )
+}
+
+async function saveObjects(out: Export, options: ControlOptions): Promise<void> {
+  await out.save(['summary.txt'], async () => `${await control(options, 'diagnostics')}\n`)
+  const pods = await out.attempt('resources and pods', () => control(options, 'list', { resource: 'pods' }))
+  // Without the API, each further request would wait for its timeout.
+  if (pods === undefined) return
+  await forEach<Pod>(pods ? JSON.parse(pods).items : [], (pod) => savePodLogs(out, options, pod))
+  const resources = (await out.attempt('resources', () => control(options, 'api-resources'))) ?? []
+  const names = resources
+    .filter(({ verbs }) => verbs.includes('list'))
+    .map(({ name, apiVersion }) => [name, ...apiVersion.split('/').slice(0, -1)].join('.'))
+  const wanted = [...new Set(names)].filter((name) => name !== 'secrets' && name !== 'events.events.k8s.io')
+  await forEach(wanted, (resource) =>
+    out.save(['resources', `${resource}.json`], async () => (await control(options, 'list', { resource })) || undefined),
+  )
+}
+
+async function savePodLogs(out: Export, options: ControlOptions, { metadata, status = {} }: Pod): Promise<void> {
+  const { name = '', namespace = '' } = metadata
+  const containers = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses].flatMap(
+    (list) => list ?? [],
+  )
+  for (const { name: container, state, lastState } of containers) {
+    const save = (file: string, previous: boolean) =>
+      out.save(['pods', namespace, name, file], () =>
+        control(options, 'pod-log', { name, namespace, container, previous, timestamps: true }),
+      )
+    if (state?.running || state?.terminated) await save(`${container}.log`, false)
+    if (lastState?.terminated) await save(`${container}.previous.log`, true)
+  }
+}

@@ -1,0 +1,65 @@
+/** `troupe up` for a cluster that is already running succeeds only if that cluster has the requested options. */
+import { join } from 'node:path'
+import { CodedError } from '../base/errors.js'
+import { requestedVersion } from '../cluster/config/kubernetes-version.js'
+import { valueAt } from '../cluster/config/option-table.js'
+import { describeOptions, lastingOptions, missingOptions, pathOfOption, without } from '../cluster/config/remembered-options.js'
+import { parseRuntimes } from '../cluster/config/runtime-preference.js'
+import { realPathOf } from './known-clusters.js'
+import { type Registration, readRecord, type StartOptions, startOptionsOf } from './registry.js'
+
+/** These concern only the command, or are compared with what the start made of them. */
+const notCompared = ['name', 'kubeconfig', 'startTimeoutMs', 'takeOver', 'runtime', 'port', 'dataDir', 'kubernetesVersion'].map((name) => [
+  name,
+])
+
+/** Throws 'ClusterMismatch'. */
+export function checkRunningOptions(running: Registration, wanted: StartOptions, forget: readonly string[] = []): void {
+  const started = startOptionsOf(running.name) ?? readRecord<{ options: StartOptions }>(join(running.dataDir, 'options.json'))?.options
+  const missing = [
+    ...missingOutcomes(running, wanted, started ?? {}),
+    ...(started ? differences(wanted, effective(started, running)) : describeOptions(without(wanted, notCompared))),
+    ...forget.filter((name) => wouldDrop(name, started ?? {}, effective(wanted, running))).map((name) => `--forget ${name}`),
+  ]
+  if (missing.length === 0) return
+  const down = `troupe down${running.name === 'troupe' ? '' : ` --name ${running.name}`}`
+  throw new CodedError(
+    'ClusterMismatch',
+    `Cluster "${running.name}" is already running, and ${started ? 'was not' : 'is not known to have been'} started with ${missing.join(' ')}. Run "${down}" first, or use another --name`,
+  )
+}
+
+function differences(wanted: StartOptions, actual: StartOptions): string[] {
+  const missing = missingOptions(without(wanted, notCompared), actual)
+  // A switch that a file turns off has no flag.
+  const off = Object.entries(missing).flatMap(([name, value]) => (value === false ? [`${name}: false`] : []))
+  return [...describeOptions(missing), ...off]
+}
+
+function effective(options: StartOptions, { ephemeral }: Registration): StartOptions {
+  const { advertiseAddress, federation, isCri } = options
+  const implied = { ...((advertiseAddress || federation) && { nodes: isCri ? 1 : 0 }), ...(advertiseAddress && { host: advertiseAddress }) }
+  return { fsync: !ephemeral, ...implied, ...options }
+}
+
+function missingOutcomes(running: Registration, wanted: StartOptions, started: StartOptions): string[] {
+  const { port, dataDir, containerRuntimeEndpoint: endpoint } = wanted
+  const runtimes: readonly string[] = wanted.isCri ? ['cri'] : parseRuntimes(wanted.runtime)
+  const runtime = started.isCri || String(started.runtime) === 'cri' ? 'cri' : (running.runtime?.name ?? '')
+  const version = requestedVersion(wanted)
+  return [
+    runtimes.length > 0 && !runtimes.includes(runtime) && `--runtime ${runtimes.join(',')}`,
+    version && version !== (running.kubernetesVersion ?? requestedVersion(started)) && `--kubernetes-version ${version}`,
+    port && !running.server.endsWith(`:${port}`) && `--port ${port}`,
+    dataDir && realPathOf(dataDir) !== realPathOf(running.dataDir) && `--data-dir ${dataDir}`,
+    wanted.ephemeral && !running.ephemeral && '--ephemeral',
+    endpoint && endpoint !== started.containerRuntimeEndpoint && `--container-runtime-endpoint ${endpoint}`,
+  ].flatMap((flag) => flag || [])
+}
+
+/** Whether a restart with `--forget NAME` would lose something that the command does not give again. */
+function wouldDrop(name: string, started: StartOptions, wanted: StartOptions): boolean {
+  if (name === 'container-runtime-endpoint') return started.containerRuntimeEndpoint !== wanted.containerRuntimeEndpoint
+  if (name === 'all') return differences(lastingOptions(started), wanted).length > 0
+  return valueAt(missingOptions(lastingOptions(started), wanted), pathOfOption(name)) !== undefined
+}
