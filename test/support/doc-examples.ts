@@ -41,8 +41,9 @@ function endGroup(pid: number) {
 }
 
 /** A project that contains the page's named files. The test's teardown stops its processes and removes it. */
-export function docExamples(t, page: string) {
+export function docExamples(t, page: string, moreEnv = {}) {
   const { dir, env } = createProject()
+  Object.assign(env, moreEnv)
   const blocks = codeBlocks(page)
   for (const { file, text } of blocks) if (file) writeFileSync(join(dir, file), text)
   const running = new Set()
