@@ -10,15 +10,14 @@ import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
 import { createOutbound } from '../src/apiserver/drivers/outbound.js'
 import { readTemplates } from '../src/apiserver/drivers/templates.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
-import type { PodRoute } from '../src/base/pod-route.js'
 import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
 import { createHeaderCompression } from '../src/http/drivers/compression.js'
 import { httpListener } from '../src/http/drivers/http.js'
 import { runActor } from '../src/kernel/thread/entry.js'
 import { controlPlaneDialer } from '../src/node/network/drivers/dial.js'
 
-function egress(route?: PodRoute) {
-  const agents = createAgents(controlPlaneDialer(route))
+function egress(...route: Parameters<typeof controlPlaneDialer>) {
+  const agents = createAgents(controlPlaneDialer(...route))
   return { outbound: createOutbound(agents), forwarding: createForwarding(agents) }
 }
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { dialHost } from '../../src/node/network/drivers/dial.js'
-import { createExtenderTransport } from '../../src/scheduler/drivers/extender-http.js'
+import { postToExtender } from '../../src/scheduler/drivers/extender-http.js'
 import { caseFor, certificateCases, pemOf, serveCase } from '../support/certificate-cases.js'
 import { httpForwarding, httpOutbound } from '../support/egress.js'
 
@@ -24,7 +24,6 @@ t.test('a webhook is called exactly when Go would trust it', async (t) => {
 })
 
 t.test('aggregated servers and scheduler extenders follow the same rules, on each new connection', async (t) => {
-  const extend = createExtenderTransport(dialHost)
   for (const [name, one, refusal] of certificateCases.filter(([name]) => /^(empty names|common name only|intermediates out)/.test(name))) {
     const { url } = await serveCase(t, one)
     const endpoint = { url, ca: pemOf(one.bundle), serverName: 'localhost', insecure: false }
@@ -36,7 +35,11 @@ t.test('aggregated servers and scheduler extenders follow the same rules, on eac
       at: { host: '127.0.0.1', port: Number(new URL(url).port) },
     }
     for (const turn of [1, 2]) t.match(await outcome(httpForwarding.forward(endpoint, request)), refusal ?? /^trusted$/, `${name} ${turn}`)
-    t.match(await outcome(extend({ urlPrefix: url, tls: endpoint }, 'filter', {})), refusal ?? /^trusted$/, `extender: ${name}`)
+    t.match(
+      await outcome(postToExtender(dialHost, { urlPrefix: url, tls: endpoint }, 'filter', {})),
+      refusal ?? /^trusted$/,
+      `extender: ${name}`,
+    )
     t.equal(await outcome(post({ url, insecure: true })), 'trusted', 'unless verification is off')
   }
 })

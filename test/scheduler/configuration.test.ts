@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers'
 import t from 'tap'
 import { readSchedulerConfiguration } from '../../src/cluster/config/scheduler-configuration.js'
 import { dialHost } from '../../src/node/network/drivers/dial.js'
-import { createExtenderTransport } from '../../src/scheduler/drivers/extender-http.js'
+import { postToExtender } from '../../src/scheduler/drivers/extender-http.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
 import { createSchedulerWorld, kubelets, node, pod } from './world.js'
@@ -144,8 +144,7 @@ t.test('the HTTP transport', async (t) => {
   await once(server, 'listening')
   t.teardown(() => server.close().closeAllConnections())
   const config = (httpTimeout) => read(extender({ urlPrefix: `http://127.0.0.1:${server.address().port}/x/`, httpTimeout })).extenders[0]
-  const postToExtender = createExtenderTransport(dialHost)
-  t.strictSame(await postToExtender(config('1m'), 'echo', { a: 1 }), { a: 1 })
-  await t.rejects(postToExtender(config('1m'), 'filter', {}), /failed filter with extender at URL .*, code 500/)
-  await t.rejects(postToExtender(config('50ms'), 'hang', {}), /no response within 50 ms/)
+  t.strictSame(await postToExtender(dialHost, config('1m'), 'echo', { a: 1 }), { a: 1 })
+  await t.rejects(postToExtender(dialHost, config('1m'), 'filter', {}), /failed filter with extender at URL .*, code 500/)
+  await t.rejects(postToExtender(dialHost, config('50ms'), 'hang', {}), /no response within 50 ms/)
 })

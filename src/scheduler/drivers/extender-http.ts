@@ -6,23 +6,19 @@ import { exactJson } from '../../api/codec/exact-json.js'
 import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createPlainAgent, createTlsAgent, type Dial, failOnAbort } from '../../pki/drivers/http-agents.js'
-import type { ExtenderConfig, ExtenderTransport } from '../extenders/extender.js'
+import type { ExtenderConfig } from '../extenders/extender.js'
 
 const timeoutMsDefault = 5000
 const responseMiBMax = 64
 
-export function createExtenderTransport(dial: Dial): ExtenderTransport {
-  const agents = new WeakMap<ExtenderConfig, Agent>()
-  return (config, verb, body) => {
-    const agent =
-      agents.get(config) ?? (/^https:/i.test(config.urlPrefix) ? createTlsAgent(config.tls ?? {}, dial) : createPlainAgent(dial))
-    agents.set(config, agent)
-    return post(agent, config, verb, body)
-  }
-}
+const agents = new WeakMap<ExtenderConfig, Agent>()
 
-async function post(agent: Agent, { urlPrefix, httpTimeout }: ExtenderConfig, verb: string, body: unknown): Promise<unknown> {
+/** With `dial` bound, this is an ExtenderTransport. */
+export async function postToExtender(dial: Dial, config: ExtenderConfig, verb: string, body: unknown): Promise<unknown> {
+  const { urlPrefix, httpTimeout, tls = {} } = config
   const url = new URL(`${urlPrefix.replace(/\/+$/, '')}/${verb}`)
+  const agent = agents.get(config) ?? (url.protocol === 'https:' ? createTlsAgent(tls, dial) : createPlainAgent(dial))
+  agents.set(config, agent)
   const timeoutMs = Math.ceil(httpTimeout || timeoutMsDefault)
   const signal = AbortSignal.timeout(timeoutMs)
   try {
