@@ -323,7 +323,7 @@ const printed: Readonly<Record<string, () => Printing>> = {
   'EmptyDir, medium memory, volume mode default': () => ({
     ...inMemory('644', ''),
     run: 'stat -f -c %T /v; stat -c %A /v',
-    prints: 'tmpfs\ndrwxrwxrwx\n',
+    prints: 'tmpfs\ndrwxrwxrwt\n',
   }),
   'EmptyDir, medium memory, volume mode 0644': () => inMemory('644', '-rw-r--r--'),
   'EmptyDir, medium memory, volume mode 0666': () => inMemory('666', '-rw-rw-rw-'),

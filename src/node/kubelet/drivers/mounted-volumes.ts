@@ -10,7 +10,7 @@ export function withMounts(files: Volumes): Volumes {
       // Secrets and tokens never reach the disk. Only ConfigMap volumes have a mode of their own.
       if (content.type === 'files' && content.mode === undefined) {
         await mkdir(directory, { recursive: true, mode: 0o750 })
-        await mountMemory(directory, {}, '1777')
+        await mountMemory(directory, {})
       }
       return files.setUp(directory, content)
     },

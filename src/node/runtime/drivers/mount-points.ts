@@ -17,9 +17,9 @@ export function runTool(program: string, ...args: string[]): Promise<void> {
 }
 
 /** Implements Runtime.mountMemory. fsGroup is applied later. */
-export async function mountMemory(directory: string, { sizeBytes }: MemoryOptions, mode = '0777'): Promise<boolean> {
+export async function mountMemory(directory: string, { sizeBytes }: MemoryOptions): Promise<boolean> {
   const isMounted = statSync(directory).dev !== statSync(dirname(directory)).dev
-  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=${mode},size=${sizeBytes || '50%'}`, 'tmpfs', directory)
+  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=1777,size=${sizeBytes || '50%'}`, 'tmpfs', directory)
   return true
 }
 

@@ -19,7 +19,7 @@ export async function mountMemory(level: Level, directory: string, { sizeBytes, 
   if (!level.mounts) return false
   const [own, parent] = [await stat(directory), await stat(dirname(directory))]
   if (own.dev !== parent.dev) return true
-  const options = [group === undefined ? 'mode=0777' : `mode=2777,gid=${group}`, ...(sizeBytes === undefined ? [] : [`size=${sizeBytes}`])]
+  const options = [group === undefined ? 'mode=1777' : `mode=3777,gid=${group}`, ...(sizeBytes === undefined ? [] : [`size=${sizeBytes}`])]
   await run(level.tools['mount'] ?? 'mount', ['-t', 'tmpfs', '-o', options.join(','), 'tmpfs', directory])
   return true
 }
