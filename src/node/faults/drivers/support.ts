@@ -20,11 +20,24 @@ export const noDns = 'the cluster has no DNS server'
 /** The trials run in an empty network namespace, which ends with the command. */
 const inScratch = ['unshare', '--net']
 
-const tryQdisc = (namespace: string, qdisc: readonly string[]) => tc(namespace, [addRoot('lo'), ...addClass('lo', '1:1', qdisc)], inScratch)
+const tryQdiscs = (namespace: string, ...qdiscs: readonly string[][]): Promise<void> =>
+  tc(namespace, [addRoot('lo'), ...qdiscs.flatMap((qdisc, i) => addClass('lo', `1:${i + 1}`, qdisc))], inScratch)
 
 /** Why netem cannot apply the effect, which then takes the packet relay. Bandwidth never does. */
 export async function whyRelayed(effect: Traffic, namespace: string): Promise<string | undefined> {
-  return effect.bandwidth ? undefined : tryQdisc(namespace, ['netem']).then(() => undefined, messageOf)
+  if (effect.bandwidth) return undefined
+  const refusal = (...qdiscs: string[][]) => tryQdiscs(namespace, ...qdiscs).then(() => undefined, messageOf)
+  const missing = await refusal(['netem'])
+  if (missing || !effect.peers || !effect.duplicate?.duplicate) return missing
+  // Faults with peers share the nodes' links, and some kernels refuse a duplicating netem beside any other. Alone, it still works there.
+  const conflict = await refusal(['netem'], ['netem', 'duplicate', '1%'])
+  return (
+    conflict &&
+    checkRelay().then(
+      () => conflict,
+      () => undefined,
+    )
+  )
 }
 
 /** For a failure of the relay, which netem would avoid. */
@@ -36,7 +49,7 @@ export const withoutNetem =
 
 async function checkShaping(effect: Traffic, namespace: string): Promise<void> {
   const cause = await whyRelayed(effect, namespace)
-  await (cause ? checkRelay().catch(withoutNetem(cause)) : tryQdisc(namespace, qdiscArguments(effect)))
+  await (cause ? checkRelay().catch(withoutNetem(cause)) : tryQdiscs(namespace, qdiscArguments(effect)))
 }
 
 /** Rejects with the cause. */
