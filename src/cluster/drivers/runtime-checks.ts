@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
+import { isTimeout, timedOut, timeoutAdvice } from '../../kernel/drivers/trial.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type OciFinding, type OciSetup, probeOci } from '../../node/runtime/drivers/oci/probe.js'
 import { resolveOptions } from '../config/options.js'
@@ -42,6 +43,11 @@ const serverChecks = [
 
 /** `runtime` is the first of oci, process and sim that works. Trial files go below `directory`, whose file system matters. */
 export async function checkRuntimes(directory: string): Promise<{ runtime: RuntimeName; checks: Check[] }> {
+  const { runtime, checks } = await tryRuntimes(directory)
+  return { runtime, checks: checks.map((check) => ('fix' in check && isTimeout(check.message) ? { ...check, fix: timeoutAdvice } : check)) }
+}
+
+async function tryRuntimes(directory: string): Promise<{ runtime: RuntimeName; checks: Check[] }> {
   const { setup, findings } = await probeOci()
   const checks = probeChecks(findings)
   const oci = setup && (await trialStart('oci', directory, setup))
@@ -101,11 +107,11 @@ function probeChecks(findings: readonly OciFinding[]): Check[] {
 }
 
 function warningChecks(warnings: readonly string[], findings: readonly OciFinding[]): Check[] {
-  const hasEgressFinding = findings.some(({ check }) => check === 'tun' || check === 'egress')
+  const explained = new Set<string>(findings.map(({ check }) => (check === 'tun' ? 'egress' : check)))
   const known = serverChecks.flatMap(({ name, warning, ok, fix }): Check[] => {
     const message = warnings.find((text) => warning.test(text))
     if (message === undefined) return [{ name, status: 'ok', message: ok }]
-    return name === 'egress' && hasEgressFinding ? [] : [{ name, status: 'warning', message, fix }]
+    return explained.has(name) ? [] : [{ name, status: 'warning', message, fix }]
   })
   const others = warnings.filter((text) => !serverChecks.some(({ warning }) => warning.test(text)))
   const fix = 'See "Running without root" in docs/guides/runtimes.md'
@@ -120,6 +126,8 @@ async function checkPacketFaults(runtimeSocket: string): Promise<Check> {
     })
     return { name, status: 'ok', message: 'plans can delay, duplicate and corrupt packets' }
   } catch (error) {
+    if ((error as { cause?: Error }).cause?.name === 'TimeoutError')
+      return { name, status: 'warning', message: timedOut('the trial of packet faults'), fix: timeoutAdvice }
     const message = `plans cannot delay, duplicate or corrupt packets: ${messageOf(error)}`
     return { name, status: 'warning', message, fix: 'Correct either cause. See "Packet faults" in docs/guides/networking.md' }
   }

@@ -45,6 +45,7 @@ export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failur
   const alternative = wanted.find((name) => !candidates.includes(name))
   let remedy: { fix?: string } = {}
   let problems: readonly string[] = []
+  let hint: string | undefined
   for (const name of candidates) {
     const isLast = name === candidates.at(-1)
     const hasFallback = !isLast || alternative !== undefined
@@ -61,12 +62,13 @@ export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failur
       const lacks = findings.filter(({ check }) => check !== 'tun' && check !== 'egress').map(({ problem }) => problem)
       if (setup) return { name, detail: `${setup.engine}, ${setup.rootless ? 'rootless' : 'as root'}`, lacks, setup, ...chosen() }
       problems = probe.problems
+      hint = findings.find(({ isFatal, command }) => isFatal && !command)?.advice
     }
     skipped.push(`${name}: ${problems.join('; ')}`)
   }
   const otherwise =
     process.platform === 'linux'
-      ? 'Run "troupe doctor" to see how to fix this'
+      ? (hint ?? 'Run "troupe doctor" to see how to fix this')
       : 'For real images, run "troupe up --in docker" or "troupe up --in podman"'
   const advice = remedy.fix ? `To fix this, run: ${remedy.fix}` : otherwise
   const message = `Cannot use the ${candidates.at(-1)} runtime: ${problems.join('; ')}. ${advice}`

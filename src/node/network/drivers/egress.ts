@@ -8,6 +8,7 @@ import { accessSync, constants } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/errors.js'
 import { findTool, isNotInstalled, toolPath } from '../../../kernel/drivers/host-tools.js'
+import { timedOut } from '../../../kernel/drivers/trial.js'
 import { ip } from './commands.js'
 
 export const uplink = 'uplink'
@@ -107,7 +108,7 @@ async function start(namespace: string, program: string, args: readonly string[]
       await ip(namespace, commands)
       if (!failure) return child
     } catch (error) {
-      if (waitMs * 2 > startTimeoutMs) failure ??= error
+      if (waitMs * 2 > startTimeoutMs) failure ??= new Error(`${timedOut('its start', startTimeoutMs)} (${messageOf(error)})`)
     }
   }
   child.kill('SIGKILL')

@@ -1,11 +1,12 @@
 /** Finds out whether this machine can run the OCI runtime, what it would lack, and the command that fixes that. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
-import { messageOf } from '../../../../base/errors.js'
 import { type NftFeature, nftFeatures } from '../../../../base/nft-features.js'
 import { findTool, toolPath } from '../../../../kernel/drivers/host-tools.js'
+import { awaitTrial, isTimeout, timeoutAdvice } from '../../../../kernel/drivers/trial.js'
 import { assignedIds, type SubordinateIds, spawnInUserNamespace, subordinateIds } from '../../../../kernel/drivers/user-namespace.js'
+import { quoted } from '../shell.js'
+import { serverProfiles } from './host-profiles.js'
 
 export type EngineName = 'crun' | 'runc'
 
@@ -20,7 +21,7 @@ export interface OciSetup {
 
 /** Something that this machine lacks. It has a command, advice or both. */
 export interface OciFinding {
-  readonly check: 'system' | 'programs' | 'namespaces' | 'subuids' | 'nftables' | 'tun' | 'egress'
+  readonly check: 'system' | 'programs' | 'namespaces' | 'subuids' | 'nftables' | 'tun' | 'egress' | 'cgroups' | 'apparmor'
   /** Whether the runtime cannot work at all. */
   readonly isFatal: boolean
   readonly problem: string
@@ -58,6 +59,7 @@ const requirements: readonly Requirement[] = [
   { programs: ['unshare'], package: 'util-linux' },
   { programs: ['nsenter'], package: 'util-linux' },
   { programs: ['ip'], package: 'iproute2', renamed: { dnf: 'iproute' } },
+  { programs: ['tc'], package: 'iproute2', renamed: { dnf: 'iproute-tc', apk: 'iproute2-tc' }, neededFor: 'bandwidth faults' },
   { programs: ['nft'], package: 'nftables' },
   { programs: ['slirp4netns', 'pasta'], package: 'slirp4netns', neededFor: egress, check: 'egress' },
   {
@@ -114,16 +116,40 @@ async function examine(): Promise<{ setup?: OciSetup; findings: OciFinding[] }> 
   const engines = (['crun', 'runc'] as const).filter((name) => !wanted || name === wanted)
   if (!engines[0]) return unusable(`TROUPE_OCI_ENGINE is "${wanted}", and it must be crun or runc`, 'Correct or unset TROUPE_OCI_ENGINE')
   const rootless = process.getuid?.() !== 0
-  const [trial, scope] = await Promise.all([tryNamespaces(rootless), rootless ? delegatedScope() : []])
+  const [trial, delegation] = await Promise.all([tryNamespaces(rootless), rootless ? delegatedScope() : noScope])
   const findings = [
     ...missingPrograms([{ programs: engines, package: engines[0] }, ...requirements, ...(rootless ? [idMapper] : [])]),
     ...namespaceFindings(trial, rootless),
     ...(rootless ? idFindings(trial) : []),
     ...nftFindings(trial),
     ...tunFindings(),
-  ].map((finding) => (rootless && finding.command ? { ...finding, command: `sudo ${finding.command}` } : finding))
+    ...delegation.findings,
+    ...profileFindings(),
+  ]
+    .map(forEngineKernel)
+    .map((finding) => (rootless && finding.command ? { ...finding, command: `sudo ${finding.command}` } : finding))
   const engine = engines.find(findTool)
-  return { ...(engine ? { setup: { engine, rootless, ids: trial.ids, scope } } : {}), findings }
+  return { ...(engine ? { setup: { engine, rootless, ids: trial.ids, scope: delegation.scope } } : {}), findings }
+}
+
+/** The container of `troupe up --in` cannot load modules, and on macOS and Windows neither can its user. */
+function forEngineKernel(finding: OciFinding): OciFinding {
+  const { command, ...rest } = finding
+  if (process.env['TROUPE_CONTAINER'] !== '1' || !command?.startsWith('modprobe')) return finding
+  return {
+    ...rest,
+    advice: `Update the container engine (Docker Desktop must be 4.35 or later), or run "sudo ${command}" on its Linux machine`,
+  }
+}
+
+/** These have no command, because only the user knows whether the machine needs the profile. */
+function profileFindings(): OciFinding[] {
+  return serverProfiles().map((name) => ({
+    check: 'apparmor',
+    isFatal: false,
+    problem: `images that run ${name}: this machine's AppArmor profile for it also confines it in pods`,
+    advice: `Unless this machine runs that server itself, unload the profile until the next boot:\nprintf %s ${quoted(name)} | sudo tee /sys/kernel/security/apparmor/.remove`,
+  }))
 }
 
 /** They share one command, which installs all that is missing. */
@@ -142,6 +168,7 @@ function missingPrograms(needed: readonly Requirement[]): OciFinding[] {
 function namespaceFindings({ failure }: Trial, rootless: boolean): OciFinding[] {
   if (!failure) return []
   const base = { check: 'namespaces', isFatal: true } as const
+  if (isTimeout(failure)) return [{ ...base, problem: failure, advice: timeoutAdvice }]
   const switches = userNamespaceSwitches.filter(([name, off]) => rootless && readText(`/proc/sys/${name.replace('.', '/')}`) === off)
   if (switches.length)
     return switches.map(([name, off, on]) => ({
@@ -230,25 +257,24 @@ async function tryNamespaces(rootless: boolean): Promise<Trial> {
   const args = [
     '-mnpf',
     '--mount-proc',
+    '--kill-child',
     'sh',
     '-ec',
     steps.filter(Boolean).join('\n'),
     'sh',
     ...nftFeatures.map(({ commands }) => commands),
   ]
-  const options = { env: { PATH: toolPath(), LC_ALL: 'C' }, timeout: 30_000, killSignal: 'SIGKILL' } as const
+  const options = { env: { PATH: toolPath(), LC_ALL: 'C' } }
   if (!rootless) return trialOf(spawn('unshare', args, options))
   const trial = (ids?: SubordinateIds) => trialOf(spawnInUserNamespace(['unshare', ...args], { ...options, ids }))
   const ids = subordinateIds()
   if (!ids) return trial()
   const withIds = await trial(ids)
-  return withIds.failure ? { ...(await trial()), idsFailure: withIds.failure } : { ...withIds, ids }
+  return withIds.failure && !isTimeout(withIds.failure) ? { ...(await trial()), idsFailure: withIds.failure } : { ...withIds, ids }
 }
 
 async function trialOf(child: ChildProcess): Promise<Trial> {
-  let output = ''
-  child.stdout?.on('data', (chunk: Buffer) => (output += String(chunk)))
-  const failure = await failureOf(child)
+  const { output, failure } = await awaitTrial('the trial of namespaces and nftables', child)
   const refused = nftFeatures.flatMap((feature, i) => {
     const error = new RegExp(`^refused ${i} (?:.*Error: )?(.*)`, 'm').exec(output)?.[1]
     return error === undefined ? [] : [{ feature, error }]
@@ -256,24 +282,21 @@ async function trialOf(child: ChildProcess): Promise<Trial> {
   return { failure, refused }
 }
 
-async function delegatedScope(): Promise<string[]> {
-  if (!existsSync('/sys/fs/cgroup/cgroup.controllers') || !findTool('systemd-run')) return []
+const noScope = { scope: [], findings: [] }
+/** Below the 25 s after which systemd-run gives up on D-Bus with an ordinary error. */
+const scopeTimeoutMs = 24_000
+
+async function delegatedScope(): Promise<{ scope: string[]; findings: OciFinding[] }> {
+  if (!existsSync('/sys/fs/cgroup/cgroup.controllers') || !findTool('systemd-run')) return noScope
   const base = ['systemd-run', '--user', '--scope', '--quiet', '--collect', '--property=Delegate=yes']
   // Newer versions would expand dollar signs in our scripts, and stop the whole scope after one OOM kill. Older ones lack these options.
   const options = ['--property=OOMPolicy=continue', '--expand-environment=no']
   for (const count of [2, 1, 0]) {
-    const command = [...base, ...options.slice(0, count)]
-    if (!(await failureOf(spawn('env', [...command, 'true'], { timeout: 10_000 })))) return command
+    const scope = [...base, ...options.slice(0, count)]
+    const { failure } = await awaitTrial('systemd-run --user', spawn('env', [...scope, 'true']), scopeTimeoutMs)
+    if (!failure) return { scope, findings: [] }
+    if (isTimeout(failure))
+      return { scope: [], findings: [{ check: 'cgroups', isFatal: false, problem: `control groups: ${failure}`, advice: timeoutAdvice }] }
   }
-  return []
-}
-
-/** The first line of a failed command's error output; empty on success. */
-async function failureOf(child: ChildProcess): Promise<string> {
-  let errors = ''
-  child.stderr?.on('data', (chunk: Buffer) => (errors += String(chunk)))
-  return once(child, 'close').then(
-    ([code, signal]) => (code === 0 ? '' : errors.trim().split('\n')[0] || `ended with ${signal ?? code}`),
-    messageOf,
-  )
+  return noScope
 }

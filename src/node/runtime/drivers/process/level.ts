@@ -9,6 +9,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { isExecutable } from '../../../../kernel/drivers/host-tools.js'
+import { timedOut, trialTimeoutMs } from '../../../../kernel/drivers/trial.js'
 import type { ImageHost } from '../../images.js'
 
 export interface Level {
@@ -47,7 +48,7 @@ let applets: ReadonlySet<string> | undefined
 export function findApplet(applet: string): string | undefined {
   const busybox = findProgram('busybox')
   if (!busybox) return undefined
-  applets ??= new Set(spawnSync(busybox, ['--list'], { encoding: 'utf8', timeout: 5000 }).stdout.split('\n').filter(Boolean))
+  applets ??= new Set(spawnSync(busybox, ['--list'], { encoding: 'utf8', timeout: trialTimeoutMs }).stdout.split('\n').filter(Boolean))
   return applets.has(applet) ? busybox : undefined
 }
 
@@ -82,9 +83,11 @@ export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 
     const unshare = [...(user ? ['-Ur'] : []), '-p', '-m', '-i', '-u']
     const enter = ['-m', '-u', '-i', '-p', '-r', '-w', ...(user ? ['-U', '--preserve-credentials'] : [])]
     const trial = spawnSync(tools['unshare'] as string, [...unshare, '-f', tools['sh'] as string, '-c', 'mount -t proc proc /proc'], {
-      timeout: 5000,
+      timeout: trialTimeoutMs,
+      killSignal: 'SIGKILL',
       encoding: 'utf8',
     })
+    if ((trial.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT') return plain(timedOut('the trial of namespaces'))
     if (trial.status !== 0) {
       reason = (trial.stderr || String(trial.error ?? trial.signal ?? trial.status)).trim().split('\n')[0] ?? ''
       continue
@@ -123,7 +126,7 @@ function overlayWorks(directory: string, tools: Readonly<Record<string, string>>
       [...unshare, '-f', tools['sh'] as string, '-c', 'mount -a -T ./fstab && test -d merged/proc'],
       {
         cwd: trial,
-        timeout: 60_000,
+        timeout: trialTimeoutMs,
         stdio: 'ignore',
       },
     )
