@@ -206,6 +206,7 @@ t.test('volumes', async (t) => {
   t.match(await output('head -c 99999 /dev/zero >/v/f', { mounts: [memory] }), /No space|I\/O error/)
   t.equal(await output('wc -c </v/f', { mounts: [memory] }), '65536')
   t.same(readdirSync(memory.hostPath), [])
+  t.equal(await output('stat -c %a /v /part', { mounts: [memory, { ...memory, containerPath: '/part', subPath: 'new' }] }), '1777\n1777')
   const image = { image: 'app', hostPath: '', containerPath: '/i', subPath: 'data', readOnly: true }
   t.equal(await output('cat /i/seed; touch /i/x 2>&1', { mounts: [image] }), 'seed\ntouch: /i/x: Read-only file system')
 })
@@ -276,6 +277,31 @@ t.test('commands that exit at once', { timeout: 100_000 }, async (t) => {
   while (results.length < (probe.setup.engine === 'crun' ? 200 : 20)) results.push(...(await Promise.all([...both(), ...both()])))
   t.same([...new Set(results.map(({ code, stdout }) => `${code} ${stdout}`))], ['2 out\n'])
 })
+
+t.test("a command has its container's settings", async (t) => {
+  const show = `grep -E '^(Umask|[UG]id|Groups|Sig(Blk|Ign)|Cap...|NoNewPrivs|Seccomp|Cpus_allowed):' /proc/self/status
+    cat /proc/self/oom_score_adj /proc/self/cgroup /proc/self/limits; for ns in /proc/self/ns/*; do readlink $ns; done; env | sort; echo shown`
+  const security = { noNewPrivileges: true, seccomp: { type: 'RuntimeDefault' }, dropCapabilities: ['CHOWN'] }
+  const user = identity === 'single-uid' ? {} : { image: 'app' }
+  const id = await start(`{ ${show}; } > /tmp/own; echo ready; sleep 999`, { ...user, security, oomScoreAdj: 876 })
+  await logged(id, 'ready')
+  const exec = async (script) => String((await runtime.execSync(id, ['sh', '-c', script], 0)).stdout)
+  const own = await exec('cat /tmp/own')
+  t.match(own, /^876$/m)
+  t.equal(await exec(show), own)
+})
+
+if (identity === 'root')
+  t.test("a container's group holds only its own processes", async (t) => {
+    const count = 'cd /sys/fs/cgroup; [ -d pids ] && cd pids; read n < pids.current'
+    const untilCount = (wanted) => `for i in $(seq 200); do ${count}; [ $n = ${wanted} ] && break; sleep 0.05; done; echo $n`
+    for (const tty of [false, true]) {
+      t.equal(await output(`${count}; echo $n`, { tty, security: { privileged: true } }), '1', 'from the start, if it is privileged')
+      t.equal(await output(untilCount(1), { tty }), '1')
+      const session = await runtime.exec(await start('exec sleep 999'), { command: ['sh', '-c', untilCount(2)], stdin: false, tty })
+      t.equal((await drain(session)).stdout.trim(), '2')
+    }
+  })
 
 t.test('resources', async (t) => {
   const hog = 'exec dd if=/dev/zero of=/dev/null bs=80M'

@@ -1,7 +1,7 @@
 /** Runs stress workers in a container's cgroup, so that they count against its limits and show in its metrics. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Stressors } from '../../../base/pod-effects.js'
@@ -11,8 +11,8 @@ import { noCgroups } from './support.js'
 export interface StressedContainer {
   readonly config: { readonly memoryLimitBytes?: number }
   readonly sandbox: { readonly config: { readonly uid: string } }
-  readonly group?: { readonly joining: readonly string[]; oomKills(): number }
-  readonly engine?: { readonly exited: Promise<unknown> }
+  readonly group?: { joiningBeside(pid: number | undefined): readonly string[]; oomKills(): number }
+  readonly engine?: { readonly pid: number; readonly exited: Promise<unknown> }
 }
 
 export async function stress(scope: FaultScope, containers: readonly StressedContainer[], { cpu, memory }: Stressors): Promise<void> {
@@ -48,8 +48,11 @@ async function startWorker(
   void exited.then(() => end('a stress worker was killed'))
   // It joins after its start, so that Node's own memory is not charged to the container.
   await Promise.race([once(child.stdout, 'data'), exited])
-  for (const thread of readdirSync(`/proc/${child.pid}/task`)) for (const file of group.joining) writeFileSync(file, thread)
-  if (oomScoreAdj) writeFileSync(`/proc/${child.pid}/oom_score_adj`, String(oomScoreAdj))
+  const joining = group.joiningBeside(engine?.pid)
+  for (const thread of readdirSync(`/proc/${child.pid}/task`)) for (const file of joining) writeFileSync(file, thread)
+  // It must not inherit the server's protection from the OOM killer.
+  const score = `/proc/${child.pid}/oom_score_adj`
+  writeFileSync(score, String(oomScoreAdj || Math.max(0, Number(readFileSync(score, 'utf8')))))
   child.stdout.once('data', () => scope.meter.hits++)
   child.stdin.on('error', () => {}).write('start')
 }

@@ -3,10 +3,11 @@
  * systemd has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
  */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { ContainerResources, ContainerStats, Mount, SandboxConfig } from '../runtime.js'
+import { attempt } from './processes.js'
 import { anchorGroup, removeDeadGroups, removeGroup, serverGroupName } from './stragglers.js'
 
 type Controller = 'cpu' | 'cpuacct' | 'memory' | 'pids' | 'io'
@@ -44,6 +45,8 @@ export interface ControlGroups {
 export interface ContainerGroup extends ControlGroups {
   /** A single-threaded process joins the group by writing its pid, or 0, to these files. */
   readonly joining: readonly string[]
+  /** The same for the group that a member is in now. On v2, a container that has nested groups takes no process in its own. */
+  joiningBeside(pid: number | undefined): readonly string[]
   /** Show a container its own group in place of the machine's. */
   readonly mounts: readonly Mount[]
   /** Throws when the kernel refuses the values, such as a memory limit below the current usage. */
@@ -165,6 +168,19 @@ function writeSettings(group: Hierarchy, settings: readonly Setting[]): void {
 
 const pidsSetting = (limit: number | undefined): Setting => ['pids', 'pids.max', limit ?? 'max']
 
+/** The path of a process's v2 group, relative to the group `id`. Empty if it is not below that, or has gone. */
+function pathBelow(id: string, pid: number | undefined): string {
+  const names = /^0::(.*)$/m.exec(attempt(() => readFileSync(`/proc/${pid}/cgroup`, 'utf8')) ?? '')?.[1]?.split('/') ?? []
+  return names.includes(id) ? names.slice(names.indexOf(id) + 1).join('/') : ''
+}
+
+/** The processes of a group and of the groups below it. */
+export function membersOf(directory: string): number[] {
+  const own = attempt(() => readFileSync(join(directory, 'cgroup.procs'), 'utf8').match(/^[1-9]\d*$/gm)) ?? []
+  const below = attempt(() => readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory())) ?? []
+  return [...own.map(Number), ...below.flatMap(({ name }) => membersOf(join(directory, name)))]
+}
+
 /** A parent group holds other groups, and no processes. */
 function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit }: PodLimits, isParent: boolean): ContainerGroup {
   const weightOf = isParent ? podWeightOf : containerWeightOf
@@ -177,8 +193,10 @@ function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit 
   // An OOM kill takes only one container.
   const defaults = version.defaults.filter(([, file]) => !isParent || file !== 'memory.oom.group')
   write([...defaults, ...version.settings(resources, weightOf), pidsSetting(pidsLimit)])
+  const joiningAt = (below = '') => distinct.map(({ directory }) => join(directory, below, version.members))
   return {
-    joining: distinct.map(({ directory }) => join(directory, version.members)),
+    joining: joiningAt(),
+    joiningBeside: (pid) => joiningAt(own.version === 2 ? pathBelow(id, pid) : ''),
     mounts: distinct.map(({ directory, mountPoint }) => ({ hostPath: directory, containerPath: mountPoint, readOnly: true })),
     // A container sees only its own group, so the pod's pids limit is repeated there.
     make: (name, limits) => createGroup(own, name, { resources: limits, pidsLimit }, false),

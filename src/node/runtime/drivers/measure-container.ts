@@ -35,7 +35,7 @@ export async function measureContainer({ id, pid, group, directory }: Measured):
   }
 }
 
-/** crun and runc are in the container's group, but not in its mount namespace. */
+/** A program that starts the container or a command can be in its group, but is not in its mount namespace. */
 async function withoutEngine(members: readonly number[], init: number): Promise<number[]> {
   const [own, ...namespaces] = await Promise.all([init, ...members].map((pid) => namespaceOf(pid, 'mnt')))
   return members.filter((_, i) => namespaces[i] === own)

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { readMounts } from '../../../kernel/drivers/mounts.js'
 import type { Counters, DiskCounters } from '../measurements.js'
+import { membersOf } from './cgroups.js'
 import { numberIn, readText, scaled, tickSeconds } from './kernel-files.js'
 import { deviceName } from './measure-disks.js'
 
@@ -42,7 +43,7 @@ export async function measureGroup(directories: readonly string[]): Promise<Grou
       threadsMax: pidsMax ? (numberIn(pidsMax) ?? 0) : undefined,
     },
     disks: disks.length ? disks : undefined,
-    members: (await read('cgroup.procs')).split('\n').map(Number).filter(Boolean),
+    members: directories.reduce((found: number[], each) => (found.length ? found : membersOf(each)), []),
   }
 }
 

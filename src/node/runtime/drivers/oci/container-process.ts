@@ -1,8 +1,8 @@
 /** A running container as the container table sees it: signals, exit, and processes that its first process leaves behind. */
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readlinkSync } from 'node:fs'
 import { constants } from 'node:os'
 import type { Readable } from 'node:stream'
-import type { ContainerGroup } from '../cgroups.js'
+import { type ContainerGroup, membersOf } from '../cgroups.js'
 import { attempt, type ContainerProcess, send } from '../processes.js'
 import { type EngineProcess, isRunning } from './engine.js'
 
@@ -27,9 +27,9 @@ function killLeftoversOnExit({ child, pid }: EngineProcess, group: ContainerGrou
   const kill = () => {
     const engine = namespaceOf(child.pid)
     const members = group
-      ? attempt(() => readFileSync(group.joining[0] ?? '', 'utf8').split('\n'))
+      ? group.mounts.slice(0, 1).flatMap(({ hostPath }) => membersOf(hostPath))
       : readdirSync('/proc').filter((name) => namespaceOf(name) === namespace)
-    for (const member of members ?? []) if (Number(member) > 0 && namespaceOf(member) !== engine) send(Number(member), 'SIGKILL')
+    for (const member of members) if (Number(member) > 0 && namespaceOf(member) !== engine) send(Number(member), 'SIGKILL')
   }
   // runc does not exit while a leftover process holds the container's output open.
   const timer = setInterval(() => existsSync(`/proc/${pid}`) || kill(), 500)

@@ -9,10 +9,11 @@ import type { PodNetwork } from '../../../network/drivers/pod-network.js'
 import type { ContainerConfig, ExecOptions, Mount, SandboxConfig } from '../../runtime.js'
 import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
 import { killTree } from '../processes.js'
-import { appArmorProfile } from './apparmor.js'
+import { appArmorProfile, beforeProfileChange } from './apparmor.js'
 import { Bundle } from './bundle.js'
 import { containerProcess, signalNumber } from './container-process.js'
 import { type EngineProcess, engineCommand, isRunning, startEngine, stateDirectory } from './engine.js'
+import { engineGroupHooks } from './engine-group.js'
 import type { Host } from './host.js'
 import { IdRanges } from './id-ranges.js'
 import { mountHooks, mountsOf } from './mounts.js'
@@ -153,7 +154,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const given = mountsOf(host, { ...config, devices }, group, binds)
     const { mounts, commands } = users?.stage(given, bundle.path, entry.directory) ?? { mounts: given, commands: [] }
     const whole = containerSpec(config, spec, this.#namespacesOf(entry), mounts, users?.ids)
-    const hooks = mountHooks(host, config, join(bundle.path, 'rootfs'))
+    const hooks = { ...mountHooks(host, config, join(bundle.path, 'rootfs')), ...engineGroupHooks(host, config) }
     writeFileSync(join(bundle.path, 'config.json'), JSON.stringify({ ...whole, hooks }), { mode: 0o600 })
     return { ...entry, config: { ...config, stopSignal }, user, spec, mounting: [...rootCommands, ...commands] }
   }
@@ -173,10 +174,11 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const keyring = this.#host.rootless ? ['--no-new-keyring'] : []
     const command = [...engineCommand(this.#host, sandbox.engine, 'run', bundle.path), ...keyring, `--bundle=${bundle.path}`, id]
     const sharesPids = (sandbox.config.namespaces?.pid ?? 'container') !== 'container' || config.targetContainerId !== undefined
-    const run = { command, directory: bundle.path, group, mounting, stdin: config.stdin, tty: config.tty }
+    const appArmor = beforeProfileChange(sandbox.engine, entry.spec)
+    const run = { command, directory: bundle.path, group, appArmor, mounting, stdin: config.stdin, tty: config.tty }
     return this.run(entry, () =>
       this.faults.launch(sandbox.config.uid, config.name, async (beforeEngine) => {
-        entry.engine = await startEngine({ ...run, beforeEngine })
+        entry.engine = await startEngine(this.#host, { ...run, beforeEngine })
         return containerProcess(entry.engine, sharesPids, group)
       }),
     )
@@ -189,14 +191,16 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     return undefined
   }
 
-  async exec({ id, sandbox, config, spec, group }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {
+  async exec({ id, sandbox, config, spec, group, engine }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {
     const directory = mkdtempSync(join(this.#host.runDirectory, 'exec-'))
     try {
       const file = join(directory, 'process.json')
       writeFileSync(file, JSON.stringify(withTerminal({ ...spec, args }, tty)))
       const command = [...engineCommand(this.#host, sandbox.engine, 'exec', directory), `--process=${file}`, id]
+      const container = { pid: engine?.pid, oomScoreAdj: spec.oomScoreAdj }
+      const appArmor = beforeProfileChange(sandbox.engine, spec)
       const { child, pid, resize } = await this.faults.launch(sandbox.config.uid, config.name, (beforeEngine) =>
-        startEngine({ command, directory, group, stdin, tty, beforeEngine }),
+        startEngine(this.#host, { command, directory, group, container, appArmor, stdin, tty, beforeEngine }),
       )
       return { child, resize, kill: () => void (isRunning(child) && killTree(pid)) }
     } catch (error) {

@@ -11,6 +11,7 @@ import type { ContainerGroup } from '../cgroups.js'
 import { spawnWithPipes } from '../pipes.js'
 import { descendants, exitOf, killTree } from '../processes.js'
 import { quoted } from '../shell.js'
+import { moveEngine } from './engine-group.js'
 import type { Host } from './host.js'
 import type { EngineName } from './probe.js'
 import { readHolder, releaseHolder, startHolder } from './terminal-holder.js'
@@ -60,6 +61,10 @@ export interface EngineRun {
   readonly command: readonly string[]
   readonly directory: string
   readonly group: ContainerGroup | undefined
+  /** For exec: the container's first process and its OOM score, which crun does not apply to a command. */
+  readonly container?: { readonly pid: number | undefined; readonly oomScoreAdj: number }
+  /** Shell commands to run just before the engine, from beforeProfileChange(). */
+  readonly appArmor: readonly string[]
   readonly stdin: boolean
   readonly tty: boolean
   /** Shell commands to run first, in a new mount namespace. What they mount goes away when the engine exits. */
@@ -79,11 +84,16 @@ export interface EngineProcess {
 const startTimeoutMs = 120_000
 
 /** Resolves when the process runs in the container. Its output waits in the pipes until it is read. */
-export async function startEngine({ command, directory, group, stdin, tty, mounting, beforeEngine }: EngineRun): Promise<EngineProcess> {
+export async function startEngine(host: Host, run: EngineRun): Promise<EngineProcess> {
+  const { command, directory, group, stdin, tty, mounting, beforeEngine } = run
   if (tty && !findTool('script')) throw new Error('a terminal needs the program "script" from util-linux, which is not installed')
   const needsHolder = tty && command[0] === 'crun'
-  const joining = (group?.joining ?? []).map((file) => `echo 0 > ${quoted(file)}`)
-  const engine = [...(needsHolder ? [startHolder(directory)] : []), ...joining, `exec ${shellWords(command)}`].join(' && ')
+  const engine = [
+    ...(needsHolder ? [startHolder(directory)] : []),
+    ...inheritedSettings(run),
+    ...run.appArmor,
+    `exec ${shellWords(command)}`,
+  ].join(' && ')
   // The engine creates the container's terminal and relays it to its own. Node cannot create one, and script(1) can.
   const last = tty ? `exec script -qefc ${quoted(`stty raw -echo -onlcr && ${engine}`)} /dev/null` : engine
   const script = [...(mounting ?? []), ...(beforeEngine ? ['kill -STOP $$'] : []), last].join('\n')
@@ -98,9 +108,18 @@ export async function startEngine({ command, directory, group, stdin, tty, mount
     const cause = group?.hasKilled() ? 'container init was OOM-killed (memory limit too low?)' : readErrors(directory)
     throw new Error(cause || errorsIn(output.flat().join('').trim()) || `${command[0]} exited with code ${(await exited).code}`)
   }
+  const enginePid = tty && child.pid ? descendants(child.pid)[0] : child.pid
+  if (enginePid && isRunning(child)) void moveEngine(host, enginePid)
   const holder = needsHolder ? readHolder(directory) : undefined
   if (holder) void releaseHolder(holder, pid, () => isRunning(child))
   return { child, pid, exited, resize: (width, height) => resizeTerminals(child, holder?.pid, width, height) }
+}
+
+/** Shell commands that set what the engine's child must inherit. */
+function inheritedSettings({ group, container }: EngineRun): string[] {
+  const files = (container ? group?.joiningBeside(container.pid) : group?.joining) ?? []
+  const score = container ? [`echo ${container.oomScoreAdj} > /proc/self/oom_score_adj`] : []
+  return [...score, ...files.map((file) => `echo 0 > ${quoted(file)}`)]
 }
 
 export const isRunning = (child: ChildProcess): boolean => child.exitCode === null && child.signalCode === null

@@ -25,6 +25,8 @@ export interface Host {
   /** The id ranges for pods with hostUsers: false. */
   readonly podRanges: readonly PodIds[]
   readonly groups: ControlGroups | undefined
+  /** The cgroup.procs files of the group for running engines. Empty without `groups`. */
+  readonly engineGroup: readonly string[]
   /** The resources that `groups` can limit. */
   readonly controllers: readonly string[]
   /** Mount options, other than lowerdir, with which overlayfs works here. Undefined: each container gets a copy of its image. */
@@ -90,8 +92,8 @@ function mappedIds(file: string): number {
 }
 
 /** Opens the control groups through private bind mounts, which stay writable after protectCgroups(). */
-function openGroups(runDirectory: string): Pick<Host, 'groups' | 'controllers'> {
-  const none = { groups: undefined, controllers: [] }
+function openGroups(runDirectory: string): Pick<Host, 'groups' | 'engineGroup' | 'controllers'> {
+  const none = { groups: undefined, engineGroup: [], controllers: [] }
   const hierarchy = findHierarchy(process.env['TROUPE_CGROUP'])
   if (!hierarchy) return none
   try {
@@ -102,7 +104,8 @@ function openGroups(runDirectory: string): Pick<Host, 'groups' | 'controllers'> 
     })
     const groups = createControlGroups({ ...hierarchy, places }, Number(process.env['TROUPE_HOST_PID']))
     for (const file of groups.make(anchorGroup, { cpuRequestMillis: 1000 }).joining) writeFileSync(file, '1')
-    return { groups, controllers: places.map(({ controller }) => controller) }
+    const engineGroup = groups.make('engines', { cpuRequestMillis: 1000 }).mounts.map(({ hostPath }) => join(hostPath, 'cgroup.procs'))
+    return { groups, engineGroup, controllers: places.map(({ controller }) => controller) }
   } catch {
     // The hierarchy is read-only, or belongs to another user.
     return none
