@@ -12,7 +12,7 @@ const features: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^src\/sim\//, ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster']],
   [/^src\/runners\//, ['cluster', 'docs', 'package']],
   [/^src\/federation\//, ['cluster', 'upstream', 'docs']],
-  [/^src\/cli\/container\//, ['containers', 'cluster', 'package']],
+  [/^src\/cli\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
 ]
 
 /** Committed since `commit`, uncommitted or untracked. A renamed file counts under both names. */

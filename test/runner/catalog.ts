@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 export const suites = [
   ...['quick', 'gate', 'simulation', 'cluster', 'workloads', 'chaos', 'hunt'],
-  ...['containers', 'images', 'hosts', 'etcd', 'upstream', 'addons', 'browser', 'docs', 'package', 'clients', 'windows'],
+  ...['containers', 'images', 'hosts', 'etcd', 'upstream', 'addons', 'browser', 'docs', 'package', 'clients', 'windows', 'stock-linux'],
 ]
 
 /** `virtual` files only compute, `real` files wait in real time, and `alone` files do both or load every core. */

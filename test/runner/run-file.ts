@@ -18,8 +18,6 @@ export interface FileResult extends Times {
   readonly skips: readonly string[]
 }
 
-const timeoutSeconds = 1_200
-
 function describeFailure({ fullname, diag }): string {
   const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber}:${diag.at.columnNumber})` : ''
   const details = String(diag?.diff ?? diag?.stack ?? diag?.stderr ?? '')
@@ -59,6 +57,7 @@ takeChildCpuSeconds()
 
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
+  const timeoutSeconds = file.startsWith('machines/') ? 3_600 : 1_200
   const crashLog = createCrashLog()
   // Extra certificates add 0.1 s to every start of Node, and only the install tests reach a server outside this machine.
   const certificates = file.startsWith('package/') ? {} : { NODE_EXTRA_CA_CERTS: undefined }

@@ -60,7 +60,9 @@ export async function servePodman(socket: string): Promise<string> {
   return `unix://${socket}`
 }
 
-export async function importBaseImage(name: string): Promise<void> {
+export const baseImagePath = 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+
+export function baseImageArchive(): Promise<Uint8Array> {
   const [node, ...libraries] = withLibraries(process.execPath)
   const entries = [
     ...baseLayer().filter((entry) => entry.name !== 'bin/sh'),
@@ -68,8 +70,9 @@ export async function importBaseImage(name: string): Promise<void> {
     { ...node, name: 'usr/local/bin/node' },
     ...libraries,
   ]
-  const archive = await tarOf([...new Map(entries.map((entry) => [entry.name, entry])).values()])
-  execFileSync('podman', ['import', '--quiet', '--change', 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', '-', name], {
-    input: archive,
-  })
+  return tarOf([...new Map(entries.map((entry) => [entry.name, entry])).values()])
+}
+
+export async function importBaseImage(name: string): Promise<void> {
+  execFileSync('podman', ['import', '--quiet', '--change', baseImagePath, '-', name], { input: await baseImageArchive() })
 }

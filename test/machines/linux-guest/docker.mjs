@@ -1,0 +1,5 @@
+import { testCgroups } from './cgroups.mjs'
+import { testFaults } from './faults.mjs'
+
+testFaults()
+testCgroups(['crun'])
