@@ -43,6 +43,7 @@ export type {
 } from '../hunt/types.js'
 
 import { requireNode } from '../base/require-node.js'
+import { invalidOption } from '../hunt/options.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
 
@@ -68,6 +69,7 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
   const fingerprint = fingerprintOf(given, [workloadFile, inputs.sample])
   const earlier = resume === undefined ? undefined : await readEarlier(resume, fingerprint, readJson)
+  if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const clock = createSystemClock()
   const began = clock.monotonic()
   const secrets = new SecretValues()

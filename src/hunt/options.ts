@@ -121,7 +121,6 @@ export function resolveSettings(options: HuntOptions): Settings {
   const settings: Settings = { ...defaults, ...given }
   const problem = combinationProblem(options, settings)
   if (problem) throw invalidOption(problem)
-  if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   return settings
 }
 

@@ -44,7 +44,7 @@ t.test('a component reads each gate that is said to affect it, and no other', as
   const sourceOf = (...folders: string[]) =>
     folders
       .flatMap((folder) => readdirSync(new URL(`src/${folder}`, root), { recursive: true }).map((file) => `src/${folder}/${file}`))
-      .filter((file) => file.endsWith('.ts') && !/\/(generated|types)\//.test(file))
+      .filter((file) => file.endsWith('.ts') && !/[\\/](generated|types)[\\/]/.test(file))
       .map((file) => readFileSync(new URL(file, root), 'utf8'))
       .join('\n')
   const sources = {

@@ -5,7 +5,7 @@ import t from 'tap'
 import { until } from '../support/cluster.js'
 import { startTroupe, troupe } from '../support/troupe.js'
 
-const dir = t.testdir()
+const dir = t.testdir({ 'steps.yaml': '- delete: pod/a' })
 const preload = resolve(import.meta.dirname, '../../../test/cluster/fixtures/windows.cjs')
 const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}`, TROUPE_STATE_DIR: dir }
 
@@ -28,4 +28,5 @@ t.test('what needs Unix is refused with an alternative', async (t) => {
   t.match(await troupe(['up', '--ephemeral', '--runtime=process'], env), { code: 5, stderr: /on Windows. Use the sim runtime/ })
   t.match(await troupe(['up', '--ephemeral', '--runtime=oci'], env), { code: 5, stderr: /troupe up --in docker/ })
   t.match(await troupe(['envtest'], env), { code: 2, stderr: /WSL 2/ })
+  t.match(await troupe(['hunt', '--workload', join(dir, 'steps.yaml'), '--', 'true'], env), { code: 2, stderr: /Windows lacks; use WSL/ })
 })

@@ -6,6 +6,7 @@ import t from 'tap'
 import { contentHash } from '../../src/cli/container/image.js'
 import { nativeBuildFor } from '../../src/cli/container/native-build.js'
 import { nativePackageFiles, packageFiles } from '../../src/cli/container/package-files.js'
+import { noLinks } from '../support/platform.js'
 
 /** Outside the checkout, whose own node_modules would be found. */
 function scratch(t): string {
@@ -65,7 +66,7 @@ const layouts = {
   },
 }
 
-t.test('every way of installing gives the same image, in which each package finds its own dependencies', async (t) => {
+t.test('every way of installing gives the same image, in which each package finds its own dependencies', { skip: noLinks() }, async (t) => {
   const root = scratch(t)
   const lists = Object.entries(layouts).map(([name, create]) => packageFiles(create(join(root, name))))
   t.equal(new Set(lists.map((files) => contentHash(files, ''))).size, 1)

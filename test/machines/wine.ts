@@ -1,11 +1,12 @@
 /** Runs Windows' Node under Wine, in a Debian 13 root with namespaces of its own. Node 24 crashes on Debian 12's Wine. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, cpSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { homedir, tmpdir } from 'node:os'
+import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { cached, debianMirror } from './cache.js'
 
 export const windowsNodes = ['20.20.2', '24.16.0']
 /** Makes Linux's npm install the packages for Windows. */
@@ -23,7 +24,6 @@ export interface Windows {
 }
 
 const exec = promisify(execFile)
-const cacheDir = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'troupe-test')
 const namespaces = ['--mount', '--net', '--pid', '--fork', '--kill-child']
 const environment = [
   ...['env', '-i', 'PATH=/usr/bin', 'LANG=C.UTF-8', 'NO_COLOR=1', 'TROUPE_REGISTRY_MIRRORS=*=off', 'npm_config_update_notifier=false'],
@@ -31,25 +31,8 @@ const environment = [
 ]
 const mountSystem = 'ip link set lo up; mount -t proc proc proc; mount -t sysfs -o ro sys sys; mount --rbind /dev dev'
 
-/** The folder appears only when it is complete. */
-async function cached(name: string, fill: (dir: string) => Promise<void>): Promise<string> {
-  const dir = join(cacheDir, name)
-  if (existsSync(dir)) return dir
-  mkdirSync(cacheDir, { recursive: true })
-  const partial = mkdtempSync(`${dir}-partial-`)
-  try {
-    await fill(partial)
-    renameSync(partial, dir)
-  } finally {
-    rmSync(partial, { recursive: true, force: true })
-  }
-  return dir
-}
-
 async function installWine(root: string): Promise<void> {
-  const [mirror] = (await exec('apt-get', ['indextargets', '--format', '$(REPO_URI)', 'Label: Debian'])).stdout.split('\n')
-  if (!mirror) throw new Error("This machine's apt sources name no Debian mirror. Run apt-get update.")
-  await exec('unshare', ['--mount', 'mmdebstrap', '--variant=essential', '--include=wine,wine64', 'trixie', root, mirror])
+  await exec('unshare', ['--mount', 'mmdebstrap', '--variant=essential', '--include=wine,wine64', 'trixie', root, debianMirror()])
   writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n')
   const script = `${mountSystem}; chroot . "$@" sh -ec 'wineboot --init; wineserver --wait'`
   await exec('unshare', [...namespaces, 'sh', '-ec', script, 'sh', ...environment], { cwd: root })

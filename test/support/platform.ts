@@ -12,7 +12,6 @@ export const noFileModes = onWindows('Windows has no file modes')
 export const noSignals = onWindows('Windows has no Unix signals')
 export const noSpecialFiles = onWindows('Windows has no FIFOs and Unix sockets')
 export const noShellScripts = onWindows('Windows cannot run shell scripts')
-export const noProcessGroups = onWindows('Windows has no process groups, which hunt needs')
 
 /** Windows refuses them outside Developer Mode. Wine reports success and creates nothing. */
 export function noLinks(): string | false {

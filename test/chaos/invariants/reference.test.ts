@@ -80,6 +80,6 @@ t.test('the README names every module', async (t) => {
   const listed = [...text.matchAll(/[\w/-]+\.ts/g)].map(([file]) => file.replace(/^(kubernetes|models)\//, '')).sort()
   const there = (readdirSync(folder, { recursive: true }) as string[])
     .filter((file) => file.endsWith('.ts'))
-    .map((file) => file.replace(/^.*\//, ''))
+    .map((file) => file.replace(/^.*[\\/]/, ''))
   t.same(listed, there.sort())
 })

@@ -1,10 +1,11 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { copyFileSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { keptEtcdPki, keptFrontProxy, keptPki } from '../../../src/cluster/pki/drivers/pki-folders.js'
 import { realTime } from '../../../src/kernel/thread/real-time.js'
+import { pathsIn } from '../../runner/catalog.js'
 import { noFileModes } from '../../support/platform.js'
 
 const request = { clusterName: 'test', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1', '::1'] }
@@ -17,7 +18,7 @@ async function prepare(t) {
   t.teardown(dataDir.release)
   const path = (name) => join(dataDir.path, name)
   const read = (name) => readFileSync(path(name), 'utf8')
-  const names = () => readdirSync(dataDir.path, { recursive: true }).filter((name) => /[.](crt|key)$/.test(name))
+  const names = () => pathsIn(dataDir.path).filter((name) => /[.](crt|key)$/.test(name))
   const files = () => Object.fromEntries(names().map((name) => [name, read(name)]))
   const warnings = []
   const warn = (message) => warnings.push(message)
