@@ -50,7 +50,11 @@ export function addHunt(program: Command, run: Run): void {
     .option('--accepted <file>', 'YAML list of findings that do not fail the hunt, each with an id and a reason')
     .option('--settle <duration>', 'Idle time after which the operator counts as finished (default: 500ms)', duration)
     .option('--recovery <duration>', 'Idle time allowed for repairing a wrong state (default: 5s)', duration)
-    .option('--repair-timeout <duration>', 'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery)', duration)
+    .option(
+      '--repair-timeout <duration>',
+      'Further time for a repair on a timer (default: 75s, within 2 to 30 times --recovery; up to 330s if a restart repairs the state)',
+      duration,
+    )
     .option('--timeout <duration>', 'Limit for starting, for one step and for settling (default: 60s)', duration)
     .option('--start-timeout <duration>', "Limit for the cluster's start", duration)
     .option('--reset-timeout <duration>', 'Limit for resetting the cluster, and for --reset (default: 60s)', duration)

@@ -9,7 +9,6 @@ import { isObstacle, type Job } from './job.js'
 import type { JobPool } from './job-pool.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
-import { repairTimeoutOf } from './repair-timer.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
 import type { Tested } from './tester.js'
@@ -115,7 +114,7 @@ export class Search {
         ...notes,
         ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
-        ...timerAdvice(findings, Math.max(repairTimeoutOf(settings), timer.slowTimeoutMs)),
+        ...timerAdvice(findings, timer.ruledOutMs),
         ...reasons,
       ],
       fingerprint,

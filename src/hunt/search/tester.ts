@@ -1,6 +1,7 @@
 /** Tests one plan against a baseline, and confirms what fails. */
 
 import { decide } from '../../base/obligations.js'
+import { formatDuration } from '../../chaos/plan/duration.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import type { Run } from '../run.js'
@@ -137,7 +138,10 @@ export class Tester {
     const doubt = first.doubt ?? second.doubt
     if (doubt) this.#notes.push(doubt)
     if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
-    if (this.#isRepeated(first, second)) return this.#outcomeOfRepeated(second)
+    if (this.#isRepeated(first, second)) {
+      const tested = this.#outcomeOfRepeated(second)
+      return tested.outcome === 'failed' && first.isRepairedByRestart ? this.#afterSlowWait(tested, repairTimeoutMs) : tested
+    }
     if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
     this.#distrust(first.start.change)
     return undefined
@@ -149,11 +153,22 @@ export class Tester {
     const usualMs = repairTimeoutOf(testbed.settings)
     if (!first.isRepairedByRestart) return this.#hasAwaitedRepair ? 0 : usualMs
     const slowMs = Math.min(baseline.timer.slowTimeoutMs, this.#context.budgetLeftMs())
-    if (slowMs < baseline.timer.slowTimeoutMs)
-      this.#notes.push(
-        `The budget cut short the wait for a slow timer at this point, which a restart repairs: ${titleOf(this.#plan).description}.`,
-      )
     return slowMs > usualMs ? slowMs : 0
+  }
+
+  /** A failure that a restart repairs is no finding if the budget ended the wait before a timer that the operator is known to have. */
+  #afterSlowWait(failure: Tested, furtherWaitMs: number): Tested {
+    const { timer } = this.#runner.baseline
+    const waitedMs = Math.floor(Math.max(furtherWaitMs, repairTimeoutOf(this.#runner.testbed.settings)))
+    if (waitedMs >= timer.slowTimeoutMs) return failure
+    const note = `The budget cut short the wait for a slow timer, to ${formatDuration(waitedMs)}, at this point, which a restart repairs: ${titleOf(this.#plan).description}.`
+    if (timer.mayOutlast(waitedMs)) {
+      this.#notes.push(`${note} The operator's timer can take longer, so the point is unconfirmed. Raise --budget.`)
+      return { outcome: 'unconfirmed', symptoms: failure.symptoms ?? [] }
+    }
+    this.#notes.push(note)
+    timer.observeCutWait(waitedMs)
+    return failure
   }
 
   #outcomeOfRepeated(run: Run): Tested {

@@ -62,7 +62,10 @@ function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: re
       (share) => `${isOutOfTime ? 'The time budget ran out' : 'The hunt stopped'} with ${share} untested. Continue with --resume.`,
     ),
     ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
-    ...none('unconfirmed', (share) => `A failure was not confirmed at ${share}. It may depend on a race. --resume tests them again.`),
+    ...none(
+      'unconfirmed',
+      (share) => `A failure was not confirmed at ${share}. It may depend on a race or a slow timer. --resume tests them again.`,
+    ),
   ]
 }
 
