@@ -121,3 +121,48 @@ t.test('netem arguments', async (t) => {
   t.equal(qdiscArguments(parsePlan(mesh('NetworkChaos', spec)).steps[0].fault).join(' '), 'netem delay 90000us 1000us 25% loss 2.5% 0%')
   t.equal(qdiscArguments({ duplicate: { duplicate: 40, correlation: 25 } }).join(' '), 'netem loss 0% 0% duplicate 40% 25%')
 })
+
+t.test('an empty field counts as not set, with a warning', async (t) => {
+  const stress = { stressors: { cpu: { workers: 1 } } }
+  for (const [kind, spec, path] of [
+    ['NetworkChaos', { action: 'partition' }, 'externalTargets'],
+    ['NetworkChaos', { action: 'partition' }, 'delay'],
+    ['NetworkChaos', { action: 'loss', loss: { loss: '5' } }, 'loss.correlation'],
+    ['PodChaos', failure, 'selector.podPhaseSelectors'],
+    ['PodChaos', failure, 'selector.annotationSelectors'],
+    ['PodChaos', failure, 'remoteCluster'],
+    ['StressChaos', stress, 'containerNames'],
+    ['StressChaos', stress, 'stressors.cpu.options'],
+    ['HTTPChaos', { ...http, abort: true }, 'tls'],
+  ])
+    for (const empty of [null, '', []]) {
+      const written = structuredClone({ ...web, ...spec })
+      const keys = path.split('.')
+      keys.slice(0, -1).reduce((parent, key) => parent[key], written)[keys.at(-1)] = empty
+      const [{ fault, warnings }] = parsePlan(mesh(kind, written)).steps
+      t.strictSame(fault, parsePlan(mesh(kind, { ...web, ...spec })).steps[0].fault, path)
+      t.match(warnings, [`spec.${path} is empty`])
+    }
+  const kept = { selector: { labelSelectors: { app: '' }, namespaces: ['a'] }, replace: { body: '' } }
+  t.hasStrict(parsePlan(mesh('HTTPChaos', { ...http, ...kept })).steps[0].fault, kept)
+  for (const selector of [null, { labelSelectors: { app: null } }])
+    t.throws(() => parsePlan(mesh('HTTPChaos', { ...http, abort: true, selector })), /has no value/)
+})
+
+t.test('PodChaos takes the fields of its other actions', async (t) => {
+  const stepOf = (spec) => parsePlan(mesh('PodChaos', { ...failure, ...spec })).steps[0]
+  t.strictSame(stepOf({ gracePeriod: 0 }), stepOf({}))
+  const both = { gracePeriod: 5, containerNames: ['a'] }
+  t.match(stepOf({ ...both, action: 'pod-kill' }), { fault: { gracePeriod: 5 }, warnings: ['containerNames has no effect'] })
+  t.match(stepOf({ ...both, action: 'container-kill' }), { fault: { containerNames: ['a'] }, warnings: ['gracePeriod has no effect'] })
+})
+
+t.test('a schedule may start with seconds', async (t) => {
+  const scheduleOf = (schedule) =>
+    parsePlan(mesh('Schedule', { schedule, type: 'PodChaos', podChaos: { ...web, action: 'pod-kill' } })).steps[0].schedule
+  const seconds = (cron) => [...roundStarts(scheduleOf(cron), 10_000, 170_000)].map((ms) => ms / 1000)
+  t.same(seconds('*/30 * * * * *'), [30, 60, 90, 120, 150])
+  t.same(seconds('TZ=Asia/Tokyo 45,10 */2 9 * * ?'), [45, 130, 165])
+  t.throws(() => scheduleOf('60 * * * * *'), /above maximum \(59\)/)
+  t.throws(() => scheduleOf('* * * * * * *'), /expected 5 to 6 fields/)
+})

@@ -337,3 +337,27 @@ t.test('the fault reference matches the code', async (t) => {
   if (process.env['UPDATE']) writeFileSync(page, referencePage())
   t.equal(readFileSync(page, 'utf8'), referencePage(), 'rewrite it with UPDATE=1')
 })
+
+t.test('a field without a value takes its default, unless that would widen the fault or weaken a check', async (t) => {
+  const fault = { type: 'pause', actors: 'scheduler' }
+  const probe = { name: 'a', check: { type: 'object', path: '/a' } }
+  const parse = (step = {}, more = {}) => parsePlan({ name: 'p', duration: '5s', steps: [{ fault, ...step }], probes: [probe], ...more })
+  const empty = (...names) => Object.fromEntries(names.map((name) => [name, null]))
+  const probes = [{ ...probe, ...empty('every', 'timeout', 'phases') }]
+  t.strictSame(parse(empty('name', 'at', 'every', 'optional'), { ...empty('settle', 'settleMs', 'stableFor', 'clients'), probes }), parse())
+  for (const [path, step, more] of [
+    ...['for', 'times', 'when', 'schedule', 'fault'].map((name) => [name, empty(name)]),
+    ['fault.pick', { fault: { ...fault, pick: null } }],
+    ['requests.resource', { fault: { type: 'api-error', code: 500, requests: empty('resource') } }],
+    ['selector.labelSelectors', { fault: { type: 'pod-kill', selector: empty('labelSelectors') } }],
+    ['fault.mode', { fault: { type: 'node-stop', nodes: '*', mode: null } }],
+    ['fault.target', { fault: { type: 'pod-partition', selector: {}, target: null } }],
+    ['loss.loss', { fault: { type: 'pod-traffic', selector: {}, loss: empty('loss') } }],
+    ['when.count', { when: { requests: {}, count: null } }],
+    ['when.actors', { when: { requests: {}, actors: null } }],
+    ['check.condition', {}, { probes: [{ ...probe, check: { ...probe.check, condition: null } }] }],
+    ['clients[0].pod', {}, { clients: [{ name: 'a', model: 'register', command: 'a', pod: null }] }],
+  ])
+    t.throws(() => parse(step, more), { code: 'InvalidPlan', message: `${path} has no value` })
+  t.throws(() => parse({ att: '1s' }), /att is an unknown field; valid fields: at, /)
+})

@@ -1,6 +1,6 @@
 /**
  * CronJob schedules in the standard syntax of robfig/cron v3, which upstream uses: five fields, a descriptor such as @daily, or @every with
- * a duration. The input must already have passed api/validation/batch/cron-schedule.ts.
+ * a duration. Chaos plans may put a field of seconds first. The input must already have passed api/validation/batch/cron-schedule.ts.
  */
 
 import { getOwn } from '../../base/records.js'
@@ -39,7 +39,8 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   const zoned = /^(?:CRON_)?TZ=(\S*)\s+(.*)$/.exec(text)
   const [zone, expression] = zoned ? [zoned[1] || 'UTC', (zoned[2] ?? '').trim()] : [timeZone, text.trim()]
   if (expression.startsWith('@every ')) return every(parseDuration(expression.slice('@every '.length)) ?? 0)
-  const [minute, hour, day, month, weekday] = (getOwn(descriptors, expression) ?? expression).split(/\s+/)
+  const parts = (getOwn(descriptors, expression) ?? expression).split(/\s+/)
+  const [second, minute, hour, day, month, weekday] = parts.length === 6 ? parts : ['0', ...parts]
   const fields = {
     minute: fieldOf(minute, 0, 59),
     hour: fieldOf(hour, 0, 23),
@@ -48,7 +49,15 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
     weekday: fieldOf(weekday, 0, 6, days),
   }
   const local = localTime(zone)
-  return { next: (ms) => search(fields, local, ms) }
+  const offsets = [...fieldOf(second, 0, 59).values].map((value) => value * secondMs).sort((a, b) => a - b)
+  return { next: (ms) => nextActivation(fields, offsets, local, ms) }
+}
+
+/** `offsets` are the times within a matching minute, in order. */
+function nextActivation(fields: Fields, offsets: readonly number[], local: (ms: number) => Local, after: number): number | undefined {
+  // The current minute counts until its last offset has passed.
+  const minute = search(fields, local, after - (offsets.at(-1) ?? 0))
+  return minute === undefined ? undefined : offsets.map((offset) => minute + offset).find((ms) => ms > after)
 }
 
 /** Rounds the interval down to whole seconds, with a minimum of one. */

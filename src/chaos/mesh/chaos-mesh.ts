@@ -6,13 +6,16 @@
 import type { Step } from '../plan/plan.js'
 import { PlanReader, refusePlan, show } from '../plan/plan-reader.js'
 import { intervalOf, parseCron, roundStarts, type StepSchedule } from '../plan/schedule.js'
-import { experimentSteps, repeated, type Slot, type Timed } from './experiment.js'
+import { withoutEmptyFields } from './empty-fields.js'
+import { experimentSteps, repeated, type Slot, type Timed, withWarnings } from './experiment.js'
 
 const apiVersion = 'chaos-mesh.org/v1alpha1'
 const defaultMs = 30_000
 const dayMs = 86_400_000
 /** Templates can be reused, so a small Workflow can expand exponentially. */
 const workflowNodesMax = 1_000
+/** Every step of the resource carries them. */
+const emptyFieldWarningsMax = 50
 
 /** The supported kinds, with the field that holds each one's spec in a Schedule or a template. */
 const specFields = new Map(
@@ -48,7 +51,10 @@ export function planOfChaosMesh(documents: readonly unknown[], { openEndMs = def
     specFieldOf(kind, 'kind')
     const namespace = metadata.text('namespace', 'default')
     const slot = { ...options, expanded: { nodes: 0 }, name, namespace, atMs: 0, endMs: Number.POSITIVE_INFINITY, openEndMs }
-    return { name, ...stepsOf(kind, reader.object('spec'), slot) }
+    const warnings: string[] = []
+    const given = reader.object('spec')
+    const spec = new PlanReader(withoutEmptyFields(given.fields(), given.path, warnings), given.path)
+    return { name, ...withWarnings(stepsOf(kind, spec, slot), warnings.slice(0, emptyFieldWarningsMax)) }
   })
   return {
     name: all.map(({ name }) => name).join('+'),

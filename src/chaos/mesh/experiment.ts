@@ -7,7 +7,7 @@ import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { intervalOf, type StepSchedule } from '../plan/schedule.js'
 import { type PodNames, parsePodNames } from '../pods/selector.js'
 import { actorFaultsOf, actorLabels } from './actor-faults.js'
-import { podFaultOf } from './pod-faults.js'
+import { podFaultOf, unusedFields } from './pod-faults.js'
 
 /** Where in the plan a resource or template runs. */
 export interface Slot {
@@ -39,8 +39,9 @@ const httpChaosFields: readonly string[] = [...Object.keys(faultCatalog['pod-htt
 export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
   if (spec.has('remoteCluster')) refusePlan(spec.at('remoteCluster'), 'is not supported: Troupe injects faults only into its own cluster')
   const copy = () => new PlanReader(spec.fields(), spec.path)
-  const onPods = () => timed([{ fault: podFaultOf(kind, copy(), slot.namespace) }], spec, slot)
+  const onPods = () => podSteps(kind, copy(), slot)
   const onActors = () => actorSteps(kind, copy(), slot)
+  spec.refuseEmpty('selector')
   // Without a selector, HTTPChaos means the API server.
   if (kind === 'HTTPChaos' && !spec.has('selector')) {
     const unknown = spec.names().find((name) => !httpChaosFields.includes(name))
@@ -88,9 +89,25 @@ function actorSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
     fault: parseFault(fault, spec.path),
     ...(sample ? { sample } : {}),
   }))
-  const { steps, lengthMs } = timed(parts, spec, slot)
+  const result = timed(parts, spec, slot)
   const warnings = spec.unread().map((path) => `${path} has no effect on actors`)
-  return { steps: steps.map((step) => (warnings.length > 0 ? { ...step, warnings } : step)), lengthMs }
+  return withWarnings(result, warnings)
+}
+
+function podSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
+  const result = timed([{ fault: podFaultOf(kind, spec, slot.namespace) }], spec, slot)
+  const unused = unusedFields(kind, spec).filter((name) => spec.take(name) !== 0)
+  const warnings = unused.map((name) => `${spec.at(name)} has no effect on action ${spec.take('action')}`)
+  return withWarnings(result, warnings)
+}
+
+export function withWarnings({ steps, lengthMs }: Timed, warnings: readonly string[]): Timed {
+  const warn = (step: Step): Step => ({
+    ...step,
+    warnings: [...(step.warnings ?? []), ...warnings],
+    ...(step.ifPods?.step && { ifPods: { ...step.ifPods, step: warn(step.ifPods.step) } }),
+  })
+  return { steps: warnings.length > 0 ? steps.map(warn) : steps, lengthMs }
 }
 
 function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, slot: Slot): Timed {

@@ -1,4 +1,4 @@
-/** A Chaos Mesh experiment as a pod fault. Every field is either used or refused. */
+/** A Chaos Mesh experiment as a pod fault. Every field is used, refused or listed by unusedFields(). */
 import type { Fault } from '../catalog.js'
 import { netemFields } from '../faults/pods.js'
 import { parseFault } from '../plan/parse-fault.js'
@@ -7,7 +7,14 @@ import { parseSample } from '../pods/selector.js'
 
 export function podFaultOf(kind: string, spec: PlanReader, namespace: string): Fault {
   const { duration: _, ...fields } = inNamespace(spec, namespace)
+  for (const name of unusedFields(kind, spec)) delete fields[name]
   return parseFault(translate(kind, spec, fields, namespace), spec.path)
+}
+
+/** Chaos Mesh allows these on every action of PodChaos, but uses each for only one. */
+export function unusedFields(kind: string, spec: PlanReader): string[] {
+  const actions = kind === 'PodChaos' ? { gracePeriod: 'pod-kill', containerNames: 'container-kill' } : {}
+  return Object.entries(actions).flatMap(([name, action]) => (spec.has(name) && spec.take('action') !== action ? [name] : []))
 }
 
 function translate(kind: string, spec: PlanReader, fields: Record<string, unknown>, namespace: string): object {
@@ -28,17 +35,13 @@ function translate(kind: string, spec: PlanReader, fields: Record<string, unknow
       unsupported('tls', 'only plain HTTP/1 can be intercepted')
       return { ...fields, type: 'pod-http' }
     case 'IOChaos':
-      return ioFault(spec, withoutEmpty(withoutAction))
+      return ioFault(spec, withoutAction)
     case 'TimeChaos':
-      return { ...withoutEmpty(fields), type: 'pod-clock-skew' }
+      return { ...fields, type: 'pod-clock-skew' }
     default:
       return refusePlan('kind', `is ${show(kind)}, which is not supported for pods`)
   }
 }
-
-/** Chaos Mesh reads an empty string or list as an absent field. */
-const withoutEmpty = (fields: Record<string, unknown>): Record<string, unknown> =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => !['""', '[]'].includes(show(value))))
 
 function ioFault(spec: PlanReader, fields: Record<string, unknown>): object {
   const action = spec.choice('action', ['latency', 'fault', 'attrOverride', 'mistake'])
@@ -63,6 +66,6 @@ function networkFault(spec: PlanReader, { device, targetDevice, ...fields }: Rec
 /** A selector without namespaces selects in the resource's own. */
 function inNamespace(target: PlanReader, namespace: string): Record<string, unknown> {
   const selector = target.object('selector').fields()
-  const isOpen = show(selector['namespaces'] ?? []) === '[]'
-  return { ...target.fields(), ...parseSample(target, 'one'), selector: isOpen ? { ...selector, namespaces: [namespace] } : selector }
+  const namespaces = selector['namespaces'] ?? [namespace]
+  return { ...target.fields(), ...parseSample(target, 'one'), selector: { ...selector, namespaces } }
 }

@@ -87,13 +87,13 @@ function checkTimes(step: Step, { durationMs }: Plan, path: string): void {
 /** Reads a duration under its short name, such as `for`, or under its printed name, such as `forMs`. */
 function durationOf(reader: PlanReader, name: string, fallback?: number): number | undefined {
   const printed = `${name}Ms`
-  reader.take(reader.has(printed) ? name : printed)
-  if (!reader.has(name) && !reader.has(printed)) return fallback
+  if ([reader.take(name), reader.take(printed)].every((value) => value === undefined)) return fallback
   return reader.duration(reader.has(printed) ? printed : name, notOverADay)
 }
 
 function parseStep(value: unknown, i: number): Step {
   const reader = new PlanReader(value, `steps[${i}]`)
+  reader.refuseEmpty('fault', 'for', 'forMs', 'times', 'when', 'schedule', 'sample')
   const fault = parseFault(reader.take('fault'), reader.at('fault'))
   const [forMs, everyMs] = [durationOf(reader, 'for'), durationOf(reader, 'every')]
   if (everyMs === 0) refusePlan(reader.at('every'), 'must be greater than 0')
@@ -118,6 +118,7 @@ function parseStep(value: unknown, i: number): Step {
 }
 
 function parseSamples(reader: PlanReader, fault: Fault): NonNullable<Step['sample']> {
+  reader.refuseEmpty(...reader.names())
   const sampled = actorGlobs(fault).filter(({ parameter }) => reader.has(parameter))
   const samples = Object.fromEntries(sampled.map(({ parameter }) => [parameter, parseSample(reader.object(parameter))]))
   reader.end()
@@ -142,6 +143,7 @@ function parseTrigger(reader: PlanReader): Trigger {
       ? 'actor'
       : refusePlan(reader.path, 'must set "requests" or "actors"')
   reader.take('type')
+  reader.refuseEmpty('count')
   const count = reader.integer('count', { min: 1, max: 1_000_000 }, 1)
   let trigger: Trigger
   if (type === 'requests')
@@ -210,6 +212,7 @@ function parseUrlCheck(reader: PlanReader): Check {
 }
 
 function parseObjectCheck(reader: PlanReader): Check {
+  reader.refuseEmpty('field', 'condition')
   const path = reader.text('path')
   if (!path.startsWith('/')) refusePlan(reader.at('path'), `is ${show(path)}, but must begin with /`)
   const field = reader.has('field') ? reader.text('field') : reader.take('field')

@@ -52,8 +52,21 @@ export class PlanReader {
     return this.#fields[name] ?? undefined
   }
 
+  /** A field without a value counts as absent, and as read. */
   has(name: string): boolean {
-    return this.#fields[name] !== undefined && this.#fields[name] !== null
+    const isSet = this.#fields[name] !== undefined && this.#fields[name] !== null
+    if (!isSet && Object.hasOwn(this.#fields, name)) this.#asked.add(name)
+    return isSet
+  }
+
+  /** Refuses these fields if they are written without a value. It is for fields whose absence widens a fault or weakens a check. */
+  refuseEmpty(...names: readonly string[]): void {
+    for (const name of names) if (this.#fields[name] === null) refusePlan(this.at(name), 'has no value; give it one, or remove it')
+  }
+
+  /** Returns the raw value of a field that must have one. */
+  required(name: string): unknown {
+    return this.take(name) ?? this.#missing(name)
   }
 
   #missing(name: string): never {
@@ -135,8 +148,7 @@ export class PlanReader {
   }
 
   object(name: string): PlanReader {
-    const value = this.take(name)
-    if (value === undefined) this.#missing(name)
+    const value = this.required(name)
     const child = this.#children.get(name) ?? new PlanReader(value, this.at(name))
     this.#children.set(name, child)
     return child
@@ -170,9 +182,11 @@ export class PlanReader {
 
   /** Rejects any field that has not been read. */
   end(): void {
-    const known = [...this.#asked]
-    for (const name of Object.keys(this.#fields))
-      if (!this.#asked.has(name)) refusePlan(this.at(name), `is an unknown field; valid fields: ${known.sort().join(', ')}`)
+    const name = this.names().find((one) => !this.#asked.has(one))
+    if (name === undefined) return
+    // A field that belongs to another variant of the object is not read either.
+    const problem = this.#fields[name] === null ? 'has no value, and does not apply here' : 'is an unknown field'
+    refusePlan(this.at(name), `${problem}; valid fields: ${[...this.#asked].sort().join(', ')}`)
   }
 }
 

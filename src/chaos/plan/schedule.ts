@@ -5,7 +5,7 @@ import { parseDuration } from './duration.js'
 import { type PlanReader, refusePlan, show } from './plan-reader.js'
 
 export interface StepSchedule {
-  /** Five fields in UTC, a name such as @hourly, or @every and a duration. */
+  /** Five fields in UTC, or six with the seconds first, a name such as @hourly, or @every and a duration. */
   readonly cron: string
   /** The schedule and its faults end at this time of the plan. */
   readonly untilMs?: number
@@ -19,11 +19,12 @@ export interface StepSchedule {
 
 export function parseCron(reader: PlanReader, name: string): string {
   const text = reader.text(name)
-  const error = scheduleError(text)
+  const error = scheduleError(text, { allowsSeconds: true })
   return error === undefined ? text : refusePlan(reader.at(name), `is ${show(text)}, which is not a valid schedule: ${error}`)
 }
 
 export function parseStepSchedule(reader: PlanReader): StepSchedule {
+  reader.refuseEmpty('untilMs')
   const time = (name: string) => reader.duration(name, { min: 0 })
   return {
     cron: parseCron(reader, 'cron'),

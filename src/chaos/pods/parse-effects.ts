@@ -7,7 +7,7 @@ const token = /^[\w!#$%&'*+.^`|~-]+$/
 const positive = { min: 1, max: 2 ** 32 - 1 }
 
 function matching(reader: PlanReader, name: string, pattern: RegExp, expected: string): string {
-  const value = reader.take(name)
+  const value = reader.required(name)
   return typeof value === 'string' && pattern.test(value)
     ? value
     : refusePlan(reader.at(name), `is ${show(value)}, but must be ${expected}`)
@@ -15,7 +15,7 @@ function matching(reader: PlanReader, name: string, pattern: RegExp, expected: s
 
 /** Chaos Mesh writes percentages as strings. */
 export function percent(reader: PlanReader, name: string): number {
-  const value = Number(reader.take(name))
+  const value = Number(reader.required(name))
   return value >= 0 && value <= 100 ? value : refusePlan(reader.at(name), `is ${show(reader.take(name))}, but must be a percentage`)
 }
 
@@ -62,6 +62,7 @@ export function parsePatterns(reader: PlanReader, name: string): readonly string
 
 export function parseStressors(reader: PlanReader): Stressors {
   const workers = (own: PlanReader): number => {
+    own.refuseEmpty('load', 'size')
     if (own.has('options')) refusePlan(own.at('options'), 'is not supported: Troupe does not run stress-ng')
     return own.integer('workers', { min: 1, max: 64 }, 1)
   }

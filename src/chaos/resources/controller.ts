@@ -221,7 +221,8 @@ class Controller {
     // `troupe chaos heal` may have stopped the object during the pod lookup.
     if (this.#parts.healed.has(healedId(object))) return queue.add(key)
     const { plan, writes } = parsed
-    for (const warning of plan.steps.flatMap(({ warnings = [] }) => warnings)) events.event(object, 'Warning', 'UnusedField', warning)
+    for (const warning of new Set(plan.steps.flatMap(({ warnings = [] }) => warnings)))
+      events.event(object, 'Warning', 'UnusedField', warning)
     const run: Run = {
       uid: object.metadata.uid ?? '',
       generation: object.metadata.generation ?? 0,

@@ -32,7 +32,7 @@ const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
 const namespacedFields = {
   plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'steps', 'probes', 'clients'],
   // Not `when`: a trigger observes actors, or holds other users' requests.
-  step: ['name', 'fault', 'atMs', 'forMs', 'everyMs', 'times', 'schedule'],
+  step: ['name', 'fault', 'atMs', 'forMs', 'everyMs', 'times', 'schedule', 'warnings'],
   fault: ['type', 'selector', 'mode', 'value'],
   probe: ['name', 'phases', 'everyMs', 'timeoutMs', 'tolerance', 'abort', 'strict', 'successThreshold', 'check'],
   check: ['type', 'service', 'port', 'from', 'path', 'status', 'pod', 'command', 'exitCode', 'exists', 'field', 'equals', 'condition'],

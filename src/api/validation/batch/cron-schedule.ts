@@ -17,10 +17,11 @@ const bounds: readonly Bounds[] = [
   { min: 1, max: 12, names: months },
   { min: 0, max: 6, names: days },
 ]
+const seconds: Bounds = { min: 0, max: 59, names: [] }
 const descriptors = new Set(['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly'])
 
-/** Returns the error message, or undefined if the schedule is valid. */
-export function scheduleError(schedule: string): string | undefined {
+/** Returns the error message, or undefined if the schedule is valid. Chaos Mesh allows a first field of seconds. */
+export function scheduleError(schedule: string, { allowsSeconds = false } = {}): string | undefined {
   let text = schedule
   const zone = /^(?:CRON_)?TZ=(\S*)(?:\s|$)/.exec(schedule)
   if (zone) {
@@ -29,10 +30,12 @@ export function scheduleError(schedule: string): string | undefined {
   }
   if (text.startsWith('@')) return descriptorError(text)
   const fields = text.split(/\s+/).filter((part) => part !== '')
-  if (fields.length !== bounds.length) return `expected exactly ${bounds.length} fields, found ${fields.length}: [${fields.join(' ')}]`
+  const expected = allowsSeconds && fields.length > bounds.length ? [seconds, ...bounds] : bounds
+  if (fields.length !== expected.length)
+    return `expected ${allowsSeconds ? '5 to 6' : 'exactly 5'} fields, found ${fields.length}: [${fields.join(' ')}]`
   for (const [i, field] of fields.entries())
     for (const range of field.split(',').filter((part) => part !== '')) {
-      const error = rangeError(range, bounds[i] ?? { min: 0, max: 0, names: [] })
+      const error = rangeError(range, expected[i] ?? { min: 0, max: 0, names: [] })
       if (error !== undefined) return error
     }
   return undefined
