@@ -9,6 +9,7 @@ import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
 import { joinBytes } from '../base/bytes.js'
 import { type Clock, sleep } from '../base/clock.js'
+import { retryAfterMs } from '../base/retry-after.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
@@ -270,7 +271,7 @@ function createRequester({ transport, clock, userAgent }: ClientConfig): Request
     const cause = (options as { [causeOption]?: Cause })[causeOption]
     for (let retries = 0; ; retries++) {
       const response = await transport.request(cause ? { ...sent, cause } : sent, callOptions(options))
-      const wait = retryAfterMs(response)
+      const wait = response.status === 429 || response.status >= 500 ? retryAfterMs(response.headers, clock.now()) : undefined
       if (wait === undefined || retries === retriesMax) return response
       await sleep(clock, wait, options.signal)
     }
@@ -330,13 +331,6 @@ function deleteBody({ gracePeriodSeconds, propagationPolicy, preconditions, dryR
     ...(preconditions ? { preconditions } : {}),
     ...(dryRun ? { dryRun: ['All'] } : {}),
   }
-}
-
-/** Returns the delay that the response asks for before a retry, or undefined if the response is final. */
-function retryAfterMs({ status, headers }: ApiResponse): number | undefined {
-  if (status !== 429 && status < 500) return undefined
-  const seconds = Number(headers['retry-after'])
-  return headers['retry-after'] !== undefined && Number.isInteger(seconds) && seconds >= 0 ? seconds * 1000 : undefined
 }
 
 function decodeResponse({ status, headers, body }: ApiResponse): unknown {

@@ -1,7 +1,7 @@
 /** The list of a store's images and their names, as data. */
 import { CodedError } from '../base/errors.js'
 import { type ImageContent, sizeOf } from './manifest.js'
-import { formatReference, parseReference } from './reference.js'
+import { formatReference, parseReference, podmanName } from './reference.js'
 import type { Image } from './types.js'
 
 export interface ImageName {
@@ -30,13 +30,13 @@ export function toImage(record: ImageRecord): Image {
   }
 }
 
-/** Finds an image by name, or by at least 12 digits of its id; `name` is absent in the second case. */
+/** Finds an image by name, by Podman's name if it was imported, or by at least 12 digits of its id, in which case `name` is absent. */
 export function findImage(catalog: Catalog, reference: string): { record: ImageRecord; name?: ImageName } | undefined {
   const wanted = formatReference(parseReference(reference))
-  for (const record of catalog) {
-    const name = record.names.find((one) => one.name === wanted)
-    if (name !== undefined) return { record, name }
-  }
+  const names = catalog.flatMap((record) => record.names.map((name) => ({ record, name })))
+  const local = podmanName(reference)
+  const named = names.find(({ name }) => name.name === wanted) ?? names.find(({ name }) => name.imported && name.name === local)
+  if (named) return named
   const digits = /^(?:sha\d+:)?([a-f0-9]{12,})$/.exec(reference)?.[1]
   const [record, another] = digits === undefined ? [] : catalog.filter(({ id }) => id.includes(`:${digits}`))
   if (another !== undefined) throw new CodedError('InvalidImageName', `more than one image id starts with ${digits}`)

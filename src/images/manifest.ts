@@ -64,16 +64,20 @@ export function parseDescriptor(value: unknown): Descriptor {
   return { digest, size }
 }
 
-/** Follows indexes down to the manifest for the best of `platform`, a comma-separated list. `read` returns verified content. */
+/**
+ * Follows indexes down to the manifest for the best of `platform`, a comma-separated list. `read` returns verified content. `available`
+ * narrows the entries of an index.
+ */
 export async function resolveManifest(
   root: JsonObject,
   platform: string,
   read: (descriptor: Descriptor) => Promise<Uint8Array>,
+  available = async (entries: readonly unknown[]): Promise<readonly unknown[]> => entries,
 ): Promise<Manifest> {
   let document = root
   for (let depth = 0; document['manifests'] !== undefined; depth++) {
     if (depth === limits.indexDepth) throw invalidImage(`indexes are nested more than ${limits.indexDepth} deep`)
-    document = parseDocument(await read(selectPlatform(asArray(document['manifests']), platform)), 'the manifest')
+    document = parseDocument(await read(selectPlatform(await available(asArray(document['manifests'])), platform)), 'the manifest')
   }
   if (document['schemaVersion'] !== 2) throw invalidImage('the manifest is neither an OCI nor a Docker schema 2 manifest')
   const configType = asString(asObject(document['config'])['mediaType'])

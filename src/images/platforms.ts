@@ -64,7 +64,9 @@ export function bestMatch<T extends { readonly platform: Platform | undefined }>
 export function wrongPlatform(offered: readonly string[], list: string): CodedError {
   const accepted = [...new Set(acceptedPlatforms(list).map(({ name }) => name))].join(' or ')
   const linux = offered.find((name) => name.startsWith('linux/'))
-  const hint = linux ? `. If it has an emulator (binfmt_misc or Rosetta), set TROUPE_IMAGE_PLATFORM=${linux}` : ''
+  // The new platform goes last, so that other images stay native.
+  const setting = [...new Set([...list.split(','), linux])].join(',')
+  const hint = linux ? `. If it has an emulator (binfmt_misc or Rosetta), set TROUPE_IMAGE_PLATFORM=${setting}` : ''
   return new CodedError(
     'UnsupportedPlatform',
     `the image is built for ${offered.join(', ') || 'no platform'}, but this machine needs ${accepted}${hint}`,

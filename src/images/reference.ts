@@ -20,6 +20,8 @@ export const isDigest = (text: unknown): text is string =>
 /** Docker Hub has three host names. */
 export const canonicalRegistry = (host: string): string => host.toLowerCase().replace(/^(?:index|registry-1)[.](?=docker[.]io$)/, '')
 
+const namesRegistry = (text: string): boolean => /^(?:[^/.:A-Z]*[.:A-Z][^/]*|localhost)\//.test(text)
+
 /** Throws 'InvalidImageName'. */
 export function parseReference(text: string): Reference {
   const invalid = (reason: string) => new CodedError('InvalidImageName', `invalid image name ${JSON.stringify(text)}: ${reason}`)
@@ -30,7 +32,7 @@ export function parseReference(text: string): Reference {
   if (!/^\w[\w.-]{0,127}$/.test(tag)) throw invalid('a tag is 1 to 128 letters, digits, underscores, periods and dashes')
   if (name.length > nameLengthMax) throw invalid(`the name is longer than ${nameLengthMax} characters`)
   const [first = '', ...rest] = name.split('/')
-  const hasHost = rest.length > 0 && (/[.:A-Z]/.test(first) || first === 'localhost')
+  const hasHost = namesRegistry(name)
   if (hasHost && !hostPattern.test(first)) throw invalid('the registry must be a host name with an optional port')
   const registry = hasHost ? canonicalRegistry(first) : 'docker.io'
   const path = hasHost ? rest : [first, ...rest]
@@ -43,4 +45,10 @@ export function parseReference(text: string): Reference {
 /** `registry/repository@digest` when there is a digest, else `registry/repository:tag`. */
 export function formatReference({ registry, repository, tag, digest }: Reference): string {
   return `${registry}/${repository}${digest === undefined ? `:${tag}` : `@${digest}`}`
+}
+
+/** The full name that Podman and Buildah give a build tagged `text`, such as `localhost/app:latest`. Undefined if it names a registry. */
+export function podmanName(text: string): string | undefined {
+  const repository = text.replace(/[:@].*/, '')
+  return namesRegistry(text) ? undefined : formatReference({ ...parseReference(text), registry: 'localhost', repository })
 }

@@ -232,7 +232,7 @@ t.test('a client throws a Status as an ApiError, and honours Retry-After', async
     ...world.api.transport,
     request: async () => ({
       status: asked++ < 2 ? 429 : 200,
-      headers: { 'retry-after': '1' },
+      headers: { 'retry-after': asked === 1 ? '1' : new Date(6000).toUTCString(), date: new Date(5000).toUTCString() },
       body: new TextEncoder().encode('{"kind":"Status","code":429}'),
     }),
   })

@@ -58,7 +58,7 @@ t.test("a confined Docker client starts a cluster, despite a foreign default pla
   // Podman's service has no BuildKit.
   const docker = { ...env, DOCKER_BUILDKIT: '0', DOCKER_DEFAULT_PLATFORM: 'linux/s390x' }
   const { code, stderr } = await troupe(['up', '--in', 'docker', ...small, '--nodes=0', '--', 'sh', '-c', 'exit 42'], docker)
-  t.equal(code, 42, stderr)
+  t.equal(code, 42, 'the command ran', { stderr })
   t.match(stderr, /Warning: cannot download @koromix\/koffi-linux-.*E503/)
 })
 
@@ -66,7 +66,7 @@ t.test("Podman's remote client starts a cluster, in which I/O, clock and delay f
   isRegistryUp = true
   const up = startTroupe(['up', '--in', 'podman', ...small, '--nodes=1', '--kubeconfig', file('kubeconfig')], env)
   await until('the banner', () => up.stdout().includes('API server') || up.child.exitCode !== null, 400_000)
-  if (!t.equal(up.child.exitCode, null, up.stderr())) return
+  if (!t.equal(up.child.exitCode, null, 'it started', { stderr: up.stderr() })) return
   t.notMatch(up.stderr(), /cannot download/)
   t.match(await troupe(['image', 'import', await imageArchive('busybox')], env), { code: 0 })
   const kubectl = shellFor(file('kubeconfig'))
@@ -85,7 +85,7 @@ t.test("Podman's remote client starts a cluster, in which I/O, clock and delay f
   const run = startTroupe(['chaos', 'run', file('plan.json')], env)
   for (const [{ type }, hasActed] of faults) {
     await until(type, () => run.child.exitCode !== null || hasActed())
-    t.equal(run.child.exitCode, null, `${type} acts ${run.stderr()}`)
+    t.equal(run.child.exitCode, null, `${type} acts`, { stderr: run.stderr() })
   }
   await kubectl.ok('delete pod app peer --force --grace-period 0')
   up.child.kill('SIGKILL')

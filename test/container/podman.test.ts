@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { until } from '../support/cluster.js'
+import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { imageArchive } from '../support/images.js'
 import { shellFor } from '../support/kubectl.js'
 import { enterPodman, importBaseImage, podman } from '../support/podman.js'
@@ -87,6 +88,9 @@ t.test('a detached cluster serves kubectl, published ports and the other command
   await ok('store', 'snapshot', 'status', file('snapshot'))
 
   t.match(await ok('image', 'import', await imageArchive('busybox')), /busybox:latest/)
+  writeFileSync(file('foreign.tar'), await ociArchiveOf(await buildImage([], { architecture: 's390x' }), ['foreign:1']))
+  for (const [platform, code] of Object.entries({ '': 8, s390x: 2, 'linux/s390x': 0 }))
+    t.match(await troupe(['image', 'import', file('foreign.tar')], { ...env, TROUPE_IMAGE_PLATFORM: platform }), { code })
   t.match(await ok('image', 'ls'), /nginx.*registry/)
   t.match(await troupe(['image', 'import', file('missing.tar')], env), { code: 8, stderr: /missing\.tar/ })
   t.equal((await troupe(['image', 'import', process.execPath], env)).code, 8, 'a large file that is no archive')

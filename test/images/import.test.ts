@@ -185,3 +185,13 @@ t.test('archives written by skopeo', { skip: missingForImages([]) || missingProg
     t.ok(readFileSync(join((await store.acquire('box:1')).rootfs, 'bin/sh')).equals(readFileSync('/bin/busybox')), compression ?? format)
   }
 })
+
+t.test('a name without a registry finds the image that Podman saved under localhost/', async (t) => {
+  const { store } = temporaryStore(t)
+  const { id } = await importImage(store, await buildImage([]), 'localhost/app:latest', 'localhost/team/app:1')
+  for (const name of ['app', 'app:latest', 'team/app:1'])
+    for (const policy of ['Always', 'Never']) t.has(await store.pull(name, { policy }), { id }, `${name}, ${policy}`)
+  for (const name of ['app:1', 'docker.io/app', 'library/app', 'localhost:5000/app']) t.equal(await store.get(name), undefined, name)
+  const exact = await importImage(store, await buildImage([[{ name: 'a' }]]), 'app:latest')
+  t.has(await store.get('app'), { id: exact.id })
+})

@@ -119,6 +119,23 @@ t.test('an open registry', { skip: missingRegistry }, async (t) => {
     t.ok(readFileSync(join((await store.acquire(id)).rootfs, 'data')).equals(content))
   })
 
+  await t.test('a Retry-After that is too long to wait for ends the pull, in each of its forms', async (t) => {
+    const { store } = temporaryStore(t)
+    const date = 'Sun, 06 Nov 1994 08:00:00 GMT'
+    const refuseOnce = async (value: string) => {
+      let requests = 0
+      const host = await front(
+        t,
+        (request, response) =>
+          request.url.includes('/manifests/') && requests++ === 0 && response.writeHead(429, { date, 'retry-after': value }).end(),
+      )
+      return store.pull(`${host}/team/app`)
+    }
+    for (const value of ['600', 'Sun, 06 Nov 1994 08:10:00 GMT', 'Sunday, 06-Nov-94 08:10:00 GMT', 'Sun Nov  6 08:10:00 1994'])
+      await t.rejects(refuseOnce(value), { message: /429.*retry after 600 s/ }, value)
+    for (const value of ['Sun, 06 Nov 1994 07:00:00 GMT', 'in 2099']) t.has(await refuseOnce(value), { id }, value)
+  })
+
   await t.test('bad responses are refused with their cause, and leave nothing behind', async (t) => {
     const { store } = temporaryStore(t)
     for (const [path, body, code, message] of [

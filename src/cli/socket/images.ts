@@ -23,7 +23,8 @@ interface Call {
 /** If the client disconnects, the operation is aborted. */
 function route(work: (store: ImageStore, call: Call) => Promise<unknown>): Routes[string] {
   return async ({ query, request, response }) => {
-    const store = openImageStore()
+    const platform = query.get('platform')
+    const store = openImageStore(platform ? { env: { ...process.env, TROUPE_IMAGE_PLATFORM: platform } } : {})
     const write = (line: Line): void => void response.write(`${JSON.stringify(line)}\n`)
     response.writeHead(200, { 'content-type': 'application/x-ndjson' }).once('close', () => store.close())
     // The client measures the reading of an archive itself.
@@ -76,7 +77,8 @@ export function remoteImageStore(socket: string): ImageCommands {
     query: Record<string, string>,
     { onProgress, upload }: TransferOptions & Pick<SendOptions, 'upload'> = {},
   ): Promise<T> {
-    for await (const line of send(socket, `POST /images/${verb}?${new URLSearchParams(query)}`, { upload, timeoutMs: 0 }).lines<Line>()) {
+    const parameters = new URLSearchParams({ ...query, platform: process.env['TROUPE_IMAGE_PLATFORM'] ?? '' })
+    for await (const line of send(socket, `POST /images/${verb}?${parameters}`, { upload, timeoutMs: 0 }).lines<Line>()) {
       if ('error' in line) throw fromWire(line.error)
       if ('result' in line) return line.result as T
       onProgress?.(line.progress)

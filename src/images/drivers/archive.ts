@@ -25,6 +25,8 @@ export interface ArchivedImage {
   readonly digest?: string | undefined
 }
 
+const blobName = (digest: string): string => `blobs/${digest.replace(':', '/')}`
+
 export class Archive {
   readonly #files: ArchiveFiles
   readonly #options: ArchiveOptions
@@ -73,7 +75,7 @@ export class Archive {
   async #blob({ digest, size }: Descriptor): Promise<CheckedFile> {
     const path = await this.#options.stored({ digest, size })
     if (path !== undefined) return { path, digest, size }
-    const file = await this.#file(`blobs/${digest.replace(':', '/')}`)
+    const file = await this.#file(blobName(digest))
     checkDigest('a file in the archive', digest, file.digest)
     if (file.size !== size) throw invalidImage(`blob ${digest} has ${file.size} bytes, but its manifest declares ${size}`)
     return file
@@ -98,12 +100,35 @@ export class Archive {
     return { content: describeImage({ config, layers }, configBytes, platform), names: asStrings(entry['RepoTags']) }
   }
 
+  /** `docker save` keeps a whole index, but only the content of the platforms that were pulled. All entries if none is complete. */
+  async #heldEntries(entries: readonly unknown[]): Promise<readonly unknown[]> {
+    if (entries.length === 1) return entries
+    const held: unknown[] = []
+    for (const entry of entries) {
+      const isAttestation = asObject(asObject(entry)['platform'])['os'] === 'unknown'
+      if (!isAttestation && (await this.#holdsImage(parseDescriptor(entry)))) held.push(entry)
+    }
+    return held.length > 0 ? held : entries
+  }
+
+  async #holdsImage(manifest: Descriptor): Promise<boolean> {
+    if (!(await this.#holds(manifest))) return false
+    const { config, layers } = parseDocument(await this.#read(await this.#blob(manifest)), 'the manifest')
+    for (const blob of config ? [config, ...asArray(layers)] : []) if (!(await this.#holds(parseDescriptor(blob)))) return false
+    return true
+  }
+
+  async #holds(blob: Descriptor): Promise<boolean> {
+    return this.#files.sizeOf(blobName(blob.digest)) !== undefined || (await this.#options.stored(blob)) !== undefined
+  }
+
   async #ociImage(manifests: readonly JsonObject[], platform: string): Promise<ArchivedImage> {
     let digest: string | undefined
-    const manifest = await resolveManifest({ manifests }, platform, async (descriptor) => {
+    const read = async (descriptor: Descriptor): Promise<Uint8Array> => {
       digest ??= descriptor.digest
       return this.#read(await this.#blob(descriptor))
-    })
+    }
+    const manifest = await resolveManifest({ manifests }, platform, read, (entries) => this.#heldEntries(entries))
     const content = describeImage(manifest, await this.#read(await this.#blob(manifest.config)), platform)
     for (const layer of manifest.layers) await this.#blob(layer)
     return { content, digest, names: manifests.map(annotatedName).filter((name) => name !== '') }

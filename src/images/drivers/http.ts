@@ -5,6 +5,7 @@ import https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { retryAfterMs } from '../../base/retry-after.js'
 import { asArray, asObject, asString, parseJson } from '../json.js'
 import { limits, tooLarge } from '../manifest.js'
 import { type Connection, connectionTo } from './connections.js'
@@ -12,7 +13,7 @@ import { errnoOf } from './files.js'
 import type { Settings } from './settings.js'
 import type { Chunks } from './tar.js'
 
-const [attemptsMax, firstBackoffMs, backoffMsMax, idleMsMax, redirectsMax] = [4, 250, 10_000, 30_000, 10]
+const [attemptsMax, firstBackoffMs, backoffMsMax, idleMsMax, redirectsMax] = [4, 250, 30_000, 30_000, 10]
 /** A download that has received data has more to lose, so it outlasts an outage of about 15 s. */
 const resumeAttemptsMax = 7
 
@@ -175,7 +176,8 @@ export async function responseError(response: Response): Promise<CodedError> {
   if (status === 401 || status === 403) return new CodedError('RegistryUnauthorized', text)
   if (status === 404) return new CodedError('ImageNotFound', text)
   if (status < 500 && status !== 408 && status !== 429) return unavailable(text)
-  const error = new TransientError('RegistryUnavailable', text)
-  error.retryAfterMs = Number(message.headers['retry-after']) * 1000 || 0
+  const waitMs = retryAfterMs(message.headers, Date.now()) ?? 0
+  const error = new TransientError('RegistryUnavailable', waitMs > 0 ? `${text} (retry after ${Math.ceil(waitMs / 1000)} s)` : text)
+  error.retryAfterMs = waitMs
   return error
 }

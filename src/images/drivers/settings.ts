@@ -8,6 +8,7 @@ import { limits } from '../manifest.js'
 import { acceptedPlatforms } from '../platforms.js'
 import { canonicalRegistry } from '../reference.js'
 import type { Environment, ImageStoreOptions } from '../types.js'
+import { emulatedPlatforms } from './emulation.js'
 
 export interface Settings {
   readonly dir: string
@@ -48,7 +49,8 @@ export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, .
   const maxBytes = maxImageBytes ?? Number(env['TROUPE_IMAGE_MAX_BYTES'] || limits.imageBytes)
   if (!Number.isSafeInteger(maxBytes) || maxBytes <= 0)
     throw new CodedError('InvalidOption', 'maxImageBytes (TROUPE_IMAGE_MAX_BYTES) must be a positive whole number of bytes')
-  const platform = [...listOf(env['TROUPE_IMAGE_PLATFORM']), `linux/${hostArchitecture}`].join(',')
+  const emulated = emulatedPlatforms(hostArchitecture, env['TROUPE_CONTAINER'] === '1')
+  const platform = [...listOf(env['TROUPE_IMAGE_PLATFORM']), `linux/${hostArchitecture}`, ...emulated].join(',')
   // Throws for an invalid one.
   acceptedPlatforms(platform)
   return {
