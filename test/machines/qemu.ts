@@ -37,6 +37,9 @@ ExecStart=sh -c '{ sh -e /job/run; echo "# exit code $$?"; } 2>&1 | sed -u "/^# 
 UNIT
 systemctl disable docker.service containerd.service`
 
+/** With random addresses, QEMU would translate a program's code again for each process. */
+const forEmulation = 'norandmaps mitigations=off tsc=reliable nowatchdog'
+
 const createDisk = (files: string, disk: string, size: string) => exec(findTool('mke2fs'), ['-q', '-t', 'ext4', '-d', files, disk, size])
 
 async function installDebian(dir: string): Promise<void> {
@@ -70,7 +73,7 @@ export async function runInGuest(job: string, signal: AbortSignal): Promise<Gues
     ...'-accel tcg,tb-size=512 -cpu Nehalem -icount shift=0,sleep=on -m 3072'.split(' '),
     ...'-nodefaults -no-reboot -nic none -display none -device virtio-rng-pci'.split(' '),
     ...['-kernel', join(system, 'vmlinuz'), '-initrd', join(system, 'initrd.img')],
-    ...['-append', 'root=/dev/vda rw console=ttyS0 panic=-1 mitigations=off tsc=reliable nowatchdog quiet systemd.unit=job.service'],
+    ...['-append', `root=/dev/vda rw console=ttyS0 panic=-1 quiet systemd.unit=job.service ${forEmulation}`],
     ...[...drive(join(system, 'disk')), ...drive(disk), '-serial', `file:${log}`, '-serial', `file:${output}`],
   ]
   const failure = await exec('setpriv', ['--pdeathsig=KILL', 'qemu-system-x86_64', ...args], { signal }).then(() => '', String)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { exec, onEngine, run, start, underFault } from './pods.mjs'
 
 /** What Docker's and k3s's images do at their start. */
-const enableControllers = 'cd /sys/fs/cgroup && mkdir init && echo $$ > init/cgroup.procs && echo +memory +pids > cgroup.subtree_control'
+const enableControllers = 'cd /sys/fs/cgroup && mkdir init && echo 0 > init/cgroup.procs && echo +memory +pids > cgroup.subtree_control'
 
 export function testCgroups(engines) {
   test('cgroup v2 enforces limits', async () => {

@@ -17,7 +17,7 @@ for (const engine of engines)
     test(`${engine}: under the AppArmor profile ${profile}, processes signal and inspect only each other`, async () => {
       const name = `${engine}-${profile}`
       const securityContext = { allowPrivilegeEscalation: false, appArmorProfile }
-      const script = 'sleep 99 & kill $!; echo $? > /tmp/killed; echo $$ > /tmp/pid; sleep 9999'
+      const script = 'sleep 99 & kill $!; echo $? > /tmp/killed; sleep 9999 & echo $! > /tmp/pid; wait'
       await start(name, script, { securityContext }, { ...(await onEngine(engine)), shareProcessNamespace: true })
       const inspect = `until [ -s /tmp/pid ]; do sleep 1; done; read pid < /tmp/pid
         cat /tmp/killed /proc/$pid/attr/current /proc/self/attr/current; kill -CONT $pid; readlink /proc/$pid/cwd`
