@@ -125,7 +125,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
     server: started.server,
     servers: started.servers,
     kubeconfig: started.kubeconfig,
-    kubeconfigPath: started.options.kubeconfig ?? `${dataDir.path}/kubeconfig`,
+    kubeconfigPath: started.options.kubeconfig ?? dataDir.kubeconfigPath,
     dataDir: dataDir.path,
     runtime: started.runtime,
     kubernetesVersion: started.settings.kubernetesVersion,

@@ -54,7 +54,7 @@ export async function prepare(
   const servers = urlsOf(host, [port, ...morePorts])
   const [server = ''] = servers
   const kubeconfig = renderKubeconfig({ name, server, pki })
-  await writePrivateFile(`${dataDir.path}/kubeconfig`, kubeconfig)
+  await writePrivateFile(dataDir.kubeconfigPath, kubeconfig)
 
   const runId = `${name}-${randomSeed().slice(0, 8)}`
   const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)

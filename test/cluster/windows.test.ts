@@ -28,5 +28,7 @@ t.test('what needs Unix is refused with an alternative', async (t) => {
   t.match(await troupe(['up', '--ephemeral', '--runtime=process'], env), { code: 5, stderr: /on Windows. Use the sim runtime/ })
   t.match(await troupe(['up', '--ephemeral', '--runtime=oci'], env), { code: 5, stderr: /troupe up --in docker/ })
   t.match(await troupe(['envtest'], env), { code: 2, stderr: /WSL 2/ })
+  const offline = { ...env, TROUPE_IMAGE_DIR: join(dir, 'images'), TROUPE_REGISTRY_MIRRORS: '*=off' }
+  t.match(await troupe(['image', 'pull', 'redis'], offline), { stderr: /needs Unix.*--in docker/ })
   t.match(await troupe(['hunt', '--workload', join(dir, 'steps.yaml'), '--', 'true'], env), { code: 2, stderr: /Windows lacks; use WSL/ })
 })

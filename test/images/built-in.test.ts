@@ -4,6 +4,8 @@ import t from 'tap'
 import { withPullAdvice } from '../../src/images/advice.js'
 import { openImageStore } from '../../src/images/drivers/store.js'
 import { findImage } from '../../src/node/runtime/images.js'
+import { temporaryStore } from '../support/image-store.js'
+import { noSpecialFiles } from '../support/platform.js'
 import { troupe } from '../support/troupe.js'
 
 const dir = t.testdir()
@@ -32,8 +34,8 @@ t.test('the process runtime stands in for it, but not for other images named she
   t.equal(findImage('example.com/shell'), undefined)
 })
 
-t.test('a failed pull names the ways out, and keeps its exit code', async (t) => {
-  t.match(await troupe(['image', 'pull', 'redis:7'], { TROUPE_IMAGE_DIR: join(dir, 'cli'), TROUPE_REGISTRY_MIRRORS: '*=off' }), {
+t.test('a failed pull names the ways out, and keeps its exit code', { skip: noSpecialFiles }, async (t) => {
+  t.match(await troupe(['image', 'pull', 'redis:7'], { TROUPE_IMAGE_DIR: temporaryStore(t).store.dir, TROUPE_REGISTRY_MIRRORS: '*=off' }), {
     code: 5,
     stderr:
       /turns off pulls.*"docker save redis:7 \| troupe image import -".*MIRRORS.*HTTPS_PROXY.*CA_CERTS.*process and sim.*troupe doctor/,

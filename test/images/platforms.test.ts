@@ -4,6 +4,7 @@ import { hostArchitecture } from '../../src/images/drivers/settings.js'
 import { bestMatch, declaredPlatform } from '../../src/images/platforms.js'
 import { buildImage, buildIndex } from '../support/image-builder.js'
 import { importImage, temporaryStore } from '../support/image-store.js'
+import { noSpecialFiles } from '../support/platform.js'
 
 t.test('the preferred entry of an index', async (t) => {
   for (const [accepted, offered, expected] of [
@@ -25,7 +26,7 @@ t.test('the preferred entry of an index', async (t) => {
   }
 })
 
-t.test("TROUPE_IMAGE_PLATFORM comes before the machine's own platform", async (t) => {
+t.test("TROUPE_IMAGE_PLATFORM comes before the machine's own platform", { skip: noSpecialFiles }, async (t) => {
   const [own, foreign] = await Promise.all([buildImage([]), buildImage([], { architecture: 's390x' })])
   await t.rejects(importImage(temporaryStore(t).store, foreign, 'app:1'), {
     message: new RegExp(`set TROUPE_IMAGE_PLATFORM=linux/${hostArchitecture},.*linux/s390x$`),
@@ -36,7 +37,7 @@ t.test("TROUPE_IMAGE_PLATFORM comes before the machine's own platform", async (t
   t.throws(() => temporaryStore(t, { TROUPE_IMAGE_PLATFORM: 'amd64' }), { code: 'InvalidOption', message: /linux\/ARCH/ })
 })
 
-t.test('an archive gives the best platform whose content it holds', async (t) => {
+t.test('an archive gives the best platform whose content it holds', { skip: noSpecialFiles }, async (t) => {
   const build = (architecture: string) => buildImage([[{ name: architecture }]], { architecture })
   const images = await Promise.all(['s390x', hostArchitecture, 'mips'].map(build))
   const [preferred, own, foreign] = images.map(({ root, blobs }) => [root, ...blobs])

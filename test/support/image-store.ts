@@ -12,14 +12,14 @@ import type { ImageStore } from '../../src/images/types.js'
 import { removeTree } from '../../src/kernel/drivers/user-namespace.js'
 import { type BuiltImage, ociArchiveOf } from './image-builder.js'
 
-/** A store that can reach only loopback registries. Its path is too long for a Unix socket, as some users' paths are. */
+/** A store that can reach only loopback registries. On Linux its path is too long for a Unix socket, as some users' paths are. */
 export function temporaryStore(t: Test, variables: Record<string, string> = {}) {
-  const home = mkdtempSync(join(tmpdir(), 'troupe-images-'))
+  const home = mkdtempSync(join(process.platform === 'darwin' ? '/tmp' : tmpdir(), 'troupe-images-'))
   const env = {
     HOME: home,
     DOCKER_CONFIG: home,
     PATH: `${home}:${process.env['PATH']}`,
-    TROUPE_IMAGE_DIR: join(home, 'store'.repeat(20)),
+    TROUPE_IMAGE_DIR: join(home, 'store'.repeat(process.platform === 'linux' ? 20 : 1)),
     TROUPE_REGISTRY_MIRRORS: '*=off',
     ...variables,
   }

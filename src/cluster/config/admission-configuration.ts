@@ -1,5 +1,6 @@
 /** Reads an apiserver.config.k8s.io/v1 AdmissionConfiguration. PodSecurity is the only plugin in Troupe that takes a configuration. */
 import { type PodSecurityConfiguration, policyOfLabels } from '../../api/pod-security/policy.js'
+import { besideFile } from '../../base/host-paths.js'
 import { anything, convert, list, object, type Schema, string, unsetBy } from '../../base/schema.js'
 import { fileError, nullable, parseValue, readConfiguration, readDocument } from '../../flags/document.js'
 import { optInPlugins, pluginsHere } from './admission-plugins.js'
@@ -45,6 +46,6 @@ export function readAdmissionConfiguration(
   if (!plugins[0]) return {}
   const { path, configuration } = plugins[0]
   if (!path) return { podSecurity: parseValue(file, podSecuritySchema, configuration, 'plugins', 0, 'configuration') }
-  const other = path.startsWith('/') ? path : file.replace(/[^/]*$/, path)
+  const other = besideFile(file, path)
   return { podSecurity: parseValue(other, podSecuritySchema, readDocument(other, readFile(other))) }
 }

@@ -2,6 +2,7 @@
 import { compileAccessCondition } from '../../api/cel/access-review.js'
 import { parseInterval } from '../../api/meta/duration.js'
 import type { AuthorizerSettings } from '../../apiserver/authz/protocol.js'
+import { isAbsolutePath } from '../../base/host-paths.js'
 import { anything, convert, list, object, oneOf, required, string, trueOrFalse } from '../../base/schema.js'
 import { readRemote } from '../../client/kubeconfig.js'
 import { fileError, indexOfDuplicate, parseValue, readConfiguration } from '../../flags/document.js'
@@ -21,7 +22,7 @@ const matchConditions = convert(list(object({ expression: required(string) })), 
 const connectionInfo = convert(object({ type: anything, kubeConfigFile: string }), ({ type, kubeConfigFile: path = '' }, fail) => {
   if (type === 'InClusterConfig') fail('the API server does not run in a pod: use type KubeConfigFile', 'type')
   if (type !== 'KubeConfigFile') fail(`it is ${JSON.stringify(type)}, it must be KubeConfigFile`, 'type')
-  return path.startsWith('/') ? path : fail(`"${path}" must be an absolute path`, 'kubeConfigFile')
+  return isAbsolutePath(path) ? path : fail(`"${path}" must be an absolute path`, 'kubeConfigFile')
 })
 
 const webhookSchema = convert(

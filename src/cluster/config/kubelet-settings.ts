@@ -1,6 +1,7 @@
 /** Converts the kubelet's flags and KubeletConfiguration file to the settings of src/node/kubelet/config.ts. */
 import { parseInterval } from '../../api/meta/duration.js'
 import { Quantity } from '../../api/meta/quantity.js'
+import { besideFile } from '../../base/host-paths.js'
 import { anyObject, anything, convert, list, object, oneOf, required, string, wholeNumber } from '../../base/schema.js'
 import { nullable, type ReadFile, readConfiguration } from '../../flags/document.js'
 import { type KubeletValues, maxPids } from '../../flags/kubelet.js'
@@ -142,7 +143,7 @@ function readKubeletConfiguration(file: string, text: string): KubeletSettings &
   return {
     ...Object.fromEntries(plain.filter(([, value]) => value !== undefined)),
     // As upstream, a relative path starts at the configuration file's directory.
-    ...(path ? { staticPodPath: path.startsWith('/') ? path : file.slice(0, file.lastIndexOf('/') + 1) + path } : {}),
+    ...(path ? { staticPodPath: besideFile(file, path) } : {}),
     ...(thresholds.length ? { evictionHard: readThresholds(`evictionHard in ${file}`, thresholds) } : {}),
     ...(sysctls.length ? { allowedUnsafeSysctls: checkSysctls(`allowedUnsafeSysctls in ${file}`, sysctls) } : {}),
   }

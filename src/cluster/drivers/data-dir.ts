@@ -24,6 +24,7 @@ import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-di
 
 export interface DataDir {
   readonly path: string
+  readonly kubeconfigPath: string
   readonly ephemeral: boolean
   /** Whether writes are flushed, so that they survive a crash of the machine. */
   readonly syncs: boolean
@@ -98,6 +99,7 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
   const statePath = join(dir, 'state.json')
   return {
     path: dir,
+    kubeconfigPath: join(dir, 'kubeconfig'),
     ephemeral,
     syncs,
     hasStore: async () => (await readdir(dir)).some(isReplica),

@@ -15,6 +15,19 @@ import { errnoOf, keyOf } from './files.js'
 const lockWaitMsMax = 60_000
 const sessionOf = (file: string): string | undefined => /^([a-f0-9]{16})[.]/.exec(file)?.[1]
 
+/** A socket's path has at most 103 bytes on macOS, of which `/sessions/ID.sock` takes 31. */
+const storeBytesMax = 72
+
+function requireSockets(storeDir: string): void {
+  if (process.platform === 'win32')
+    throw new CodedError('ImageStoreUnusable', 'the image store needs Unix. On Windows, use a cluster of "troupe up --in docker", or WSL 2')
+  if (process.platform !== 'linux' && Buffer.byteLength(storeDir) > storeBytesMax)
+    throw new CodedError(
+      'ImageStoreUnusable',
+      `"${storeDir}" is longer than ${storeBytesMax} bytes. Set TROUPE_IMAGE_DIR to a shorter path`,
+    )
+}
+
 export class Session {
   readonly #id = randomBytes(8).toString('hex')
   readonly #server = createServer((socket) => socket.destroy()).unref()
@@ -31,6 +44,7 @@ export class Session {
   }
 
   static async open(storeDir: string): Promise<Session> {
+    requireSockets(storeDir)
     const session = new Session(storeDir)
     try {
       // A socket also refuses connections between bind and listen, so it gets its real name afterwards.

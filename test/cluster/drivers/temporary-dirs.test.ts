@@ -38,7 +38,7 @@ function editMarker(dir, changes) {
 t.test('a start removes the directories of killed runs, and nothing else', async (t) => {
   const [killed, reusedPid, adopted, otherMachine, damaged, otherUser] = abandon(6)
   const [copied, unmarked, link] = ['troupe-backup', 'troupe-source', 'troupe-linked'].map((name) => join(parent, name))
-  cpSync(killed, copied, { recursive: true })
+  cpSync(killed, copied, { recursive: true, filter: (path) => !path.endsWith('.sock') })
   mkdirSync(unmarked)
   writeFileSync(join(unmarked, 'version'), '1\n')
   const hasLinks = !noLinks()
