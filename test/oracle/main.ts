@@ -1,36 +1,83 @@
-/**
- * `npm run oracle`: compares Troupe with the kube-apiserver in TROUPE_UPSTREAM_BIN, and prints the differences and a summary. `--json`
- * prints them as JSON. Exits with 1 unless every status and 99 % of the messages are the same, and with 2 if it could not compare.
- */
+/** `npm run oracle`: compares Troupe with the kube-apiserver in TROUPE_UPSTREAM_BIN. docs/guides/kubernetes-versions.md has the options. */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
 import { compare, type Score } from './compare.js'
+import { caseNamed, casesOf } from './seeded/cases.js'
+import { knownReasonOf } from './seeded/known.js'
+import { compareMutations } from './seeded/mutations.js'
+import { prepare, samplesOf } from './seeded/samples.js'
+import { compareSequences } from './seeded/sequences.js'
 import { noOracle, Servers } from './servers.js'
 
-function print(release: string, scores: Record<string, Score>): void {
-  for (const [area, { different }] of Object.entries(scores))
-    for (const { name, text } of different) console.log(`${area}: ${name}\n${text.replace(/^(.{0,600}).*/gm, '    $1')}`)
-  console.log(`\nThe same as kube-apiserver ${release} (differences above are upstream → Troupe):`)
-  for (const [area, { compared, different }] of Object.entries(scores)) {
-    const same = compared - different.length
-    console.log(`${area.padEnd(10)} ${same} of ${compared} (${Math.floor((1000 * same) / compared) / 10} %)`)
+type Scores = Record<string, Score>
+
+const allParts = ['recorded', 'mutations', 'sequences']
+
+function parseOptions() {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { json: { type: 'boolean' }, seed: { type: 'string' }, count: { type: 'string' }, case: { type: 'string', multiple: true } },
+  })
+  const unknown = positionals.find((part) => !allParts.includes(part))
+  if (unknown) throw new Error(`"${unknown}" is not one of ${allParts.join(', ')}`)
+  if (!/^[1-9]\d*$/.test(values.count ?? '1')) throw new Error(`--count must be a positive whole number, not "${values.count}"`)
+  if (values.case && (values.seed || values.count)) throw new Error('--case cannot be combined with --seed or --count')
+  if (String(positionals) === 'recorded' && (values.case || values.seed || values.count))
+    throw new Error('the recorded requests have no --case, --seed or --count')
+  return { ...values, parts: positionals.length > 0 ? positionals : allParts }
+}
+
+/** Each part gets new servers, because the recorded requests leave webhooks and default classes behind. */
+async function runPart(part: string, options: ReturnType<typeof parseOptions>): Promise<{ release: string; scores: Scores }> {
+  const servers = new Servers()
+  const interrupt = (): void => void servers.stop().finally(() => process.exit(2))
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
+  try {
+    const { release, version, ...both } = await servers.start()
+    if (part === 'recorded') return { release, scores: await compare(both) }
+    const samples = samplesOf(version)
+    const count = Number(options.count ?? (part === 'mutations' ? 100 : 5))
+    const cases = options.case?.map((name) => caseNamed(samples, name)) ?? casesOf(samples, options.seed ?? '1', count)
+    await Promise.all([prepare(both.upstream, samples), prepare(both.troupe, samples)])
+    if (part === 'mutations') return { release, scores: await compareMutations(both, cases) }
+    return { release, scores: { sequences: await compareSequences(both, cases, samples) } }
+  } finally {
+    await servers.stop()
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt)
   }
 }
 
-const servers = new Servers()
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void servers.stop().finally(() => process.exit(2)))
+function print(release: string, scores: Scores): void {
+  for (const [area, { different }] of Object.entries(scores))
+    for (const { name, text } of different) {
+      const reason = knownReasonOf(text)
+      console.log(`${area}: ${name}${reason ? ` (known: ${reason})` : ''}\n${text.replace(/^(.{0,600}).*/gm, '    $1')}`)
+    }
+  console.log(`\nThe same as kube-apiserver ${release} (differences above are upstream → Troupe):`)
+  for (const [area, { compared, different }] of Object.entries(scores)) {
+    const same = compared - different.length
+    if (compared > 0) console.log(`${area.padEnd(10)} ${same} of ${compared} (${Math.floor((1000 * same) / compared) / 10} %)`)
+  }
+}
+
+function hasFailed({ status, message, invalid, valid, panic, sequences }: Scores): boolean {
+  if (status && (status.different.length > 0 || message.different.length > message.compared * 0.005)) return true
+  return [invalid, valid, panic, sequences].some((score) => score?.different.some(({ text }) => !knownReasonOf(text)))
+}
+
 try {
-  const { json } = parseArgs({ options: { json: { type: 'boolean' } } }).values
-  if (noOracle || noReference) throw new Error(noOracle || String(noReference))
-  const { release, ...both } = await servers.start()
-  const scores = await compare(both)
-  if (json) console.log(JSON.stringify({ release, ...scores }))
+  const options = parseOptions()
+  const missing = noOracle || (options.parts.includes('recorded') && noReference)
+  if (missing) throw new Error(String(missing))
+  const results = []
+  for (const part of options.parts) results.push(await runPart(part, options))
+  const [{ release }] = results
+  const scores: Scores = Object.assign({}, ...results.map((result) => result.scores))
+  if (Object.values(scores).every(({ compared }) => compared === 0)) throw new Error('a kind that is not stored has no sequences')
+  if (options.json) console.log(JSON.stringify({ release, ...scores }))
   else print(release, scores)
-  const { status, message } = scores
-  process.exitCode = status.different.length === 0 && message.different.length <= message.compared / 100 ? 0 : 1
+  process.exitCode = hasFailed(scores) ? 1 : 0
 } catch (error) {
   console.error(`Cannot compare: ${(error as Error).message}`)
   process.exitCode = 2
-} finally {
-  await servers.stop()
 }

@@ -1,16 +1,23 @@
 /** Starts upstream's kube-apiserver on a real etcd, and a Troupe of the same release, with the same flags and no controllers. */
+
 import { execFileSync, spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { Agent } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { KubernetesVersion } from '../../src/base/kubernetes-version.js'
 import { createCluster } from '../../src/index.js'
 import { type Answer, apiOf, send, until } from '../support/cluster.js'
 import { freePorts } from '../support/etcd-threads.js'
 import { noTool, realEtcd } from '../support/real-etcd.js'
 
 export type Send = (method: string, path: string, body?: unknown, headers?: Record<string, string>) => Promise<Answer>
+
+export interface Both {
+  readonly upstream: Send
+  readonly troupe: Send
+}
 
 const bin = process.env['TROUPE_UPSTREAM_BIN']
 const noBinary = 'TROUPE_UPSTREAM_BIN is not set: micromamba install -c conda-forge kubernetes-server=1.34'
@@ -24,7 +31,7 @@ export class Servers {
   readonly #cleanups: (() => unknown)[] = [() => rmSync(this.#directory, { recursive: true, force: true })]
 
   /** `more` has further flags for both. Call stop() even if it fails. */
-  async start(more: object = {}): Promise<{ release: string; upstream: Send; troupe: Send }> {
+  async start(more: object = {}): Promise<Both & { release: string; version: KubernetesVersion }> {
     if (!bin) throw new Error(noBinary)
     const program = join(bin, 'kube-apiserver')
     const [, release, version] = /v((1\.\d+)\S*)/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))
@@ -39,7 +46,7 @@ export class Servers {
     const starts = [this.#upstream(program, flags), this.#troupe(version, flags)]
     await Promise.allSettled(starts)
     const [upstream, troupe] = await Promise.all(starts)
-    return { release, upstream, troupe }
+    return { release, version: version as KubernetesVersion, upstream, troupe }
   }
 
   async stop(): Promise<void> {
@@ -52,7 +59,7 @@ export class Servers {
   }
 
   #sender(server: string, ca: () => string | Buffer): Send {
-    const agent = new Agent({ keepAlive: true })
+    const agent = new Agent({ keepAlive: true, maxSockets: 16 })
     this.#cleanups.push(() => agent.destroy())
     return (method, path, body, headers) =>
       send(new URL(path, server), method, body, { authorization: `Bearer ${this.#token}`, ...headers }, { ca: ca(), agent })

@@ -16,8 +16,8 @@ const expected = {
   openApi: [2_500, /admissionregistration\.v1\.(MutatingWebhook|(Named)?RuleWithOperations)$/],
   rbac: [130],
   status: [280],
-  message: [150, /StatefulSet\/sts\/\w+:spec\.volumeClaimTemplates|VolumeAttachment\/va\/\w+:spec$|notobject:.*\.items\.items$|^misc\/79$/],
-  object: [100, /long:.*\.image$/],
+  message: [150, /notobject:.*\.items\.items$/],
+  object: [100],
   warnings: [280],
 }
 

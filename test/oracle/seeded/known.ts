@@ -1,0 +1,13 @@
+/** The differences that Troupe is known to have. They are printed and count against the figures, but do not fail a run by themselves. */
+
+/** By reason, the pattern of a difference's printed text. docs/guides/kubernetes-versions.md lists them. */
+const known: Readonly<Record<string, RegExp>> = {
+  'upstream panics': /^response: 500 the server closed the connection\n +→ 422/m,
+  'upstream creates an object through its status': /→ 404 (services|validatingadmissionpolicies\S+) "NAME" not found$/,
+  'upstream stores what it had filled in on reading': /\d\. \w+ (volume-claim|job|widget|config-map|secret).*\nwrote: true → false$/,
+  'upstream compares a time before it drops the fraction': /07\.5\+01:00.*\n(wrote: true → false|stored\.metadata\.managedFields)/,
+  'upstream cannot apply to the scale of this custom resource': /^response: 500 .*convert CR to an invalid group\/version: autoscaling/m,
+  'upstream makes up node ports in a dry run': /dryRun=All.*\nreturned\.spec\.healthCheckNodePort: -?\d+ → 30000$/,
+}
+
+export const knownReasonOf = (text: string): string | undefined => Object.keys(known).find((reason) => known[reason].test(text))
