@@ -6,6 +6,7 @@
 import type { CustomVersions } from './custom/versions.js'
 import type { Gates } from './gates/history.js'
 import type { KubeObject } from './meta/object.js'
+import type { ResetFields } from './patch/track-update.js'
 import type { ObjectSchema } from './schema/types.js'
 import type { FieldError } from './validation/field-path.js'
 
@@ -47,6 +48,8 @@ export interface Subresource {
   readonly kind: string
   readonly verbs: readonly string[]
 }
+
+type ResetFieldsBySubresource = Readonly<Record<string, ResetFields>>
 
 /** A column of a server-side Table (meta.k8s.io/v1 TableColumnDefinition). */
 export interface TableColumn {
@@ -104,6 +107,8 @@ export interface Strategy<T = KubeObject> {
   readonly applyDefaults?: (object: T) => void
   /** Clears the status and sets server-assigned fields. Runs before a create is validated. */
   readonly prepareForCreate?: (object: T, context: StrategyContext) => void
+  /** Runs after a create is validated. It adds the defaults that upstream applies only when it reads the object back. */
+  readonly finishCreate?: (object: T) => void
   /** Copies from `old` the fields that an update may not change (status, allocated fields). Runs before an update is validated. */
   readonly prepareForUpdate?: (object: T, old: T, context: StrategyContext) => void
   /** Like prepareForUpdate, for the status subresource. Resets everything but the status, with the same exceptions as upstream. */
@@ -149,13 +154,15 @@ export interface Strategy<T = KubeObject> {
    * status.
    */
   readonly hasGeneration?: boolean | 'uncounted'
+  /** Whether the generation also increases for a field that a feature gate then drops. */
+  readonly countsDroppedFields?: boolean
   /** Supported field selectors in addition to metadata.name and metadata.namespace. */
   readonly selectableFields?: Readonly<Record<string, (object: T) => string>>
   /**
-   * Fields that server-side apply excludes from the managed fields: `main` for writes to the main resource (usually 'status'), and `status`
-   * for writes to /status (usually 'spec').
+   * Fields that server-side apply excludes from the managed fields: `main` for writes to the main resource (usually 'status'), `status`
+   * for writes to /status (usually 'spec'), and so on. Other subresources default to `main`.
    */
-  readonly resetFields?: { readonly main?: readonly string[]; readonly status?: readonly string[] }
+  readonly resetFields?: ResetFieldsBySubresource | ((gates: Gates) => ResetFieldsBySubresource)
   /** The Table's columns. `row` returns the cells in the same order. Default: Name and Created At. */
   readonly columns?: readonly TableColumn[]
   readonly row?: (object: T, now: number) => unknown[]

@@ -21,8 +21,9 @@ const firstSet = new Set(['[', '{', '(', '.', '-', '!', 'true', 'false', 'null']
 const relations = new Set(['<', '<=', '>=', '>', '==', '!=', 'in'])
 const products = new Set(['*', '/', '%'])
 const sums = new Set(['+', '-'])
+const binaryOperators = new Set([...relations, ...products, ...sums, '&&', '||'])
 /** The tokens that may follow an expression. Error recovery resumes at one of them. */
-const followSet = new Set([...relations, ...products, ...sums, '&&', '||', '?', ':', ',', ')', ']', '}', '[', '<EOF>'])
+const followSet = new Set([...binaryOperators, '?', ':', ',', ')', ']', '}', '[', '<EOF>'])
 
 /** Thrown to end parsing after an unrecoverable error. */
 class ParseAborted {}
@@ -243,11 +244,16 @@ class Parser {
       if (this.#accept('(')) return this.#nestedIn(')')
       if (this.#accept('[')) return this.#list(token)
       if (this.#accept('{')) return this.#map(token)
-      if (this.#is('.') && this.#peek().kind === 'identifier') this.#take()
+      if (this.#accept('.') && this.#next.kind !== 'identifier') return this.#missingFieldName(this.tree.literal(token, null), token)
     }
     if (this.#next.kind === 'identifier') return this.#identifierOrCall(token)
     const value = this.#literal()
     if (value !== undefined) return this.tree.literal(token, value)
+    if (binaryOperators.has(token.text) && !isStart(this.#peek())) {
+      // Parsing resumes at the operator, whose other operand is missing too.
+      this.#report(`mismatched input '${token.text}' expecting ${listed(expectedExpression)}`)
+      return this.tree.literal(token, null)
+    }
     this.#missingExpression()
     return this.#unary()
   }

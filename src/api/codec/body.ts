@@ -11,6 +11,7 @@ import { ApiError, badRequest } from '../meta/status.js'
 import type { Registry } from '../registry.js'
 import type { ObjectSchema } from '../schema/types.js'
 import { field, invalid, invalidObject } from '../validation/field-path.js'
+import { quoted } from '../validation/go-text.js'
 import { conversionError } from './conversion-error.js'
 import { DecodeError, type DecodeResult, decodeValue } from './decode.js'
 import { exactJson } from './exact-json.js'
@@ -31,6 +32,8 @@ export interface BodyTarget {
   readonly anyGroupVersion?: boolean
   /** Other versions of the group that have the same schema as `gvk`. */
   readonly equalVersions?: readonly string[]
+  /** Leaves a custom resource's nulls to validation instead of pruning them, as an apply does. */
+  readonly keepsNulls?: boolean
 }
 
 export interface Body {
@@ -174,7 +177,7 @@ function decodeDocument(
     throw cannotBeHandled(
       gvk,
       target,
-      `no kind "${gvk.kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:111"`,
+      `no kind ${quoted(gvk.kind)} is registered for version ${quoted(apiVersion)} in scheme "${schemeOf(target.gvk.group)}"`,
     )
   }
   const { object, strict } = decodeFields(document, schema, gvk, target, registry)
@@ -203,6 +206,12 @@ function decodeDocument(
   }
 }
 
+/** In a release build, a scheme is named after the line that creates it. */
+function schemeOf(group: string): string {
+  if (group === 'apiextensions.k8s.io') return 'pkg/apiserver/apiserver.go:55'
+  return group === 'apiregistration.k8s.io' ? 'pkg/apiserver/scheme/scheme.go:28' : 'pkg/api/legacyscheme/scheme.go:30'
+}
+
 function decodeFields(
   document: Document,
   schema: ObjectSchema,
@@ -212,7 +221,7 @@ function decodeFields(
 ): DecodeResult {
   try {
     if (document.protobuf) return { object: decodeProtobuf.message(document.protobuf, schema), strict: [] }
-    if (schema.custom) return readCustom(document.text?.value, schema.custom, document.text?.repeated)
+    if (schema.custom) return readCustom(document.text?.value, schema.custom, document.text?.repeated, target.keepsNulls)
     return decodeValue(document.text?.value, schema, document.text?.repeated)
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof ProtobufError)) throw error
@@ -221,7 +230,7 @@ function decodeFields(
 }
 
 const cannotBeHandled = (gvk: GroupVersionKind, target: BodyTarget, why: string): ApiError =>
-  new UndecodableBody(`${gvk.kind} in version "${gvk.version}" cannot be handled as a ${target.gvk.kind}: ${why}`, why)
+  new UndecodableBody(`${gvk.kind} in version ${quoted(gvk.version)} cannot be handled as a ${target.gvk.kind}: ${why}`, why)
 
 /** Checks that a custom resource has the expected apiVersion and kind, which are not defaulted. Throws 400, or 422 for a wrong kind. */
 function checkCustom({ gvk, text, bytes }: Document, target: BodyTarget): void {

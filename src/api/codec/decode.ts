@@ -200,6 +200,7 @@ class Decoder {
     switch (format) {
       case 'byte':
         if (Array.isArray(value) && value.every(isByte)) return btoa(value.map((one) => String.fromCharCode(Number(exact(one)))).join(''))
+        if (Array.isArray(value)) return this.#save(describe(value.find((item) => !isByte(item))), 'uint8')
         if (typeof value !== 'string') return this.#mismatch(value, type)
         return this.#try(() => canonicalBase64(value), false)
       case 'quantity': {

@@ -1,26 +1,58 @@
 /**
- * Removes empty lists and maps as Go's omitempty does. In memory, and so in validation errors, Go distinguishes empty from absent, but its
- * encoding does not. A decoded object therefore keeps empty collections until it is validated. They are removed before it is compared with
+ * Removes empty lists and maps where Go loses them. In memory, and so in validation errors, Go distinguishes empty from absent, but its
+ * encodings do not. A decoded object therefore keeps empty collections until it is validated. They are removed before it is compared with
  * the stored object or its managed fields are computed.
  */
-import type { CustomForm, ObjectSchema, TypeSchema } from '../schema/types.js'
+import { shapeOf } from '../patch/typed-value.js'
+import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 
-/** The object, list and map fields of a schema, with whether Go omits each when it is empty. */
-type CompositeFields = ReadonlyMap<string, { readonly type: TypeSchema; readonly omits: boolean }>
+interface Rule {
+  /** Whether an empty list or map in this field is removed. */
+  readonly omits: boolean
+  /** The field's type, if collections inside it are removed too. */
+  readonly inside: TypeSchema | undefined
+}
 
-const cache = new WeakMap<ObjectSchema, CompositeFields>()
+/** Returns the rules of a schema's composite fields. */
+type Rules = (schema: ObjectSchema) => ReadonlyMap<string, Rule>
 
-/** Returns the object without the empty collections that omitempty drops, or the same object if there are none. */
-export function omitEmpty<T extends object>(object: T, schema: ObjectSchema): T {
-  if (schema.custom) return customFields(object, schema.custom)
-  const composites = compositeFieldsOf(schema)
+function rulesBy(ruleOf: (field: FieldSchema) => Rule): Rules {
+  const cache = new WeakMap<ObjectSchema, ReadonlyMap<string, Rule>>()
+  return (schema) => {
+    let rules = cache.get(schema)
+    if (rules === undefined) {
+      // In a custom resource only the metadata is a Go struct. The other fields stay as they were sent.
+      const fields = [...schema.fields.values()].filter(({ name, type }) => (schema.custom ? name === 'metadata' : isComposite(type)))
+      cache.set(schema, (rules = new Map(fields.map((field) => [field.name, ruleOf(field)]))))
+    }
+    return rules
+  }
+}
+
+const isCollection = ({ type }: TypeSchema): boolean => type === 'list' || type === 'map'
+const isComposite = (type: TypeSchema): boolean => isCollection(type) || 'object' in type
+
+const stored = rulesBy(({ type, pointer }) => ({ omits: isCollection(type) && !pointer, inside: type }))
+const tracked = rulesBy(({ type, pointer, always }) => ({
+  omits: isCollection(type) && !pointer && !always,
+  inside: shapeOf(type, undefined) === 'atomic' ? undefined : type,
+}))
+
+/** Returns the object as storage gives it back, or the same object if that is no change. Protobuf cannot hold any empty collection. */
+export const omitEmpty = <T extends object>(object: T, schema: ObjectSchema): T => omitInObject(object, schema, stored)
+
+/** Returns the object as the field manager sees it. Only omitempty hides a collection, and atomic values are compared as they are. */
+export const omitUntracked = <T extends object>(object: T, schema: ObjectSchema): T => omitInObject(object, schema, tracked)
+
+function omitInObject<T extends object>(object: T, schema: ObjectSchema, rules: Rules): T {
+  const byName = rules(schema)
   let kept: Record<string, unknown> | undefined
   for (const name in object) {
     const value: unknown = object[name]
     if (typeof value !== 'object' || value === null) continue
-    const composite = composites.get(name)
-    if (composite === undefined) continue
-    const written = composite.omits && isEmpty(value) ? undefined : omitEmptyIn(value, composite.type)
+    const rule = byName.get(name)
+    if (rule === undefined) continue
+    const written = rule.omits && isEmpty(value) ? undefined : rule.inside ? omitIn(value, rule.inside, rules) : value
     if (written === value) continue
     kept ??= { ...object } as Record<string, unknown>
     if (written === undefined) delete kept[name]
@@ -29,44 +61,24 @@ export function omitEmpty<T extends object>(object: T, schema: ObjectSchema): T 
   return (kept as T | undefined) ?? object
 }
 
-/** In a custom resource only the metadata is a Go struct. The other fields stay as they were sent. */
-function customFields<T extends object>(object: T, form: CustomForm): T {
-  const { metadata } = object as { readonly metadata?: object }
-  const written = metadata && omitEmpty(metadata, form.metadata)
-  return written === metadata ? object : { ...object, metadata: written }
-}
-
-function compositeFieldsOf(schema: ObjectSchema): CompositeFields {
-  let composites = cache.get(schema)
-  if (composites === undefined) {
-    const fields = [...schema.fields.values()].filter(({ type }) => isComposite(type))
-    const omits = (type: TypeSchema): boolean => type.type === 'list' || type.type === 'map'
-    composites = new Map(fields.map(({ name, type, pointer, always }) => [name, { type, omits: omits(type) && !pointer && !always }]))
-    cache.set(schema, composites)
-  }
-  return composites
-}
-
-const isComposite = ({ type }: TypeSchema): boolean => type === 'object' || type === 'list' || type === 'map'
-
-function omitEmptyIn(value: object, type: TypeSchema): object {
-  if (type.type === 'object') return omitEmpty(value, type.object)
-  if (type.type === 'list' && isComposite(type.items)) return omitEmptyInItems(value as unknown[], type.items)
+function omitIn(value: object, type: TypeSchema, rules: Rules): object {
+  if ((type.type === 'object' || type.type === 'any') && type.object) return omitInObject(value, type.object, rules)
+  if (type.type === 'list' && isComposite(type.items)) return omitInItems(value as unknown[], type.items, rules)
   if (type.type === 'map' && isComposite(type.values)) {
     const members = Object.values(value)
-    const written = omitEmptyInItems(members, type.values)
+    const written = omitInItems(members, type.values, rules)
     return written === members ? value : Object.fromEntries(Object.keys(value).map((key, i) => [key, written[i]]))
   }
   return value
 }
 
 /** Removes empty collections from each item. Returns the same list if nothing changes. */
-function omitEmptyInItems(items: readonly unknown[], type: TypeSchema): readonly unknown[] {
+function omitInItems(items: readonly unknown[], type: TypeSchema, rules: Rules): readonly unknown[] {
   let list: unknown[] | undefined
   for (let i = 0; i < items.length; i++) {
     const item = items[i]
     if (typeof item !== 'object' || item === null) continue
-    const written = omitEmptyIn(item, type)
+    const written = omitIn(item, type, rules)
     if (written !== item) (list ??= [...items])[i] = written
   }
   return list ?? items

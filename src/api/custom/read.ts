@@ -15,7 +15,12 @@ type Repeated = ReadonlyMap<object, readonly (readonly [string, unknown])[]>
 const none: Repeated = new Map()
 
 /** The counterpart of decodeValue() for custom resources. Throws DecodeError. */
-export function readCustom(value: unknown, { structural, metadata }: CustomForm, repeated: Repeated = none): DecodeResult {
+export function readCustom(
+  value: unknown,
+  { structural, metadata }: CustomForm,
+  repeated: Repeated = none,
+  keepsNulls = false,
+): DecodeResult {
   const strict = repeated.size > 0 ? duplicates(value, repeated) : []
   const object = ordered(value)
   if (!isRecord(object)) throw new DecodeError('json: cannot unmarshal into an object')
@@ -25,7 +30,7 @@ export function readCustom(value: unknown, { structural, metadata }: CustomForm,
     strict.push(...meta.strict.map((text) => text.replace('"', '"metadata.')))
   }
   for (const path of pruneUnknown(object, structural)) strict.push(`unknown field ${JSON.stringify(path)}`)
-  pruneNulls(object, structural)
+  if (!keepsNulls) pruneNulls(object, structural)
   strict.push(...readEmbedded(object, { structural, metadata }))
   return { object, strict }
 }

@@ -1,4 +1,5 @@
 /** The registry strategy of custom resources (apiextensions-apiserver's pkg/registry/customresource). */
+import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson, putAll } from '../../base/records.js'
 import type { Strategy } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
@@ -15,6 +16,8 @@ import { isQualifiedName } from '../validation/names.js'
 import { columnsOf } from './columns.js'
 import { fillDefaults } from './defaults.js'
 import { parseJsonPath } from './json-path.js'
+
+const statusResets = { status: ['metadata', 'spec'] }
 
 /** Returns the strategy of one version. `rules` evaluates its x-kubernetes-validations. */
 export function strategyOf(version: CustomResourceDefinitionVersion, rules: RuleValidator | undefined): Strategy {
@@ -38,7 +41,7 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
     hasGeneration: true,
     allowUnconditionalUpdate: false,
     selectableFields: selectableFieldsOf(version),
-    resetFields: { main: hasStatus ? ['status'] : [], status: ['metadata', 'spec'] },
+    resetFields: ({ kubernetesVersion }) => (minorOf(kubernetesVersion) < 36 ? {} : statusResets),
     ...columnsOf(version.additionalPrinterColumns ?? []),
   }
 }

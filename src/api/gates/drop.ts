@@ -1,4 +1,5 @@
 /** Drops the fields of feature gates that are off. An update keeps a feature that the old object already used. */
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Kind } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
 import { podTemplateIn } from '../meta/pod-template.js'
@@ -16,7 +17,8 @@ export function dropGatedFields(registry: Registry, kind: Kind, object: KubeObje
   const isOn = (gate: GateName): boolean => isApiGateOn(gate, registry.gates, serves)
   const spec = podSpecIn(kind, object)
   if (spec) for (const fields of podSpecFields) if (!isOn(fields.gate)) dropUnlessKept(fields, spec, old && podSpecIn(kind, old))
-  for (const fields of resourceFields[`${kind.group}/${kind.plural}`] ?? []) if (!isOn(fields.gate)) dropUnlessKept(fields, object, old)
+  for (const fields of resourceFields[`${kind.group}/${kind.plural}`] ?? [])
+    if (!isOn(fields.gate) && minorOf(registry.kubernetesVersion) >= (fields.since ?? 0)) dropUnlessKept(fields, object, old)
 }
 
 /**

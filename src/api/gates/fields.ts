@@ -9,6 +9,8 @@ import type { GateName } from './history.js'
  */
 export interface GatedFields<Root = unknown> {
   readonly gate: GateName
+  /** The first minor release that drops the fields, if earlier ones forgot to. */
+  readonly since?: number
   readonly paths: readonly string[]
   /** An update keeps the fields if the old object has one of these paths. Default: `paths`. */
   readonly keptBy?: readonly string[] | ((old: Root) => boolean)
@@ -82,10 +84,12 @@ function resetProcMounts(spec: PodSpec): void {
 function claimSpecFields(spec: string): GatedFields[] {
   const requests = `${spec}.devices.requests.*`
   const both = (name: string): string[] => [`${requests}.exactly?.${name}`, `${requests}.firstAvailable.*.${name}`]
+  const consumable = [`${spec}.devices.constraints.*.distinctAttribute`, ...both('capacity')]
   return [
     { gate: 'DRAAdminAccess', paths: [`${requests}.exactly?.adminAccess`] },
-    { gate: 'DRAConsumableCapacity', paths: [`${spec}.devices.constraints.*.distinctAttribute`, ...both('capacity')] },
-    { gate: 'DRADeviceTaints', paths: both('tolerations') },
+    { gate: 'DRAConsumableCapacity', since: 35, paths: consumable },
+    { gate: 'DRAConsumableCapacity', paths: both('capacity'), keptBy: consumable },
+    { gate: 'DRADeviceTaints', since: 35, paths: both('tolerations') },
     { gate: 'DRAPrioritizedList', paths: [`${requests}.firstAvailable`] },
   ]
 }

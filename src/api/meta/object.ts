@@ -39,3 +39,22 @@ export function parseApiVersion(apiVersion: string): { group: string; version: s
   if (parts.length === 2 && parts[0] && parts[1]) return { group: parts[0], version: parts[1] }
   return undefined
 }
+
+/** The fields of ObjectMeta, in Go's order. */
+export const metadataFields: readonly (keyof ObjectMeta)[] = [
+  'name',
+  'generateName',
+  'namespace',
+  'selfLink',
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'labels',
+  'annotations',
+  'ownerReferences',
+  'finalizers',
+  'managedFields',
+]

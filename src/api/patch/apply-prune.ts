@@ -1,9 +1,3 @@
-/**
- * Pruning after an apply's merge. An item is removed if and only if the manager applied it last time, does not apply it now, and no other
- * manager owns it. There are three set operations: remove everything that was last applied, add back owned items, and add back dangling
- * items. Upstream: prune() in structured-merge-diff/merge/update.go.
- */
-import { getOwn, isRecord } from '../../base/records.js'
 import type { KubeObject } from '../meta/object.js'
 import type { ObjectSchema } from '../schema/types.js'
 import { inVersion, type Version } from './field-owners.js'
@@ -23,27 +17,13 @@ export function pruneApplied(merged: KubeObject, managed: Managed, last: Manager
   if (at === undefined) return merged
   const type = typeOf(at.schema)
   const lastSet = withNamedFields(last.set, type)
-  const emptied = { object: removePaths(type, at.object, lastSet) as KubeObject, schema: at.schema }
+  const emptied = { object: removePaths(type, at.object, lastSet, version.prunesToNull) as KubeObject, schema: at.schema }
   const kept = addBackOwnedItems(at, emptied, last.apiVersion, managed, version)
   const keptSet = withNamedFields(typedSet(type, kept.object), type)
   const mergedSet = withNamedFields(typedSet(type, at.object), type)
-  const pruned = removePaths(type, at.object, intersection(difference(mergedSet, keptSet), lastSet)) as KubeObject
+  const pruned = removePaths(type, at.object, intersection(difference(mergedSet, keptSet), lastSet), version.prunesToNull) as KubeObject
   if (last.apiVersion === version.apiVersion) return pruned
   return version.convert?.(pruned, version.apiVersion)?.object ?? merged
-}
-
-/**
- * Restores the objects and lists of `applied` that pruning emptied to null, because the manager applied them as empty. Upstream leaves the
- * null, which a custom resource's schema then rejects.
- */
-export function withEmptied<T>(pruned: T, applied: unknown): T {
-  if (pruned === null && typeof applied === 'object') return applied as T
-  if (!isRecord(pruned) || !isRecord(applied)) return pruned
-  const emptied = Object.entries(applied).flatMap(([name, value]) => {
-    const kept = withEmptied(getOwn(pruned, name), value)
-    return kept === getOwn(pruned, name) ? [] : [[name, kept]]
-  })
-  return emptied.length === 0 ? pruned : { ...pruned, ...Object.fromEntries(emptied) }
 }
 
 interface Versioned {
@@ -63,7 +43,7 @@ function addBackOwnedItems(merged: Versioned, emptied: Versioned, apiVersion: st
     const type = typeOf(mergedIn.schema)
     const [all, left] = [mergedIn, resultIn].map(({ object }) => withNamedFields(typedSet(type, object), type)) as [FieldSet, FieldSet]
     const unowned = difference(all, union(left, withNamedFields(set, type)))
-    const object = removePaths(type, mergedIn.object, unowned) as KubeObject
+    const object = removePaths(type, mergedIn.object, unowned, version.prunesToNull) as KubeObject
     const back = ownedVersion === apiVersion ? { object, schema: merged.schema } : version.convert?.(object, apiVersion)
     if (back !== undefined) result = back
   }

@@ -19,7 +19,12 @@ export type ConvertVersion = (
 export interface Version {
   readonly apiVersion: string
   readonly schema: ObjectSchema
+  /** Without it, records of other versions are dropped. */
   readonly convert?: ConvertVersion | undefined
+  /** The request's reset fields do not apply to the records of other versions. */
+  readonly resetsOnlyOwnVersion?: boolean
+  /** A map or list that an apply empties becomes null, as in Kubernetes 1.34. */
+  readonly prunesToNull?: boolean
 }
 
 /** Returns the object in `apiVersion`, or undefined if that version does not exist. */
@@ -66,7 +71,10 @@ export function compareWithOwners(change: {
         managed.delete(id)
         continue
       }
-      seen = filterComparison(compareTyped(typeOf(next.schema), old.object, next.object, literally), filter)
+      seen = filterComparison(
+        compareTyped(typeOf(next.schema), old.object, next.object, literally),
+        version.resetsOnlyOwnVersion ? undefined : filter,
+      )
       comparisons.set(record.apiVersion, seen)
     }
     const taken = intersection(record.set, changedPaths(seen))

@@ -9,7 +9,6 @@ import { formatTime, normalizeTime } from '../meta/time.js'
 import type { ObjectSchema, TypeSchema } from '../schema/types.js'
 import { difference, emptySet, type FieldSet, isEmptySet, union } from './field-set.js'
 import { decodeFieldsV1, sortFieldSet } from './fields-v1.js'
-import { equalJson } from './json-patch.js'
 import { childType, namedField, shapeOf, typeOf } from './typed-value.js'
 
 /** The maximum number of Update records on an object. Older ones are merged into `ancient-changes`. */
@@ -193,21 +192,6 @@ function typeBelow(type: TypeSchema, element: string): TypeSchema | undefined {
   if (!element.startsWith('f:')) return type.type === 'list' ? type.items : undefined
   const name = element.slice(2)
   return type.type === 'object' && namedField(type, name) === undefined ? undefined : childType(type, name)
-}
-
-/**
- * Restores the old managedFields if only their timestamps differ from `old`, so that a no-op write stays a no-op
- * (IgnoreManagedFieldsTimestampsTransformer). Otherwise returns the object unchanged.
- */
-export function keepUnchangedTimes<T extends { metadata: ObjectMeta }>(object: T, old: { metadata: ObjectMeta }): T {
-  const [mine, oldEntries] = [object.metadata.managedFields ?? [], old.metadata.managedFields ?? []]
-  if (mine.length === 0 || mine.length !== oldEntries.length) return object
-  if (mine.every((entry, i) => entry.time === oldEntries[i]?.time)) return object
-  const same = mine.every((entry, i) => equalJson({ ...entry, time: undefined }, { ...oldEntries[i], time: undefined }))
-  if (!same) return object
-  const bare = (each: { metadata: ObjectMeta }): unknown => ({ ...each, metadata: { ...each.metadata, managedFields: undefined } })
-  if (!equalJson(bare(object), bare(old))) return object
-  return { ...object, metadata: { ...object.metadata, managedFields: oldEntries } }
 }
 
 /** Returns the record with its previous fields added and its time set to `now`. */

@@ -2,9 +2,11 @@
  * Builds, parses, sorts and prints the path elements of FieldsV1: `f:<field>`, `k:<keys of a list item as JSON>`, `v:<set item as JSON>`
  * and `i:<index>`. Upstream: structured-merge-diff/fieldpath (element.go, serialize-pe.go).
  */
+
 import { getOwn } from '../../base/records.js'
 import { exactJson, parseExact } from '../codec/exact-json.js'
 import type { TypeSchema } from '../schema/types.js'
+import { goJson } from '../validation/go-text.js'
 
 type ListSchema = Extract<TypeSchema, { type: 'list' }>
 /** A key field of an associative list, with its default for items that omit it. */
@@ -55,8 +57,9 @@ function keyedElement(list: ListSchema, item: unknown): string {
   if (typeof item !== 'object' || Array.isArray(item)) throw new ItemError('associative list with keys may not have non-map elements')
   let text = ''
   for (const { name, default: preset } of keysOf(list)) {
-    const value = getOwn(item as Record<string, unknown>, name) ?? preset
-    if (value !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${exactJson(value)}`
+    const given = getOwn(item as Record<string, unknown>, name)
+    const value = given === undefined ? preset : given
+    if (value !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${goJson(value)}`
   }
   if (text === '') {
     const keys = `[${list.mapKeys.map((key) => JSON.stringify(key)).join(' ')}]`
@@ -71,7 +74,7 @@ function setElement(item: unknown): string {
   if (item === null || item === undefined) throw new ItemError("associative list without keys has an element that's an explicit null")
   if (Array.isArray(item)) throw new ItemError('not supported: associative list with lists as elements')
   if (typeof item === 'object') throw new ItemError("associative list without keys has an element that's a map type")
-  return `v:${exactJson(item)}`
+  return `v:${goJson(item)}`
 }
 
 /**
@@ -96,10 +99,10 @@ function canonicalize(text: string): string | undefined {
   if (text.charAt(1) !== ':') throw new SyntaxError(text.length < 2 ? 'key must be 2 characters long:' : `missing colon: ${text}`)
   switch (text.charAt(0)) {
     case 'v':
-      return `v:${exactJson(parseExact(text.slice(2)))}`
+      return `v:${goJson(parseExact(text.slice(2)))}`
     case 'k':
       return `k:{${pairsOf(text)
-        .map(([name, value]) => `${JSON.stringify(name)}:${exactJson(value)}`)
+        .map(([name, value]) => `${JSON.stringify(name)}:${goJson(value)}`)
         .join(',')}}`
     case 'i':
       if (!/^i:[+-]?\d+$/.test(text)) throw new SyntaxError(`strconv.Atoi: parsing ${JSON.stringify(text.slice(2))}: invalid syntax`)

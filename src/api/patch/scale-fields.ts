@@ -5,7 +5,7 @@
 import { getOwn } from '../../base/records.js'
 import type { ManagedFieldsEntry } from '../meta/object.js'
 import { difference, emptySet, type FieldSet, hasPath, isEmptySet } from './field-set.js'
-import { decodeManaged, encodeManaged, type Managed, type ManagerRecord, managerIdentifier } from './managed-fields.js'
+import { decodeManaged, encodeManaged, type Managed, type ManagerRecord } from './managed-fields.js'
 
 /** The path of the replicas field in each version of the parent resource, such as {'apps/v1': ['spec', 'replicas']}. */
 export type ReplicasPaths = Readonly<Record<string, readonly string[]>>
@@ -40,28 +40,23 @@ export function parentManagedFields(options: {
   readonly apiVersion: string
 }): ManagedFieldsEntry[] | undefined {
   const { paths, apiVersion } = options
-  const scale = byOwner(decodeManaged(options.scale))
+  const scale = decodeManaged(options.scale)
   const parent: Managed = new Map()
   for (const [id, record] of decodeManaged(options.parent)) {
     const path = getOwn(paths, record.apiVersion)
-    if (path === undefined) continue
-    if (!hasPath(record.set, elements(path))) parent.set(id, record)
-    else if (scale.delete(ownerOf(record, scaleVersion))) parent.set(id, record)
+    if (path === undefined || !hasPath(record.set, elements(path)) || scale.delete(id)) parent.set(id, record)
     else {
-      // Another manager took over replicas through the Scale.
+      // Another manager took over replicas. An Update's identifier includes the version, so as upstream it counts as another.
       const set = difference(record.set, setOf(path))
       if (!isEmptySet(set)) parent.set(id, { ...record, set })
     }
   }
   const own = getOwn(paths, apiVersion) ?? ['spec', 'replicas']
-  for (const record of scale.values()) {
+  for (const [id, record] of scale) {
     if (!hasPath(record.set, scalePath)) continue
     // No time is set, because upstream looks it up in the parent's records, which do not have this manager yet.
     const taken: ManagerRecord = { ...record, apiVersion, set: setOf(own), time: undefined }
-    parent.set(managerIdentifier(taken), taken)
+    parent.set(id, taken)
   }
   return encodeManaged(parent)
 }
-
-const ownerOf = (record: ManagerRecord, apiVersion: string): string => managerIdentifier({ ...record, apiVersion })
-const byOwner = (managed: Managed): Managed => new Map([...managed.values()].map((record) => [ownerOf(record, scaleVersion), record]))

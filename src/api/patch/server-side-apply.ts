@@ -9,8 +9,8 @@ import { ApiError, badRequest } from '../meta/status.js'
 import { formatTime } from '../meta/time.js'
 import type { ObjectSchema } from '../schema/types.js'
 import { type Conflict, conflictError, conflictsOf } from './apply-conflicts.js'
-import { pruneApplied, withEmptied } from './apply-prune.js'
-import { type ConvertVersion, compareWithOwners, takeFields, type Version } from './field-owners.js'
+import { pruneApplied } from './apply-prune.js'
+import { compareWithOwners, takeFields, type Version } from './field-owners.js'
 import { filterSet, isEmptySet } from './field-set.js'
 import { equalJson } from './json-patch.js'
 import { conflictsNotLastApplied, kubectlManager, syncLastApplied } from './last-applied.js'
@@ -32,7 +32,7 @@ import { typedSet } from './typed-set.js'
 import { typedErrors } from './typed-validate.js'
 import { typeOf } from './typed-value.js'
 
-export interface ApplyOptions {
+export interface ApplyOptions extends Version {
   /** The live object, or undefined if the apply creates it. */
   readonly live?: KubeObject | undefined
   /** The applied configuration, which has not been validated yet. */
@@ -41,13 +41,9 @@ export interface ApplyOptions {
   readonly force: boolean
   /** '' or absent for the main resource. */
   readonly subresource?: string | undefined
-  readonly schema: ObjectSchema
-  readonly apiVersion: string
   /** Milliseconds since the epoch. */
   readonly now: number
   readonly resetFields?: ResetFields | undefined
-  /** Converts between the kind's versions. Without it, records of other versions are dropped. */
-  readonly convert?: ConvertVersion | undefined
 }
 
 export interface ApplyResult {
@@ -73,7 +69,7 @@ export function serverSideApply(options: ApplyOptions): ApplyResult {
   }
   checkConfiguration(applied, schema)
   reconcileWithSchema(managed, (wanted) => (wanted === apiVersion ? schema : convert?.(before, wanted)?.schema))
-  const outcome = applyWithLastApplied(before, managed, options)
+  const outcome = applyToLive(before, managed, options)
   const { object, changed } = options.manager === kubectlManager ? syncLastApplied(outcome, applied) : outcome
   return { object: { ...object, metadata: withManagedFields(object.metadata, encodeManaged(outcome.managed)) }, changed }
 }
@@ -89,6 +85,17 @@ function recordUnowned(managed: Managed, before: KubeObject, options: ApplyOptio
       '',
       `failed to create manager for existing fields: failed to convert new object (${printObject(before)}) to smd typed: ${errors}`,
     )
+  }
+}
+
+/** The configuration has been checked, so a list item without its key is the live object's. */
+function applyToLive(before: KubeObject, managed: Managed, options: ApplyOptions): Outcome {
+  try {
+    return applyWithLastApplied(before, managed, options)
+  } catch (error) {
+    if (!(error instanceof ItemError)) throw error
+    const errors = typedErrors(typeOf(options.schema), before) ?? error.message
+    throw new ApiError(500, '', `failed to create typed live object (${printObject(before)}): ${errors}`)
   }
 }
 
@@ -118,8 +125,7 @@ function applyOnce(
   options: ApplyOptions,
   force: boolean,
 ): Outcome | { readonly conflicts: readonly Conflict[] } {
-  const { applied, apiVersion, schema, convert, now } = options
-  const version: Version = { apiVersion, schema, convert }
+  const { applied, apiVersion, schema, now } = options
   const type = typeOf(schema)
   const filter = fieldFilter(options.resetFields)
   const merged = mergeTyped(type, before, applied) as KubeObject
@@ -133,8 +139,8 @@ function applyOnce(
   const last = managed.get(id)
   const record: ManagerRecord = { ...identity, set: filterSet(typedSet(type, applied), filter) }
   managed.set(id, { ...record, time: last?.time })
-  const after = last === undefined ? merged : withEmptied(pruneApplied(merged, managed, last, version), applied)
-  const change = compareWithOwners({ before, after, version, managed, writer: id, filter, literally: true })
+  const after = last === undefined ? merged : pruneApplied(merged, managed, last, options)
+  const change = compareWithOwners({ before, after, version: options, managed, writer: id, filter, literally: true })
   if (!force && change.conflicts.size > 0) return { conflicts: conflictsOf(change.conflicts, managed) }
   takeFields(managed, change)
   const set = stripServerFields(record.set)

@@ -254,6 +254,8 @@ function fieldAt(patchSchema: PatchSchema, key: string): { field: FieldSchema | 
     if (patchSchema.preserveUnknown) return { field: undefined, type: { type: 'any' } }
     throw new StrategicError(`unable to find api field in struct ${goNameOf(patchSchema)} for the json field ${JSON.stringify(key)}`)
   }
+  if (patchSchema.type === 'any' && patchSchema.form === 'RawExtension')
+    throw new StrategicError(`unable to find api field in struct RawExtension for the json field ${JSON.stringify(key)}`)
   if (patchSchema.type === 'object') return fieldAt(patchSchema.object, key)
   return { field: undefined, type: patchSchema.type === 'map' ? patchSchema.values : { type: 'any' } }
 }

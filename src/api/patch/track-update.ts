@@ -3,10 +3,9 @@
  * changes, other managers lose them, and removed fields have no owner. The steps follow FieldManager.Update in
  * apimachinery/pkg/util/managedfields/internal.
  */
-import { omitEmpty } from '../codec/omit-empty.js'
+import { omitUntracked } from '../codec/omit-empty.js'
 import type { KubeObject } from '../meta/object.js'
-import type { ObjectSchema } from '../schema/types.js'
-import { type ConvertVersion, compareWithOwners, takeFields, type Version } from './field-owners.js'
+import { compareWithOwners, takeFields, type Version } from './field-owners.js'
 import { difference, emptySet, type FieldFilter, type FieldSet, filterSet, isEmptySet, union } from './field-set.js'
 import {
   capUpdateManagers,
@@ -32,7 +31,7 @@ import { changedPaths } from './typed-compare.js'
  */
 export type ResetFields = readonly string[] | { readonly only: readonly string[] }
 
-export interface TrackUpdateOptions {
+export interface TrackUpdateOptions extends Version {
   /** The live object, or undefined for a create. */
   readonly old?: KubeObject | undefined
   /** The new object, after defaulting. */
@@ -41,13 +40,9 @@ export interface TrackUpdateOptions {
   readonly manager: string
   /** '' or absent for the main resource. */
   readonly subresource?: string | undefined
-  readonly schema: ObjectSchema
-  readonly apiVersion: string
   /** Milliseconds since the epoch. */
   readonly now: number
   readonly resetFields?: ResetFields | undefined
-  /** Converts between the kind's versions. Without it, records of other versions are dropped. */
-  readonly convert?: ConvertVersion | undefined
 }
 
 /** Returns the new object with updated managedFields. The arguments are not modified. */
@@ -94,13 +89,12 @@ export function recordUpdate(
   options: Omit<TrackUpdateOptions, 'subresource'> & { readonly subresource?: string | undefined },
 ): void {
   const { apiVersion, schema, convert, now } = options
-  const version: Version = { apiVersion, schema, convert }
-  const after = omitEmpty(withoutManagedFields(options.updated), schema)
+  const after = omitUntracked(withoutManagedFields(options.updated), schema)
   const before = withoutManagedFields(options.old ?? emptyObject(after))
   const filter = fieldFilter(options.resetFields)
   reconcileWithSchema(managed, (wanted) => (wanted === apiVersion ? schema : convert?.(after, wanted)?.schema))
   // No record is exempt as the writer's. Its old record loses the changed fields too, and gets them back below.
-  const change = compareWithOwners({ before, after, version, managed, writer: '', filter })
+  const change = compareWithOwners({ before, after, version: options, managed, writer: '', filter })
   takeFields(managed, change)
   const taken = stripServerFields(filterSet(changedPaths(change.comparison), filter))
   if (isEmptySet(taken)) return

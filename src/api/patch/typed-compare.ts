@@ -73,7 +73,7 @@ class Comparer {
   #parts(shape: ReturnType<typeof shapeOf>, type: TypeSchema, before: unknown, after: unknown): boolean {
     if (shape === 'fields') {
       const [left, right] = [asFields(before), asFields(after)]
-      if (hasNoFields(left) && hasNoFields(right)) return this.#leaf(before, after)
+      if (hasNoFields(left) && hasNoFields(right) && (this.#literally || writtenAsNull(type).length === 0)) return this.#leaf(before, after)
       this.#fields(type, left, right)
       return true
     }
@@ -100,10 +100,10 @@ class Comparer {
       const left = before === undefined ? undefined : (getOwn(before, name) ?? impliedFrom(before, type, name))
       this.#step(`f:${name}`, childType(type, name), left, right)
     }
-    // A new struct also adds the fields that Go writes as null.
-    if (before === undefined && after !== undefined && !this.#literally)
+    // A struct comes and goes with the fields that Go writes as null.
+    if ((before === undefined) !== (after === undefined) && !this.#literally)
       for (const name of writtenAsNull(type))
-        if (getOwn(after, name) === undefined) this.#step(`f:${name}`, childType(type, name), undefined, null)
+        if (getOwn(before ?? after, name) === undefined) this.#step(`f:${name}`, childType(type, name), before && null, after && null)
     for (const name in before) {
       const left = getOwn(before, name)
       if (left === undefined || getOwn(after, name) !== undefined) continue

@@ -95,37 +95,30 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
 }
 
 /**
- * Returns the value without the members of `set`. A value is deleted only if it is a member itself. A container that ends up empty becomes
- * null, and so does an atomic value if a path inside it is a member.
+ * Returns the value without the members of `set`. A value is deleted only if it is a member itself. An atomic value is emptied if a path
+ * inside it is a member. With `toNull`, a map or list that ends up empty becomes null.
  */
-export function removePaths(type: TypeSchema, value: unknown, set: FieldSet): unknown {
+export function removePaths(type: TypeSchema, value: unknown, set: FieldSet | undefined, toNull = false): unknown {
+  if (set === undefined || typeof value !== 'object' || value === null) return value
   const shape = shapeOf(type, value)
-  if (shape === 'fields') return removeFields(type, asFields(value) ?? {}, set)
-  if (shape === 'items' && type.type === 'list') return removeItems(type, asList(value) ?? [], set)
-  return value
+  let left: object = Array.isArray(value) ? [] : {}
+  if (shape === 'fields') left = removeFields(type, asFields(value) ?? {}, set, toNull)
+  else if (shape === 'items' && type.type === 'list') left = removeItems(type, asList(value) ?? [], set, toNull)
+  return toNull && Object.keys(left).length === 0 ? null : left
 }
 
-function removeFields(type: TypeSchema, fields: Fields, set: FieldSet): Fields | null {
+function removeFields(type: TypeSchema, fields: Fields, set: FieldSet, toNull: boolean): Fields {
   const out: Record<string, unknown> = {}
-  let isEmpty = true
   for (const [name, value] of Object.entries(fields)) {
     const element = `f:${name}`
-    if (isMember(set[element])) continue
-    put(out, name, removeInside(childType(type, name), value, below(set, element)))
-    isEmpty = false
+    if (!isMember(set[element])) put(out, name, removePaths(childType(type, name), value, below(set, element), toNull))
   }
-  return isEmpty ? null : out
+  return out
 }
 
-function removeItems(type: ListType, items: readonly unknown[], set: FieldSet): unknown[] | null {
-  const out = items.flatMap((item) => {
+function removeItems(type: ListType, items: readonly unknown[], set: FieldSet, toNull: boolean): unknown[] {
+  return items.flatMap((item) => {
     const element = elementOfItem(type, item)
-    return isMember(set[element]) ? [] : [removeInside(type.items, item, below(set, element))]
+    return isMember(set[element]) ? [] : [removePaths(type.items, item, below(set, element), toNull)]
   })
-  return out.length === 0 ? null : out
-}
-
-function removeInside(type: TypeSchema, value: unknown, set: FieldSet | undefined): unknown {
-  if (set === undefined) return value
-  return shapeOf(type, value) === 'atomic' ? null : removePaths(type, value, set)
 }

@@ -6,8 +6,11 @@
  * for an embedded struct. The types are s string, i integer, b boolean, y bytes, q quantity, x int or string, t time, l LabelSelector, m
  * ObjectMeta, r any JSON, *T pointer, [T slice and {T map. Any other name is a struct in the table.
  */
+
 import { internalTypes } from '../generated/internal-types.js'
-import { selectorValue } from '../validation/checks.js'
+import { metadataFields, type ObjectMeta } from '../meta/object.js'
+import { equalJson } from '../patch/json-patch.js'
+import { quantityOf, same, selectorValue } from '../validation/checks.js'
 
 interface InternalField {
   /** '' for an embedded struct. */
@@ -29,6 +32,33 @@ const parsed = new Map<string, readonly InternalField[]>()
 /** Converts a versioned value to the named internal struct. Throws if the struct is not in the table. */
 export function internalForm(struct: string, value: object): unknown {
   return structForm(struct, value as Fields)
+}
+
+/**
+ * Compares two values as the named struct, like apiequality.Semantic.DeepEqual. An empty list or map equals an absent one, but an empty
+ * struct behind a pointer does not. Quantities are compared by amount.
+ */
+export function sameInternal(struct: string, a: object, b: object): boolean {
+  return sameValue(struct, a, b)
+}
+
+function sameValue(type: string, a: unknown, b: unknown): boolean {
+  if (equalJson(a ?? null, b ?? null)) return true
+  if (type === 'q') return quantityOf(a as string).equals(quantityOf(b as string))
+  if (type === 'r') return false
+  if (type.length === 1) return same(scalarForm(type, a), scalarForm(type, b))
+  if (type[0] === '*') return a !== undefined && b !== undefined && sameValue(type.slice(1), a, b)
+  const [x = {}, y = {}] = [a, b].map((value) =>
+    type === 'PodSpec' ? withNodeSharing((value ?? {}) as Fields) : ((value ?? {}) as Fields),
+  )
+  if (type[0] === '[' || type[0] === '{') {
+    const keys = Object.keys(x)
+    return keys.length === Object.keys(y).length && keys.every((key) => Object.hasOwn(y, key) && sameValue(type.slice(1), x[key], y[key]))
+  }
+  return fieldsOf(type).every(({ name, json, type: inner }) => {
+    if (inner === 'm') return same(x['metadata'], y['metadata'])
+    return name === '' ? sameValue(inner, x, y) : sameValue(inner, x[json], y[json])
+  })
 }
 
 function structForm(struct: string, value: Fields): Record<string, unknown> {
@@ -76,9 +106,8 @@ function scalarForm(type: string, value: unknown): unknown {
 }
 
 /** metav1.ObjectMeta has no internal form, so it keeps its JSON names and omits empty fields. */
-function metaForm(meta: Fields = {}): Record<string, unknown> {
-  const names = ['name', 'generateName', 'namespace', 'uid', 'resourceVersion', 'generation', 'labels', 'annotations', 'ownerReferences']
-  return Object.fromEntries([...names, 'finalizers'].flatMap((name) => (meta[name] === undefined ? [] : [[name, sortedMap(meta[name])]])))
+export function metaForm(meta: Partial<ObjectMeta> = {}): Record<string, unknown> {
+  return Object.fromEntries(metadataFields.flatMap((name) => (same(meta[name], undefined) ? [] : [[name, sortedMap(meta[name])]])))
 }
 
 function sortedMap(value: unknown): unknown {

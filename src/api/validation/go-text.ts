@@ -32,8 +32,9 @@ function escaped(code: number): string {
 
 /** Returns compact JSON or, with `indent`, the output of json.MarshalIndent. */
 export function goJson(value: unknown, indent?: number): string {
-  return (exactJson(value, indent) ?? 'null').replace(
-    /[<>&\u2028\u2029]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
+  return escapeHtml(exactJson(value, indent) ?? 'null')
+}
+
+export function escapeHtml(json: string): string {
+  return json.replace(/[<>&\u2028\u2029]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }

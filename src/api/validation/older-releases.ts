@@ -2,10 +2,11 @@
  * Validation as an older release does it. The validators follow the newest release, and this module restores the older wording of their
  * errors. What a release accepts differs through feature gates and CEL libraries.
  */
+
 import { defaultKubernetesVersion, type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { withNewExpressionsOf } from '../cel/releases.js'
 import { dnsLabel, dnsSubdomain } from './checks.js'
-import { type FieldError, FieldPath, forbiddenField, invalid, notSupported } from './field-path.js'
+import { type FieldError, FieldPath, field, forbiddenField, invalid, notSupported, required } from './field-path.js'
 
 interface Rewording {
   /** The last minor release with the older wording. */
@@ -21,7 +22,33 @@ const replacing =
   (text: RegExp, older: string): Rewording['older'] =>
   (error) => [{ ...error, detail: error.detail.replace(text, older) }]
 
+const podKinds = ['Pod', 'PodTemplate', 'ReplicationController', 'ReplicaSet', 'Deployment', 'DaemonSet', 'StatefulSet', 'Job', 'CronJob']
+const deviceKinds = ['DeviceClass', 'DeviceTaintRule', 'ResourceClaim', 'ResourceClaimTemplate', 'ResourceSlice']
+
+const onChild =
+  (name: string): Rewording['older'] =>
+  (error, path) => [{ ...error, field: path.child(name).text }]
+
+const deviceRewordings: readonly Rewording[] = [
+  { until: 34, pattern: /(devices\.requests|firstAvailable|^spec\.devices|sharedCounters)\[\d+\]: Duplicate/, older: onChild('name') },
+  { until: 34, pattern: /^status\.reservedFor\[\d+\]: Duplicate/, older: onChild('uid') },
+  { until: 34, pattern: /^status\.devices\[\d+\]: \w+ value: \{/, older: replacing(/(?<=":)"(?:[^"\\]|\\.)*"/g, '{}') },
+  { until: 34, pattern: /^status\.devices\[\d+\]: Duplicate/, older: onChild('deviceID') },
+  { until: 34, pattern: /: "": a valid C identifier/, older: (_, path) => [required(path, 'name required')] },
+  { until: 34, pattern: /: "": a fully qualified name/, older: () => [] },
+  { until: 34, pattern: /: a fully qualified name/, older: replacing(/a fully qualified name [a-z ]+$/, 'must include a domain') },
+  {
+    until: 34,
+    pattern: /: "": (the (domain|name) must not be empty|exactly one value must be specified)$/,
+    older: ({ detail }, path) => [required(path, detail.replace('Invalid value: "": ', ''))],
+  },
+  { until: 34, pattern: /"NoSchedule", "None"$/, older: replacing(/, "None"$/, '') },
+  { until: 35, pattern: /"IntValues":null/, older: replacing(/,"(Int|Bool|String|Version)Values":null/g, '') },
+]
+
+/** An error passes through each that matches, in this order. */
 const rewordings: readonly Rewording[] = [
+  ...deviceRewordings.map((rewording) => ({ ...rewording, kinds: deviceKinds })),
   // Label keys and values.
   {
     until: 34,
@@ -31,8 +58,8 @@ const rewordings: readonly Rewording[] = [
   { until: 34, pattern: /": a valid label key must /, older: replacing(/(?<=": )a valid label key(?= must )/, 'a qualified name') },
   {
     until: 34,
-    kinds: ['CSINode', 'VolumeAttachment'],
-    pattern: /^spec\.(drivers\[\d+\]\.name|attacher): Required value$/,
+    kinds: ['CSINode', 'PersistentVolume', 'VolumeAttachment', ...podKinds, ...deviceKinds],
+    pattern: /(\.drivers\[\d+\]\.name|(?<!flexVolume)\.driver): Required value$/,
     older: (error, path) => [error, ...dnsSubdomain('', path)],
   },
   {
@@ -61,6 +88,12 @@ const rewordings: readonly Rewording[] = [
     older: (_, path) => [notSupported(path, '', path.text === 'spec.type' ? ['Exempt', 'Limited'] : ['Queue', 'Reject'])],
   },
   { until: 34, pattern: /"Exists", "Lt", "Gt"$/, older: replacing(/, "Lt", "Gt"$/, '') },
+  {
+    until: 35,
+    kinds: ['Pod'],
+    pattern: /for init or sidecar containers are mutable$/,
+    older: () => [forbiddenField(field('spec'), 'only cpu and memory resources for sidecar containers are mutable')],
+  },
   // The last field of a PodSpec that an error prints.
   { until: 34, pattern: /,"SchedulingGroup":null\}/, older: replacing(/,"SchedulingGroup":null(?=\})/g, '') },
   { until: 35, pattern: /,"SchedulingGroup":null\}/, older: replacing(/"SchedulingGroup"(?=:null\})/g, '"WorkloadRef"') },
@@ -77,10 +110,11 @@ const rewordings: readonly Rewording[] = [
 export function validateAs(release: KubernetesVersion, kind: string, validate: () => readonly FieldError[]): readonly FieldError[] {
   if (release === defaultKubernetesVersion) return validate()
   const own = rewordings.filter(({ until, kinds }) => minorOf(release) <= until && (!kinds || kinds.includes(kind)))
-  return withNewExpressionsOf(release, validate).flatMap((error) => {
-    const rewording = own.find(({ pattern }) => pattern.test(`${error.field}: ${error.detail}`))
-    return rewording ? rewording.older(error, new FieldPath(error.field)) : [error]
-  })
+  return own.reduce(
+    (errors, { pattern, older }) =>
+      errors.flatMap((error) => (pattern.test(`${error.field}: ${error.detail}`) ? older(error, new FieldPath(error.field)) : [error])),
+    withNewExpressionsOf(release, validate),
+  )
 }
 
 /** Returns a strategy's warning as the release words it. */

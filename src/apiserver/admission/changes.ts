@@ -81,7 +81,7 @@ export async function changeObject(
     throw error instanceof ApiError ? internalError(reasonIn(error)) : error
   }
   if (gvk.kind === kind.kind) kind.strategy.applyDefaults?.(changed)
-  if (sameData(omitEmpty(object, schema), changed)) return false
+  if (sameData(omitEmpty(object, schema), omitEmpty(changed, schema))) return false
   replace(attributes.object, kind === attributes.kind || gvk.kind !== kind.kind ? changed : await convert(changed, kind, attributes.kind))
   return true
 }

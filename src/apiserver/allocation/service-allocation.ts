@@ -3,11 +3,12 @@
  * /registry/ranges/servicenodeports/. Both are created in the Service's transaction, on condition that they do not exist, and are deleted
  * with the Service. The store thus enforces uniqueness, and no repair loop is needed after a crash.
  */
+
 import type { Gates } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { needsNodePorts } from '../../api/meta/service-ports.js'
-import { internalError } from '../../api/meta/status.js'
+import { ApiError, internalError } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ServicePort, ServiceSpec } from '../../api/types/core-v1.js'
 import { type FieldPath, field, invalid, invalidObject } from '../../api/validation/field-path.js'
@@ -175,7 +176,7 @@ class ServiceClaim {
       this.#refuse(
         at,
         all,
-        `failed to allocate IP ${address}: the provided IP (${address}) is not in the valid range. The range of valid IPs is ${valid}`,
+        `failed to allocate IP ${address}: the provided IP (${address.replace(/\b0+(?=\w)/g, '')}) is not in the valid range. The range of valid IPs is ${valid}`,
       )
     }
     if (this.#isTaken(address)) this.#refuse(at, all, `failed to allocate IP ${address}: provided IP is already allocated`)
@@ -212,7 +213,7 @@ class ServiceClaim {
         if (!held.includes(port.nodePort)) this.#checkPort(port.nodePort, spec.child('ports').index(i).child('nodePort'))
       } else port.nodePort = this.#twinOf(port, ports) ?? this.#pickPort('failed to allocate a nodePort')
       const taken = `{${port.protocol} ${port.nodePort}}`
-      if (this.#old && seen.has(taken)) throw internalError(`duplicate nodePort: ${taken}`)
+      if (this.#old && seen.has(taken)) throw new ApiError(500, '', `duplicate nodePort: ${taken}`)
       seen.add(taken)
     }
   }

@@ -64,8 +64,7 @@ function downgrade(service: ServiceSpec, old: ServiceSpec): FieldError[] {
     if (families.length > 1 && sameList(families, oldFamilies)) service.ipFamilies = families.slice(0, 1)
     return []
   }
-  const lost = (is: readonly string[], was: readonly string[]): boolean =>
-    is.length > 0 && is.length === 1 && was.length === 2 && is[0] === was[0]
+  const lost = (is: readonly string[], was: readonly string[]): boolean => is.length > 0 && is.length < was.length
   const refused = (what: string): FieldError =>
     invalid(policyAt, service.ipFamilyPolicy, `must be 'SingleStack' to release the secondary ${what}`)
   return [...(lost(ips, oldIps) ? [refused('cluster IP')] : []), ...(lost(families, oldFamilies) ? [refused('IP family')] : [])]

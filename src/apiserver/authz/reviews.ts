@@ -2,18 +2,23 @@
  * Handlers for the review kinds: TokenReview, SelfSubjectReview and the access and rules reviews. Creating one returns the object with its
  * status filled in. Nothing is stored.
  */
+
+import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Registry } from '../../api/registry.js'
+import { metaForm } from '../../api/schema/internal.js'
 import type { FieldSelectorAttributes, LabelSelectorAttributes } from '../../api/types/authorization-v1.js'
 import { type FieldError, field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { validateAs } from '../../api/validation/older-releases.js'
 import type { Clock } from '../../base/clock.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Authenticator } from '../authn/chain.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget, User } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
-import { ensureNamespace, wipeSystemFields } from '../resource/prepare.js'
+import { dedupOwnerReferences, ensureNamespace, wipeSystemFields } from '../resource/prepare.js'
+import { warnTo } from '../resource/request-attributes.js'
 import { trackWrite } from '../resource/tracking.js'
 import { parseWriteOptions } from '../resource/write-options.js'
 import { served } from '../response/served.js'
@@ -48,7 +53,9 @@ export function createReviews({
       const requested = readBody(call, { gvk: target.kind, schema: target.kind.schema }, registry, fieldValidation)
       wipeSystemFields(requested)
       ensureNamespace(requested, target)
-      const object = trackWrite({ registry, kind: target.kind, subresource: '', manager, now: clock.now() }, requested, undefined)
+      dedupOwnerReferences(requested, warnTo(call))
+      const tracked = { registry, kind: target.kind, subresource: '', manager, now: clock.now() }
+      const object = omitEmpty(trackWrite(tracked, requested, undefined), target.kind.schema)
       await admission.review(call, target, object)
       const { apiVersion, kind, metadata, spec } = object
       const status = await retryWhenResolved(() => review(object, call, target))
@@ -59,9 +66,9 @@ export function createReviews({
   const handlers: Readonly<Record<string, Handler>> = {
     TokenReview: handler((object) => reviewToken(object, authenticator)),
     SelfSubjectReview: handler((_object, { user }) => ({ userInfo: userInfo(user) })),
-    SubjectAccessReview: handler((object, _call, target) => reviewAccess(object, target, authorizer)),
-    LocalSubjectAccessReview: handler((object, _call, target) => reviewAccess(object, target, authorizer)),
-    SelfSubjectAccessReview: handler((object, { user }, target) => reviewAccess(object, target, authorizer, user)),
+    SubjectAccessReview: handler((object, _call, target) => reviewAccess(object, target, { authorizer, registry })),
+    LocalSubjectAccessReview: handler((object, _call, target) => reviewAccess(object, target, { authorizer, registry })),
+    SelfSubjectAccessReview: handler((object, { user }, target) => reviewAccess(object, target, { authorizer, registry }, user)),
     SelfSubjectRulesReview: handler((object, { user }) => reviewRules(object, user, authorizer)),
   }
   return ({ kind }) => (kind.group === 'authentication.k8s.io' || kind.group === 'authorization.k8s.io' ? handlers[kind.kind] : undefined)
@@ -101,10 +108,15 @@ interface AccessSpec {
 }
 
 /** `self` is the requesting user of a SelfSubjectAccessReview. Otherwise the spec names the user. */
-function reviewAccess(object: KubeObject, { kind, namespace }: ResourceTarget, authorizer: Authorizer, self?: User): object {
+function reviewAccess(
+  object: KubeObject,
+  { kind, namespace }: ResourceTarget,
+  { authorizer, registry }: Pick<ReviewsOptions, 'authorizer' | 'registry'>,
+  self?: User,
+): object {
   const spec = (object.spec ?? {}) as AccessSpec
   const errors = [
-    ...accessErrors(spec, self !== undefined),
+    ...validateAs(registry.kubernetesVersion, kind.kind, () => accessErrors(spec, self !== undefined)),
     ...metadataErrors(object, kind.namespaced),
     ...(kind.namespaced ? localErrors(spec, namespace) : []),
   ]
@@ -143,7 +155,7 @@ function accessErrors({ user, groups, resourceAttributes, nonResourceAttributes 
 function metadataErrors({ metadata }: KubeObject, namespaced: boolean): FieldError[] {
   const { managedFields: _tracked, namespace: _namespace, ...own } = metadata
   if (Object.keys(own).length === 0) return []
-  return [invalid(field('metadata'), metadata, namespaced ? 'must be empty except for namespace' : 'must be empty')]
+  return [invalid(field('metadata'), metaForm(metadata), namespaced ? 'must be empty except for namespace' : 'must be empty')]
 }
 
 function localErrors({ resourceAttributes, nonResourceAttributes }: AccessSpec, namespace: string): FieldError[] {

@@ -6,6 +6,7 @@ import type { RequestScope } from '../resource/request-scope.js'
 import { danglingOf } from './bootstrap-objects.js'
 
 const group = 'flowcontrol.apiserver.k8s.io'
+const fieldManager = 'api-priority-and-fairness-config-consumer-v1'
 const schemas = { group, resource: 'flowschemas' }
 const levels = { group, resource: 'prioritylevelconfigurations' }
 
@@ -15,7 +16,7 @@ export function startFlowSchemaController(scope: RequestScope): void {
   const queue = startReconciler(context, 'flow-schemas', async (name) => {
     const schema = lookup.get<FlowSchema>(schemas, '', name)
     const ref = { ...schemas, namespace: '', name }
-    if (schema) await writeCondition(scope, ref, danglingOf(levelOf(schema), exists(levelOf(schema))))
+    if (schema) await writeCondition(scope, ref, danglingOf(levelOf(schema), exists(levelOf(schema))), fieldManager)
     return undefined
   })
   const exists = (level: string): boolean => lookup.get(levels, '', level) !== undefined

@@ -1,4 +1,5 @@
 /** Warning headers, with kube-apiserver's limits (apiserver/pkg/endpoints/filters/warning.go). */
+import { latin1 } from '../../base/bytes.js'
 
 const totalCharactersMax = 4096
 const truncatedCharactersMax = 256
@@ -24,5 +25,7 @@ export function warningHeaders(warnings: readonly string[]): string[] {
 
 /** RFC 7234 warn-text, as apimachinery's net.NewWarningHeader quotes it. */
 function warningHeader(text: string): string {
-  return `299 - "${text.replace(/[\\"]/g, '\\$&').replace(/[^\x20-\x7e]/g, '')}"`
+  const escaped = text.replace(/[\\"]/g, '\\$&').replace(/\p{Cc}/gu, '')
+  // Each character of a header is one byte.
+  return `299 - "${latin1(new TextEncoder().encode(escaped))}"`
 }

@@ -67,6 +67,12 @@ export function toStorage(kind: Kind, object: KubeObject): KubeObject {
   return conversionOf(kind, apiVersionOf(kind), apiVersionOf(kind.storedAs))(object)
 }
 
+/** A round trip through autoscaling/v1 reorders metrics, so the part that a write cannot change is taken from the stored object. */
+export function withUntouchedPart(kind: Kind, isStatusWrite: boolean, converted: KubeObject, stored: KubeObject): KubeObject {
+  if (kind.group !== 'autoscaling' || isStorageVersion(kind)) return converted
+  return isStatusWrite ? { ...converted, spec: stored.spec } : { ...converted, status: stored.status }
+}
+
 /** Converts to the served version. The caller must not use `object` afterwards. */
 export function fromStorage(kind: Kind, object: KubeObject): KubeObject {
   if (isStorageVersion(kind)) return object

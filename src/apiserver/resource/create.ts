@@ -8,7 +8,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, alreadyExists, serverTimeout } from '../../api/meta/status.js'
 import type { Attributes } from '../admission/attributes.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
-import { StoredItem } from '../watch-cache/stored-item.js'
+import { StoredItem, serve } from '../watch-cache/stored-item.js'
 import { readBody } from './body.js'
 import { authorizeFields } from './field-authorization.js'
 import { keyOf } from './keys.js'
@@ -153,7 +153,7 @@ export async function dryRunResult(
   revision: number,
 ): Promise<Served> {
   const { form } = scope.watchCache.resource(kind)
-  const { name } = object.metadata
+  const { name, resourceVersion, selfLink } = object.metadata
   const item = new StoredItem(
     { key: keyOf(kind, namespace, name), namespace, name },
     revision,
@@ -161,13 +161,9 @@ export async function dryRunResult(
     form,
   )
   await scope.converter.prepare(kind, [item])
-  return revision === 0 ? withoutRevision(present(kind, item)) : present(kind, item)
-}
-
-function withoutRevision(served: Served): Served {
-  const { object } = served
-  const { resourceVersion: _none, ...metadata } = object.metadata
-  return { object: { ...object, metadata }, json: () => served.json().replace(/"resourceVersion":"0",?/, '') }
+  const shown = present(kind, item).object
+  // Only storage would have replaced these two.
+  return serve({ ...shown, metadata: { ...shown.metadata, resourceVersion, selfLink } }, kind.schema)
 }
 
 /** Builds the AlreadyExists error, which notes if the existing object is being deleted. */

@@ -1,4 +1,5 @@
 /** Writes that the server itself initiates. They use the normal update and delete paths, and do nothing if the object no longer exists. */
+import type { Kind } from '../../api/kind.js'
 import { type ConditionLike, setCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, type GroupResource } from '../../api/meta/status.js'
@@ -9,6 +10,7 @@ import { deleteObject } from './delete.js'
 import { noDeleteOptions } from './delete-options.js'
 import { internalCall } from './internal-call.js'
 import type { RequestScope } from './request-scope.js'
+import { applyWrite, trackWrite } from './tracking.js'
 import { updateObject } from './update.js'
 
 /** Identifies an object in version v1 of its group. `namespace` is '' for a cluster-scoped object. */
@@ -21,7 +23,7 @@ export interface ObjectRef extends GroupResource {
 export async function changeObject(
   scope: RequestScope,
   ref: ObjectRef,
-  change: (object: KubeObject) => void,
+  change: (object: KubeObject, old: KubeObject, kind: Kind) => void,
   subresource?: 'status',
 ): Promise<void> {
   const found = targetOf(scope, ref, 'update')
@@ -36,17 +38,23 @@ export async function changeObject(
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
     make: (old) => {
       const object = cloneJson(old) as KubeObject
-      change(object)
+      change(object, old as KubeObject, found.kind)
       return object
     },
   }).catch(ignoreNotFound)
 }
 
-/** Sets a condition in the object's status. Throws ApiError, CodedError. */
-export function writeCondition(scope: RequestScope, ref: ObjectRef, condition: ConditionLike): Promise<void> {
-  const now = formatTime(scope.context.clock.now())
-  const change = (object: KubeObject & { status?: { conditions?: ConditionLike[] } }): void => {
-    object.status = { ...object.status, conditions: [...setCondition(object.status?.conditions, condition, now)] }
+/** Sets a condition in the object's status, as an apply by `applier` or else as an update by the server. Throws ApiError, CodedError. */
+export function writeCondition(scope: RequestScope, ref: ObjectRef, condition: ConditionLike, applier?: string): Promise<void> {
+  const now = scope.context.clock.now()
+  const change = (object: KubeObject & { status?: { conditions?: ConditionLike[] } }, old: KubeObject, kind: Kind): void => {
+    const conditions = [...setCondition(object.status?.conditions, condition, formatTime(now))]
+    object.status = { ...object.status, conditions }
+    const tracked = { registry: scope.registry, kind, subresource: 'status', manager: applier ?? 'kube-apiserver', now }
+    const status = { conditions: conditions.filter(({ type }) => type === condition.type) }
+    const configuration = { apiVersion: old.apiVersion, kind: old.kind, status }
+    const { metadata } = applier ? applyWrite(tracked, { configuration, old, force: true }).object : trackWrite(tracked, object, old)
+    object.metadata.managedFields = metadata.managedFields
   }
   return changeObject(scope, ref, change, 'status')
 }

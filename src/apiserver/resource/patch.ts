@@ -5,6 +5,7 @@
  */
 
 import { decodeObject, UndecodableBody } from '../../api/codec/body.js'
+import { toWire } from '../../api/codec/encode.js'
 import { exact } from '../../api/codec/exact-json.js'
 import { JsonSyntaxError, type JsonText, parseJson } from '../../api/codec/json-text.js'
 import { parseYaml, YamlError } from '../../api/codec/yaml.js'
@@ -60,7 +61,8 @@ export function patcherOf(
   const patched = (document: KubeObject): unknown => {
     switch (type) {
       case 'json':
-        return applyJsonPatch(document as never, patch as never)
+        // A path may name a field that the client saw as null.
+        return applyJsonPatch(target.schema.custom ? document : toWire(document, target.schema), patch)
       case 'merge':
         return applyMergePatch(document, patch)
       case 'strategic':
@@ -185,7 +187,7 @@ function decodeApplied(
   { registry }: RequestScope,
 ): KubeObject {
   try {
-    return decodeObject(applied, { gvk: kind, schema: kind.schema }, registry, 'Ignore').object
+    return decodeObject(applied, { gvk: kind, schema: kind.schema, keepsNulls: true }, registry, 'Ignore').object
   } catch (error) {
     if (!(error instanceof UndecodableBody)) throw error
     const why = `unable to convert unstructured object to ${printKind(applied.apiVersion, applied.kind)}: ${error.why}`

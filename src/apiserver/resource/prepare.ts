@@ -13,6 +13,7 @@ import { badRequest } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Registry } from '../../api/registry.js'
 import { type FieldError, invalidObject } from '../../api/validation/field-path.js'
+import { withNamedStringEscaped } from '../../api/validation/named-strings.js'
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validation/object-meta.js'
 import { validateAs, warningAs } from '../../api/validation/older-releases.js'
 import { cloneJson } from '../../base/records.js'
@@ -86,12 +87,12 @@ export function prepareForCreate(
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context)
   else if (hasStatus(kind) && object.status !== undefined) object.status = {}
   if (strategy.hasGeneration) object.metadata.generation = 1
-  else delete object.metadata.generation
   throwIfInvalid(kind, object.metadata.name, scope, () => {
     const own = strategy.validate?.(object, context) ?? []
     const metadata = strategy.validatesMetadataLast && own.length > 0 ? [] : validateMetadata(kind, object, context)
     return [...denied, ...metadata, ...own]
   })
+  strategy.finishCreate?.(object)
   for (const text of strategy.warnings?.(object, undefined, context) ?? []) warn(warningAs(scope.registry.kubernetesVersion, text))
 }
 
@@ -163,6 +164,8 @@ export function prepareForUpdate(
   const before = old.metadata
   restore(object.metadata, before, 'generation')
   const context = strategyContext(scope)
+  const isChanged = (): boolean => !sameSpec(omitEmpty(object, kind.schema), old)
+  const wasChanged = kind.strategy.countsDroppedFields && isChanged()
   dropGatedFields(scope.registry, kind, object, old)
   rules.prepare(object, old, context)
   const { metadata } = object
@@ -170,12 +173,7 @@ export function prepareForUpdate(
   restore(metadata, before, 'creationTimestamp')
   if (before.deletionTimestamp) metadata.deletionTimestamp = before.deletionTimestamp
   if (before.deletionGracePeriodSeconds !== undefined) metadata.deletionGracePeriodSeconds ??= before.deletionGracePeriodSeconds
-  if (
-    kind.strategy.hasGeneration === true &&
-    !rules.uncounted &&
-    metadata.generation === before.generation &&
-    !sameSpec(omitEmpty(object, kind.schema), old)
-  )
+  if (kind.strategy.hasGeneration === true && !rules.uncounted && metadata.generation === before.generation && (wasChanged || isChanged()))
     metadata.generation = (before.generation ?? 0) + 1
   const change = validateObjectMetaUpdate(metadata, before)
   const again = rules.revalidatesMetadata ?? 'change'
@@ -192,7 +190,12 @@ export function prepareForUpdate(
 
 function throwIfInvalid(kind: Kind, name: string, { registry }: StrategyScope, validate: () => readonly FieldError[]): void {
   const errors = validateAs(registry.kubernetesVersion, kind.kind, validate)
-  if (errors.length > 0) throw invalidObject(kind, name ?? '', errors)
+  if (errors.length > 0)
+    throw invalidObject(
+      kind,
+      name ?? '',
+      errors.map((error) => withNamedStringEscaped(error, kind.schema)),
+    )
 }
 
 function restore<K extends 'generation' | 'creationTimestamp'>(

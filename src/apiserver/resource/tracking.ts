@@ -1,11 +1,15 @@
 /** Updates managedFields on each write. The algorithms for apply and update are in api/patch. */
+import { decodeValue } from '../../api/codec/decode.js'
+import { toWire } from '../../api/codec/encode.js'
+import type { Gates } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { ConvertVersion } from '../../api/patch/field-owners.js'
 import { type ApplyResult, serverSideApply } from '../../api/patch/server-side-apply.js'
-import { trackUpdate } from '../../api/patch/track-update.js'
+import { type ResetFields, trackUpdate } from '../../api/patch/track-update.js'
 import type { Registry } from '../../api/registry.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson } from '../../base/records.js'
 import { conversionOf } from './conversion.js'
 
@@ -41,35 +45,49 @@ export function applyWrite(tracked: Tracked, { configuration, old, force }: Appl
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${Array.isArray(configuration) ? 'array' : typeof configuration} into Go value of type map[string]interface {}`,
     )
-  return serverSideApply({ ...common(tracked), live: old, applied: configuration as Record<string, unknown>, force })
+  const { schema } = tracked.kind
+  // The fields that Go writes as null take part: an atomic value that is applied without them is a change.
+  const live = old && !schema.custom ? (toWire(old, schema) as KubeObject) : old
+  return serverSideApply({ ...common(tracked), live, applied: configuration as Record<string, unknown>, force })
 }
 
 function common({ registry, kind, subresource, manager, now }: Tracked) {
-  const resetFields = resetFieldsOf(kind, subresource)
+  const resetFields = resetFieldsOf(kind, subresource, registry.gates)
+  const minor = minorOf(registry.kubernetesVersion)
   return {
     manager,
     subresource,
     schema: kind.schema,
     apiVersion: apiVersionOf(kind),
     now,
-    ...(resetFields ? { resetFields } : {}),
+    resetFields,
+    resetsOnlyOwnVersion: kind.versions !== undefined && (subresource !== 'status' || minor < 35),
+    prunesToNull: minor < 35,
     convert: converter(registry, kind),
   }
 }
 
+const defaultResets = { main: ['status'], status: ['spec'] }
+
 /** The fields that writes to this subresource ignore. A manager must not gain ownership of them. */
-function resetFieldsOf({ strategy, subresources }: Tracked['kind'], subresource: string): readonly string[] | undefined {
-  const hasStatus = subresources.some(({ name }) => name === 'status')
-  if (subresource === 'status') return strategy.resetFields?.status ?? ['spec']
-  return strategy.resetFields?.main ?? (hasStatus ? ['status'] : undefined)
+function resetFieldsOf({ strategy, subresources }: Tracked['kind'], subresource: string, gates: Gates): ResetFields | undefined {
+  const own = typeof strategy.resetFields === 'function' ? strategy.resetFields(gates) : strategy.resetFields
+  if (subresource === 'status') return own?.['status'] ?? defaultResets.status
+  return own?.[subresource] ?? own?.['main'] ?? (subresources.some(({ name }) => name === 'status') ? defaultResets.main : undefined)
 }
 
 /** Converts an object to the API versions that other managers used. */
 function converter(registry: Registry, kind: Tracked['kind']): ConvertVersion {
   return (object, apiVersion) => {
-    const schema =
-      kind.versions?.schemas.get(apiVersion) ??
-      registry.schemaOf({ group: '', version: '', ...parseApiVersion(apiVersion), kind: kind.kind })
-    return schema && { object: conversionOf(kind, object.apiVersion, apiVersion)(cloneJson(object)), schema }
+    const { group, version = '' } = parseApiVersion(apiVersion) ?? {}
+    // The field manager does not convert between the two groups of Event.
+    if (group !== kind.group) return undefined
+    const schema = kind.versions?.schemas.get(apiVersion) ?? registry.schemaOf({ group, version, kind: kind.kind })
+    if (!schema) return undefined
+    const convert = conversionOf(kind, object.apiVersion, apiVersion)
+    const from = kind.versions ? undefined : registry.schemaOf({ group, version, ...parseApiVersion(object.apiVersion), kind: kind.kind })
+    if (!from) return { object: convert(cloneJson(object)), schema }
+    // In an apply, the object has nulls, which conversions do not expect.
+    return { object: toWire(convert(decodeValue(object, from).object as KubeObject), schema) as KubeObject, schema }
   }
 }

@@ -3,6 +3,7 @@
  * and commits it with a compare-and-swap. On a conflict it starts again from the stored object. The cache may be stale, so an error or a
  * no-op is confirmed against the latest state before it is returned.
  */
+
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, conflict, notFound, objectWasModified, serverTimeout } from '../../api/meta/status.js'
@@ -12,10 +13,11 @@ import type { Attributes } from '../admission/attributes.js'
 import type { ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { type Companions, noCompanions } from './commit.js'
+import { withUntouchedPart } from './conversion.js'
 import { createObject, dryRunResult } from './create.js'
 import { sameObject } from './equal.js'
 import { authorizeFields } from './field-authorization.js'
-import { keyOf } from './keys.js'
+import { keyOf, registryPrefix } from './keys.js'
 import { dedupOwnerReferences, ensureNamespace, prepareForUpdate, type UpdateRules } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
@@ -114,7 +116,7 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
     const make = async (): Promise<KubeObject> => {
       const object = await request.make(undefined)
       ensureNamespace(object, target)
-      checkUid(target, object, undefined)
+      checkUid(request, object, undefined)
       delete object.metadata.resourceVersion
       return object
     }
@@ -123,7 +125,7 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
   }
   const object = await request.make(old)
   ensureNamespace(object, target)
-  if (!request.uidIsField) checkUid(target, object, old)
+  if (!request.uidIsField) checkUid(request, object, old)
   const attributes = attributesOf(request, object, old)
   await scope.admission.admit(attributes)
   if (attributes.object) request.accept?.(object, attributes.object)
@@ -157,10 +159,12 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   const operations = [...attributes.companions.operations, ...claimed.operations]
   // An object encrypted with an old key is rewritten even if it is unchanged. Key rotation depends on that.
   const changes = deletes || operations.length > 0 || scope.store.isOutdated?.(item.key) === true
-  if (!changes && sameObject(object, old) && item.isCurrent) return { type: 'same', item }
+  // A dry run returns a selfLink, which storage would drop.
+  if (!changes && !(dryRun && object.metadata.selfLink) && sameObject(object, old) && item.isCurrent) return { type: 'same', item }
   if (dryRun) return { type: 'done', updated: { served: await dryRunResult(scope, target, object, item.revision), created: false } }
   const resourceCache = scope.watchCache.resource(kind)
-  const text = storedText(await scope.converter.toStorage(kind, object), resourceCache.form.schema)
+  const converted = await scope.converter.toStorage(kind, object)
+  const text = storedText(withUntouchedPart(kind, target.subresource !== undefined, converted, item.object), resourceCache.form.schema)
   if (!changes && text === item.text) return { type: 'same', item }
   const given = deletes ? scope.allocation.claim(kind, undefined, old) : undefined
   const committed = await scope.committer.commit(
@@ -226,14 +230,16 @@ function checkRevision({ target, rules }: UpdateRequest, object: KubeObject, old
 }
 
 /** Checks the object's UID as a precondition. Throws the 409 of upstream's storage layer. */
-function checkUid({ kind, namespace, name }: ResourceTarget, object: KubeObject, old: KubeObject | undefined): void {
+function checkUid({ target: { kind, namespace, name }, dryRun }: UpdateRequest, object: KubeObject, old: KubeObject | undefined): void {
   const { uid } = object.metadata
   const actual = old?.metadata.uid ?? ''
   if (!uid || uid === actual) return
+  // A dry run does not reach the layer that adds the prefix.
+  const key = keyOf(kind, namespace, name).replace(registryPrefix, dryRun ? '/' : registryPrefix)
   throw conflict(
     resourceOf(kind),
     name,
-    `StorageError: invalid object, Code: 4, Key: ${keyOf(kind, namespace, name)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
+    `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
   )
 }
 

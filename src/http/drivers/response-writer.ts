@@ -28,6 +28,8 @@ export function http1Writer(response: ServerResponse): ResponseWriter {
     /** A string body is passed through, so that a short one goes out in one write with the head. */
     whole(status, headers, body) {
       response.writeHead(status, headers as Record<string, string>)
+      // A warning may hold UTF-8 bytes, which Node would encode again if it sent the head as text.
+      if (headers['warning']) return void response.end(Buffer.from(body))
       if (typeof body !== 'string' && body.length >= separateWriteBytes) response.flushHeaders()
       response.end(body)
     },

@@ -399,7 +399,7 @@ t.test('decoding errors match the recorded ones exactly, and no other body is re
     const message = row.response?.message ?? ''
     const expected =
       row.status === 400 && /cannot be handled|unrecognized/.test(message)
-        ? withInlined(message).replace('scheme.go:100', 'scheme.go:111')
+        ? withInlined(message).replace('runtime/scheme.go:100', 'api/legacyscheme/scheme.go:30')
         : undefined
     const got = decodeError(kind.group ? `${kind.group}/${kind.version}` : kind.version, kind.kind, body, {
       validation: row.path.includes('Strict') ? 'Strict' : 'Warn',

@@ -19,7 +19,6 @@ import {
 } from '../../../src/api/patch/field-set.js'
 import { decodeFieldsV1, sortFieldSet } from '../../../src/api/patch/fields-v1.js'
 import { equalJson } from '../../../src/api/patch/json-patch.js'
-import { keepUnchangedTimes } from '../../../src/api/patch/managed-fields.js'
 import { parentManagedFields, scaleManagedFields } from '../../../src/api/patch/scale-fields.js'
 import { type ApplyResult, serverSideApply } from '../../../src/api/patch/server-side-apply.js'
 import { trackUpdate } from '../../../src/api/patch/track-update.js'
@@ -364,20 +363,6 @@ t.test('an applied list keeps its order, and other items keep their neighbours',
     ['abcd', 'xayb', 'xaybcd'],
   ] as const)
     t.equal(merged(live, applied), result, `${applied} into ${live}`)
-})
-
-t.test('a write that changes only managedFields times keeps the old times', async (t) => {
-  const live = apply(undefined, deployment({}, { replicas: 1 }), 'one').object
-  const later = {
-    ...live,
-    metadata: {
-      ...live.metadata,
-      managedFields: live.metadata.managedFields?.map((entry) => ({ ...entry, time: '2030-01-01T00:00:00Z' })),
-    },
-  }
-  t.strictSame(keepUnchangedTimes(later, live), live)
-  const changed = { ...later, spec: { replicas: 2 } }
-  t.equal(keepUnchangedTimes(changed, live), changed)
 })
 
 t.test('ownership of replicas carries over to and from the Scale', async (t) => {

@@ -63,7 +63,7 @@ const rewordings: readonly Rewording[] = [
     now: "$1a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')",
     reason: 'names of Services may begin with a digit (KEP-5311)',
   },
-  { old: /scheme\.go:100"/g, now: 'scheme.go:111"', reason: "a scheme's name contains its source line number" },
+  { old: /runtime\/scheme\.go:100"/g, now: 'api/legacyscheme/scheme.go:30"', reason: "a scheme's name contains its source line number" },
   { old: /intstr\.IntOrString\{Type:0, IntVal:(-?\d+), StrVal:""\}/g, now: '$1', reason: 'values in messages are JSON since 1.31' },
   {
     old: /intstr\.IntOrString\{Type:1, IntVal:0, StrVal:("(?:[^"\\]|\\.)*")\}/g,

@@ -2,6 +2,7 @@
  * Strategies for the two webhook configuration kinds (pkg/registry/admissionregistration, SetDefaults_ValidatingWebhook and
  * SetDefaults_MutatingWebhook).
  */
+
 import type { Strategy } from '../../kind.js'
 import { webhookConfigurationRow } from '../../printers/access.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -15,6 +16,7 @@ import {
   validateWebhookConfiguration,
   validateWebhookConfigurationUpdate,
 } from '../../validation/admissionregistration/webhook-configuration.js'
+import { countExactChange } from '../carry-over.js'
 import { defaultMatch, defaultRules } from './match-resources.js'
 import { staticNameWarnings } from './static-names.js'
 
@@ -22,6 +24,7 @@ const timeoutSeconds = 10
 const httpsPort = 443
 
 export const validatingWebhookConfigurationStrategy: Strategy<ValidatingWebhookConfiguration> = {
+  prepareForUpdate: (object, old) => countExactChange(object, old, 'webhooks'),
   validate: validateWebhookConfiguration,
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {
@@ -35,6 +38,7 @@ export const validatingWebhookConfigurationStrategy: Strategy<ValidatingWebhookC
 }
 
 export const mutatingWebhookConfigurationStrategy: Strategy<MutatingWebhookConfiguration> = {
+  prepareForUpdate: (object, old) => countExactChange(object, old, 'webhooks'),
   validate: validateWebhookConfiguration,
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {

@@ -1,4 +1,7 @@
 /** CustomResourceDefinition: apiextensions-apiserver's pkg/registry/customresourcedefinition and its v1 defaults. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { setCondition } from '../../meta/conditions.js'
 import { formatTime } from '../../meta/time.js'
@@ -30,20 +33,22 @@ export const customResourceDefinitionStrategy: Strategy<CustomResourceDefinition
   beginDelete,
   warnings: unknownFormats,
   hasGeneration: true,
+  resetFields: { status: ['metadata', 'spec'] },
   allowUnconditionalUpdate: false,
 }
 
 /** Validation ignores unknown formats. Warns about those that this write introduces. */
-function unknownFormats(object: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
-  const known = new Set(old ? formatsIn(old) : [])
-  return formatsIn(object).flatMap((format) => (known.has(format) ? [] : [`unrecognized format ${JSON.stringify(format)}`]))
+function unknownFormats(object: CustomResourceDefinition, old?: CustomResourceDefinition, gates?: Gates): string[] {
+  const onlyStrings = minorOf(gates?.kubernetesVersion) < 36
+  const known = new Set(old ? formatsIn(old, onlyStrings) : [])
+  return formatsIn(object, onlyStrings).flatMap((format) => (known.has(format) ? [] : [`unrecognized format ${JSON.stringify(format)}`]))
 }
 
-function formatsIn(object: CustomResourceDefinition): string[] {
+function formatsIn(object: CustomResourceDefinition, onlyStrings: boolean): string[] {
   const found: string[] = []
   for (const { schema } of object.spec?.versions ?? [])
     someSchema(schema?.openAPIV3Schema, ({ format, type }) => {
-      if (format && !knownFormat(format, type)) found.push(format)
+      if (format && (type === 'string' || !onlyStrings) && !knownFormat(format, type)) found.push(format)
       return false
     })
   return found

@@ -4,11 +4,7 @@ import { formatTime } from '../../meta/time.js'
 import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { apiServiceRow } from '../../printers/cluster.js'
 import type { APIService } from '../../types/apiregistration-v1.js'
-import {
-  validateApiService,
-  validateApiServiceStatusUpdate,
-  validateApiServiceUpdate,
-} from '../../validation/apiregistration/api-service.js'
+import { apiServiceName, validateApiService, validateApiServiceStatusUpdate } from '../../validation/apiregistration/api-service.js'
 import { keepAllButStatus } from '../carry-over.js'
 
 const httpsPort = 443
@@ -19,10 +15,10 @@ export const apiServiceStrategy: Strategy<APIService> = {
   },
   prepareForCreate,
   validate: validateApiService,
-  validateUpdate: validateApiServiceUpdate,
+  revalidatesMetadata: 'both',
   validateStatusUpdate: validateApiServiceStatusUpdate,
   prepareForStatusUpdate: keepAllButStatus,
-  nameRule: 'path-segment',
+  nameRule: apiServiceName,
   allowUnconditionalUpdate: false,
   resetFields: { main: ['status'], status: ['spec', 'metadata'] },
   ...tablePrinterWithColumns(

@@ -1,11 +1,13 @@
 /** DaemonSet: pkg/registry/apps/daemonset/strategy.go and SetDefaults_DaemonSet. */
+
+import { cloneJson } from '../../../base/records.js'
 import type { Strategy } from '../../kind.js'
 import type { ApiObject } from '../../meta/object.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { daemonSetRow } from '../../printers/workloads.js'
+import { sameInternal } from '../../schema/internal.js'
 import type { DaemonSet } from '../../types/apps-v1.js'
 import { validateDaemonSet, validateDaemonSetStatusUpdate, validateDaemonSetUpdate } from '../../validation/apps/daemon-set.js'
-import { same } from '../../validation/checks.js'
 import { clearStatus, keepStatus } from '../carry-over.js'
 import { defaultPodTemplate } from '../core/pod-spec.js'
 import { templateWarnings } from '../core/pod-warnings.js'
@@ -26,7 +28,11 @@ export const daemonSetStrategy: Strategy<DaemonSet> = {
     keepStatus(object, old)
     const before = Number(old.metadata.annotations?.[templateGeneration] ?? 0)
     const [template, oldTemplate] = [object, old].map((item) => item.spec?.template)
-    setTemplateGeneration(object, same(template, oldTemplate) ? before : before + 1)
+    setTemplateGeneration(object, sameInternal('PodTemplateSpec', template ?? {}, oldTemplate ?? {}) ? before : before + 1)
+  },
+  prepareForStatusUpdate: (object, old) => {
+    object.spec = cloneJson(old.spec)
+    setTemplateGeneration(object, Number(old.metadata.annotations?.[templateGeneration] ?? 0))
   },
   warnings: (object, old) => templateWarnings(object, old),
   hasGeneration: true,

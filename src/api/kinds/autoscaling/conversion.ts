@@ -145,15 +145,18 @@ function metricToV1(metric: Fields, from: 'target' | 'current', prefix: 'target'
   const source = memberOf(metric)
   const amount = (source[from] ?? {}) as Fields
   const named = source.metric as Fields | undefined
+  // The annotation has the order of Go's fields.
   const flat = omitUndefined({
     name: source.name,
-    container: source.container,
     target: source.describedObject,
     metricName: named?.name,
-    [type === 'External' ? 'metricSelector' : 'selector']: named?.selector,
+    metricSelector: type === 'External' ? named?.selector : undefined,
     [`${prefix}Value`]: type === 'Object' || type === 'External' ? (amount.value ?? zeroOf(type, prefix, 'value')) : undefined,
-    [type === 'Object' ? 'averageValue' : `${prefix}AverageValue`]: amount.averageValue ?? zeroOf(type, prefix, 'averageValue'),
-    [`${prefix}AverageUtilization`]: amount.averageUtilization,
+    [`${prefix}AverageUtilization`]: named ? undefined : amount.averageUtilization,
+    [`${prefix}AverageValue`]: type === 'Object' ? undefined : (amount.averageValue ?? zeroOf(type, prefix, 'averageValue')),
+    selector: type === 'External' ? undefined : named?.selector,
+    averageValue: type === 'Object' ? amount.averageValue : undefined,
+    container: source.container,
   })
   return { type, [memberName(type)]: flat }
 }

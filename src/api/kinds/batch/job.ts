@@ -21,8 +21,8 @@ export const jobStrategy: Strategy<Job> = {
     object.status = {}
     const { spec } = object
     if (spec && !spec.manualSelector) generateSelector(object)
-    defaultLabels(object)
   },
+  finishCreate: defaultLabels,
   warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
   hasGeneration: true,
   selectableFields: { 'status.successful': (object) => String(object.status?.succeeded ?? 0) },

@@ -15,9 +15,6 @@ import { keepStatus } from '../carry-over.js'
 
 export const certificateSigningRequestStrategy: Strategy<CertificateSigningRequest> = {
   nameRule: 'path-segment',
-  applyDefaults: (object) => {
-    for (const condition of object.status?.conditions ?? []) condition.status ||= 'True'
-  },
   prepareForUpdate: (object, old) => {
     object.spec = cloneJson(old.spec)
     keepStatus(object, old)
@@ -27,7 +24,7 @@ export const certificateSigningRequestStrategy: Strategy<CertificateSigningReque
   validateUpdate: validateCertificateSigningRequestUpdate,
   validateStatusUpdate: validateCertificateSigningRequestStatusUpdate,
   selectableFields: { 'spec.signerName': (object) => object.spec.signerName },
-  resetFields: { main: ['spec', 'status'], status: ['spec', 'status.conditions'] },
+  resetFields: { main: ['spec', 'status'], status: ['spec', 'status.conditions'], approval: ['spec', 'status.certificate'] },
   ...tablePrinter('CertificateSigningRequest', certificateSigningRequestRow),
 }
 

@@ -20,8 +20,8 @@ export const limitRangeStrategy: Strategy<LimitRange> = {
 /** For containers, the default limit falls back to max. The default request falls back to the default limit, then to min. */
 function defaultItem(item: LimitRangeItem): void {
   if (item.type === 'Container') {
-    item.default = fillResources(item.default, item.max) ?? {}
-    item.defaultRequest = fillResources(fillResources(item.defaultRequest, item.default), item.min) ?? {}
+    item.default = fillResources(item.default, item.max)
+    item.defaultRequest = fillResources(fillResources(item.defaultRequest, item.default), item.min)
   }
   for (const list of [item.max, item.min, item.default, item.defaultRequest, item.maxLimitRequestRatio]) roundResources(list)
 }

@@ -70,7 +70,7 @@ interface ComputeResources {
 }
 
 function computeResources({ resources, containers, initContainers }: PodSpec): ComputeResources {
-  if (resources && size(resources.requests) + size(resources.limits) > 0) {
+  if (resources) {
     const limits = positive(resources.limits)
     return { requests: positive(resources.requests), limits, everyLimited: isLimited(limits) }
   }

@@ -39,7 +39,12 @@ export const podStrategy: Strategy<Pod> = {
     'status.podIPs': (pod) => pod.status?.podIPs?.[0]?.ip ?? '',
     'status.nominatedNodeName': (pod) => pod.status?.nominatedNodeName ?? '',
   },
-  resetFields: { main: ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
+  resetFields: {
+    main: ['status'],
+    status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'],
+    ephemeralcontainers: [],
+    resize: [],
+  },
   ...tablePrinter('Pod', podRow),
 }
 

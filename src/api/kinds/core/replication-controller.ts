@@ -16,7 +16,9 @@ export const replicationControllerStrategy: Strategy<ReplicationController> = {
   validate: validateReplicationController,
   validateUpdate: validateReplicationControllerUpdate,
   validateStatusUpdate: validateReplicationControllerStatusUpdate,
-  warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
+  // On an update, upstream swaps the arguments and warns about the old template.
+  warnings: (object, old) =>
+    old ? templateWarnings(old, object) : [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, undefined)],
   hasGeneration: true,
   selectableFields: { 'status.replicas': (object) => String(object.status?.replicas ?? 0) },
   ...tablePrinter('ReplicationController', replicationControllerRow),

@@ -1,4 +1,7 @@
 /** Warnings for Services (pkg/api/service/warnings.go). */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import type { Service, ServiceSpec } from '../../types/core-v1.js'
 import { field } from '../../validation/field-path.js'
 import { warningsForIp } from '../../validation/ip.js'
@@ -6,7 +9,8 @@ import { warningsForIp } from '../../validation/ip.js'
 const topologyHints = 'service.kubernetes.io/topology-aware-hints'
 const topologyMode = 'service.kubernetes.io/topology-mode'
 
-export function serviceWarnings({ metadata, spec = {} }: Service): string[] {
+export function serviceWarnings({ metadata, spec = {} }: Service, _old?: Service, gates?: Gates): string[] {
+  const minor = minorOf(gates?.kubernetesVersion)
   const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None'
   return [
     ...(metadata.annotations?.[topologyHints] === undefined
@@ -15,8 +19,10 @@ export function serviceWarnings({ metadata, spec = {} }: Service): string[] {
     ...(isHeadless || spec.type === 'ExternalName' ? [] : addressWarnings(spec.clusterIPs, 'clusterIPs')),
     ...(isHeadless ? headlessWarnings(spec) : []),
     ...addressWarnings(spec.externalIPs, 'externalIPs'),
-    ...typeWarnings(spec, isHeadless),
-    ...(spec.trafficDistribution === 'PreferClose' ? ['spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"'] : []),
+    ...typeWarnings(spec, !isHeadless && minor >= 36),
+    ...(minor >= 35 && spec.trafficDistribution === 'PreferClose'
+      ? ['spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"']
+      : []),
   ]
 }
 
@@ -31,10 +37,10 @@ function headlessWarnings({ loadBalancerIP, externalIPs, sessionAffinity }: Serv
   ]
 }
 
-function typeWarnings({ type, externalIPs, externalName }: ServiceSpec, isHeadless: boolean): string[] {
+function typeWarnings({ type, externalIPs, externalName }: ServiceSpec, deprecatesExternalIps: boolean): string[] {
   const isExternal = type === 'ExternalName'
   const texts: string[] = []
-  if (externalIPs?.length && !isHeadless && !isExternal)
+  if (externalIPs?.length && deprecatesExternalIps && !isExternal)
     texts.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
   if (externalIPs?.length && isExternal) texts.push('spec.externalIPs is ignored when spec.type is "ExternalName"')
   if (!isExternal && externalName) texts.push('spec.externalName is ignored when spec.type is not "ExternalName"')

@@ -72,6 +72,7 @@ function prepareForUpdate(object: Service, old: Service): void {
   keepStatus(object, old)
   const [spec, before] = [object.spec, old.spec]
   if (spec && before) dropTypeDependentFields(spec, before)
+  if (spec?.type !== 'LoadBalancer' && object.status) object.status.loadBalancer = {}
   dropInternalPolicy(spec)
 }
 

@@ -1,10 +1,11 @@
 /** FlowSchema: pkg/registry/flowcontrol/flowschema/strategy.go and SetDefaults_FlowSchemaSpec. */
+
 import type { Strategy } from '../../kind.js'
 import { flowSchemaRow } from '../../printers/access.js'
 import { tablePrinter } from '../../printers/cells.js'
 import type { FlowSchema } from '../../types/flowcontrol-v1.js'
 import { validateFlowSchema } from '../../validation/flowcontrol/flow-schema.js'
-import { keepAllButStatus } from '../carry-over.js'
+import { keepSpecAndAllMetadata } from '../carry-over.js'
 
 const precedence = 1000
 
@@ -15,7 +16,7 @@ export const flowSchemaStrategy: Strategy<FlowSchema> = {
   applyDefaults: ({ spec }) => {
     if (spec) spec.matchingPrecedence ||= precedence
   },
-  prepareForStatusUpdate: keepAllButStatus,
+  prepareForStatusUpdate: keepSpecAndAllMetadata,
   hasGeneration: true,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
   revalidatesMetadata: 'all',

@@ -1,10 +1,11 @@
 /** PriorityLevelConfiguration: pkg/registry/flowcontrol/prioritylevelconfiguration/strategy.go and its v1 defaults. */
+
 import type { Strategy } from '../../kind.js'
 import { priorityLevelRow } from '../../printers/access.js'
 import { tablePrinter } from '../../printers/cells.js'
 import type { PriorityLevelConfiguration } from '../../types/flowcontrol-v1.js'
 import { validatePriorityLevelConfiguration } from '../../validation/flowcontrol/priority-level-configuration.js'
-import { keepAllButStatus } from '../carry-over.js'
+import { keepSpecAndAllMetadata } from '../carry-over.js'
 
 const limitedShares = 30
 const queuingDefaults = { queues: 64, handSize: 8, queueLengthLimit: 50 }
@@ -14,7 +15,7 @@ export const priorityLevelConfigurationStrategy: Strategy<PriorityLevelConfigura
   validate: validatePriorityLevelConfiguration,
   validateUpdate: validatePriorityLevelConfiguration,
   validateStatusUpdate: validatePriorityLevelConfiguration,
-  prepareForStatusUpdate: keepAllButStatus,
+  prepareForStatusUpdate: keepSpecAndAllMetadata,
   hasGeneration: true,
   resetFields: { main: ['status'], status: ['metadata', 'spec'] },
   revalidatesMetadata: 'all',

@@ -8,7 +8,8 @@ import { validateIpAddress, validateIpAddressUpdate } from '../../validation/net
 export const ipAddressStrategy: Strategy<IPAddress> = {
   validate: validateIpAddress,
   validateUpdate: validateIpAddressUpdate,
-  nameRule: 'path-segment',
+  // validateIpAddress() checks the name.
+  nameRule: () => [],
   revalidatesMetadata: 'both',
   ...tablePrinter('IPAddress', ipAddressRow),
 }

@@ -1,4 +1,5 @@
 /** NetworkPolicy: pkg/registry/networking/networkpolicy/strategy.go and SetDefaults_NetworkPolicy. */
+
 import type { Strategy } from '../../kind.js'
 import { tablePrinterWithColumns } from '../../printers/cells.js'
 import { networkPolicyRow } from '../../printers/networking.js'
@@ -6,6 +7,7 @@ import type { NetworkPolicy, NetworkPolicyPeer } from '../../types/networking-v1
 import { type FieldPath, field } from '../../validation/field-path.js'
 import { warningsForCidr } from '../../validation/ip.js'
 import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/networking/network-policy.js'
+import { countExactChange } from '../carry-over.js'
 
 export const networkPolicyStrategy: Strategy<NetworkPolicy> = {
   applyDefaults,
@@ -13,6 +15,7 @@ export const networkPolicyStrategy: Strategy<NetworkPolicy> = {
   validateUpdate: validateNetworkPolicyUpdate,
   warnings,
   hasGeneration: true,
+  prepareForUpdate: (object, old) => countExactChange(object, old, 'spec'),
   ...tablePrinterWithColumns(
     [
       ['Pod-Selector', 'string'],

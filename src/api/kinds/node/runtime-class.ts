@@ -6,12 +6,10 @@ import type { RuntimeClass } from '../../types/node-v1.js'
 import { field } from '../../validation/field-path.js'
 import { validateRuntimeClass, validateRuntimeClassUpdate } from '../../validation/node/runtime-class.js'
 import { labelWarnings } from '../core/label-warnings.js'
-import { roundResources } from '../core/resource-list.js'
 
 export const runtimeClassStrategy: Strategy<RuntimeClass> = {
   validate: validateRuntimeClass,
   validateUpdate: validateRuntimeClassUpdate,
-  applyDefaults: (object) => roundResources(object.overhead?.podFixed),
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
   warnings: (object) => {

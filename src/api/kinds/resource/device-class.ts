@@ -7,6 +7,7 @@ import { deviceClassName, validateDeviceClass, validateDeviceClassUpdate } from 
 export const deviceClassStrategy: Strategy<DeviceClass> = {
   nameRule: deviceClassName,
   hasGeneration: true,
+  revalidatesMetadata: 'both',
   validate: validateDeviceClass,
   validateUpdate: validateDeviceClassUpdate,
   ...tablePrinter('DeviceClass', ageRow),

@@ -1,4 +1,5 @@
 /** ResourceClaim: pkg/registry/resource/resourceclaim/strategy.go. */
+import { minorOf } from '../../../base/kubernetes-version.js'
 import type { Strategy } from '../../kind.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { resourceClaimRow } from '../../printers/devices.js'
@@ -24,7 +25,7 @@ export const resourceClaimStrategy: Strategy<ResourceClaim> = {
   validate: validateResourceClaim,
   validateUpdate: validateResourceClaimUpdate,
   validateStatusUpdate: validateResourceClaimStatusUpdate,
-  resetFields: { main: ['status'], status: ['metadata', 'spec'] },
+  resetFields: ({ kubernetesVersion }) => (minorOf(kubernetesVersion) < 35 ? {} : { status: ['metadata', 'spec'] }),
   ...tablePrinter('ResourceClaim', resourceClaimRow),
 }
 

@@ -1,4 +1,5 @@
 /** ResourceSlice: pkg/registry/resource/resourceslice/strategy.go and SetDefaults_DeviceTaint. */
+import { minorOf } from '../../../base/kubernetes-version.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -14,9 +15,10 @@ export const resourceSliceStrategy: Strategy<ResourceSlice> = {
   validate: validateResourceSlice,
   validateUpdate: validateResourceSliceUpdate,
   hasGeneration: true,
-  warnings: (object) => {
+  countsDroppedFields: true,
+  warnings: (object, _old, gates) => {
     const { driver = '' } = object.spec ?? {}
-    if (driver === driver.toLowerCase()) return []
+    if (minorOf(gates?.kubernetesVersion) < 35 || driver === driver.toLowerCase()) return []
     return [`spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`]
   },
   selectableFields: {

@@ -10,6 +10,7 @@ import { defaultVolumeSpec } from '../core/persistent-volume.js'
 export const volumeAttachmentStrategy: Strategy<VolumeAttachment> = {
   validate: validateVolumeAttachment,
   validateUpdate: validateVolumeAttachmentUpdate,
+  validateStatusUpdate: validateVolumeAttachmentUpdate,
   applyDefaults: (object) => {
     const inline = object.spec?.source?.inlineVolumeSpec
     if (!inline) return

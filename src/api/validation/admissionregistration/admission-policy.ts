@@ -95,8 +95,13 @@ export function validateValidatingAdmissionPolicy(object: ValidatingAdmissionPol
   return errors
 }
 
-export const validateValidatingAdmissionPolicyStatusUpdate = (object: ValidatingAdmissionPolicy): FieldError[] =>
-  validateConditions(object.status?.conditions, field('status', 'conditions'))
+export const validateValidatingAdmissionPolicyStatusUpdate = (object: ValidatingAdmissionPolicy): FieldError[] => [
+  ...each(object.status?.typeChecking?.expressionWarnings, field('status', 'typeChecking', 'expressionWarnings'), (item, at) => [
+    ...requiredString(item.warning, at.child('warning')),
+    ...requiredString(item.fieldRef?.trim(), at.child('fieldRef')),
+  ]),
+  ...validateConditions(object.status?.conditions, field('status', 'conditions')),
+]
 
 export function validateMutatingAdmissionPolicy(object: MutatingAdmissionPolicy): FieldError[] {
   const spec = object.spec ?? {}

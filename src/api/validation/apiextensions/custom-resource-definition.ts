@@ -40,10 +40,10 @@ const specOf = (object: CustomResourceDefinition): CustomResourceDefinitionSpec 
 
 export function validateCustomResourceDefinition(object: CustomResourceDefinition): FieldError[] {
   const { group = '', names } = specOf(object)
-  const { name = '' } = object.metadata
-  const isNamed = name === '' || name === `${names?.plural ?? ''}.${group}`
+  const expected = `${names?.plural ?? ''}.${group}`
+  const misnamed = (['generateName', 'name'] as const).filter((key) => object.metadata[key] && object.metadata[key] !== expected)
   return [
-    ...(isNamed ? [] : [invalid(field('metadata', 'name'), name, 'must be spec.names.plural+"."+spec.group')]),
+    ...misnamed.map((key) => invalid(field('metadata', key), object.metadata[key], 'must be spec.names.plural+"."+spec.group')),
     ...specErrors(specOf(object), strictOptions),
     ...statusErrors(object),
     ...validateStoredVersions(object),

@@ -89,7 +89,9 @@ function withRuleErrors(
   old: KubeObject | undefined,
 ): FieldError[] {
   if (!schema || !rules) return errors
-  if (errors.some(({ reason }) => blocking.has(reason))) return [...errors, invalid(field('<nil>'), null, notChecked)]
+  // A missing name is reported with the metadata, but blocks the rules too.
+  if (!object.metadata.name || errors.some(({ reason }) => blocking.has(reason)))
+    return [...errors, invalid(field('<nil>'), null, notChecked)]
   return [...errors, ...rules(object, old, warn)]
 }
 

@@ -16,6 +16,7 @@ import { each, same } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, required, tooMany } from '../field-path.js'
 import { byteLength, isDns1035Label } from '../names.js'
 import { findField } from './field-json-path.js'
+import { internalSchema, internalVersionContent } from './internal-schema.js'
 import { type SchemaValidationOptions, validateOpenApiSchema } from './open-api-schema.js'
 import { validateSchemaDefaults } from './schema-defaults.js'
 import type { Schema } from './schema-parts.js'
@@ -54,10 +55,10 @@ function sharedOf(versions: readonly CustomResourceDefinitionVersion[]): Content
 /** Semantic equality, except that an absent value differs from an empty one. */
 const sameContent = (a: unknown, b: unknown): boolean => (a === undefined) === (b === undefined) && same(a, b)
 
-/** Returns the versions as upstream prints its internal type, with null for shared and absent fields. Schemas keep their external form. */
+/** Returns the versions as upstream prints its internal type, with null for shared and absent fields. */
 function internalVersions(versions: readonly CustomResourceDefinitionVersion[] | undefined, shared: Content): unknown {
   const own = (version: CustomResourceDefinitionVersion, name: (typeof contentNames)[number]): unknown =>
-    name in shared ? null : (version[name] ?? null)
+    name in shared ? null : internalVersionContent[name](version[name])
   return versions?.map((version) => ({
     Name: version.name,
     Served: version.served,
@@ -164,9 +165,9 @@ function schemaErrors(schema: Schema, path: FieldPath, hasStatus: boolean, optio
   const at = path.child('openAPIV3Schema')
   const errors: FieldError[] = []
   const enabled = 'if the status subresource is enabled'
-  const set = Object.entries(schema).filter(([, value]) => value !== false && value !== '' && value !== 0 && !same(value, undefined))
+  const set = Object.entries(schema).filter(([, value]) => value !== undefined)
   if (hasStatus && set.some(([name]) => !allowedFields.has(name)))
-    errors.push(invalid(at, schema, `only [${allowedAtRoot}] fields are allowed at the root of the schema ${enabled}`))
+    errors.push(invalid(at, internalSchema(schema), `only [${allowedAtRoot}] fields are allowed at the root of the schema ${enabled}`))
   else if (hasStatus && schema.type && schema.type !== 'object')
     errors.push(invalid(at.child('type'), schema.type, `only "object" is allowed as the type at the root of the schema ${enabled}`))
   if (schema.nullable) errors.push(forbiddenField(at.child('nullable'), 'nullable cannot be true at the root'))

@@ -1,28 +1,19 @@
 /** Validates APIServices: the group and version, the priorities and the backing Service. */
+
 import type { APIService } from '../../types/apiregistration-v1.js'
 import { each, oneOf, validateString } from '../checks.js'
 import { type FieldError, field, invalid, required } from '../field-path.js'
-import { isDns1035Label, isDns1123Subdomain, isPathSegmentName, isPortNumber } from '../names.js'
-import { validateObjectMeta } from '../object-meta.js'
+import { quoted } from '../go-text.js'
+import { isDns1035Label, isDns1123Subdomain, isPortNumber, nameRules } from '../names.js'
 
 /** The name must be `<version>.<group>`. */
-function nameErrors(object: APIService): FieldError[] {
-  const { version = '', group = '' } = object.spec ?? {}
-  const name = object.metadata.name ?? ''
-  const wanted = `${version}.${group}`
-  if (name === '' || name === wanted || isPathSegmentName(name).length > 0) return []
-  return [invalid(field('metadata', 'name'), name, `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(wanted)}`)]
+export function apiServiceName(name: string, prefix: boolean, { spec }: APIService): string[] {
+  const wanted = `${spec?.version ?? ''}.${spec?.group ?? ''}`
+  const messages = nameRules['path-segment'](name, prefix)
+  return messages.length > 0 || name === wanted ? messages : [`must be \`spec.version+"."+spec.group\`: ${quoted(wanted)}`]
 }
 
-export const validateApiService = (object: APIService): FieldError[] => [...nameErrors(object), ...validateSpec(object)]
-
-export const validateApiServiceUpdate = (object: APIService): FieldError[] => [
-  ...validateObjectMeta(object.metadata, { namespaced: false, nameRule: 'path-segment' }),
-  ...nameErrors(object),
-  ...validateSpec(object),
-]
-
-function validateSpec(object: APIService): FieldError[] {
+export function validateApiService(object: APIService): FieldError[] {
   const path = field('spec')
   const {
     group = '',

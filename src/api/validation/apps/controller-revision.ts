@@ -1,6 +1,7 @@
 /** Validates ControllerRevisions, whose data is immutable. */
+import { equalJson } from '../../patch/json-patch.js'
 import type { ControllerRevision } from '../../types/apps-v1.js'
-import { immutable, nonNegative, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
+import { nonNegative, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, field, invalid, required } from '../field-path.js'
 import { fieldImmutable } from '../object-meta.js'
 
@@ -19,6 +20,5 @@ export const validateControllerRevisionUpdate = (object: ControllerRevision, old
   ...validateKubeFinalizers(object.metadata),
   ...validateFullMetadata(object.metadata, { namespaced: true }),
   ...validateRevision(object),
-  // Data cannot be removed, even if it was empty.
-  ...(object.data ? immutable(object.data, old.data, field('data')) : [invalid(field('data'), null, fieldImmutable)]),
+  ...(equalJson(object.data, old.data) ? [] : [invalid(field('data'), object.data, fieldImmutable)]),
 ]

@@ -75,7 +75,7 @@ function validateSpec(
   if (query === undefined) errors.push(invalid(path.child('selector'), selectorValue(selector), ''))
   else {
     errors.push(...validateTemplateMatches(query, template, path.child('template')))
-    if (!old || !same(template, old.template))
+    if (!old || !same(template, old.template) || !same(claims, old.volumeClaimTemplates))
       errors.push(...validatePodTemplateSpec(withClaims(spec), path.child('template'), old?.template, gates))
     // Upstream validates the template's metadata a second time.
     errors.push(...validatePodTemplateMeta(template, path.child('template'), old?.template, gates))
@@ -83,12 +83,12 @@ function validateSpec(
   return [...errors, ...validateLongRunningTemplate(template, path.child('template'), 'StatefulSet')]
 }
 
-/** Returns the template with a volume for each claim template, as the Pods will have it. */
+/** Returns the template with a volume for each claim template, as the Pods will have it. The controller replaces their host names. */
 function withClaims({ template, volumeClaimTemplates = [] }: Partial<StatefulSetSpec>): PodTemplateSpec {
   const names = [...new Set(volumeClaimTemplates.map(({ metadata }) => metadata?.name ?? ''))]
   const own = (template?.spec?.volumes ?? []).filter(({ name }) => !names.includes(name))
   const volumes = [...names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })), ...own]
-  return { ...template, spec: { ...(template?.spec ?? { containers: [] }), volumes } }
+  return { ...template, spec: { ...(template?.spec ?? { containers: [] }), volumes, hostname: undefined, subdomain: undefined } }
 }
 
 function validateStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy, path: FieldPath): FieldError[] {

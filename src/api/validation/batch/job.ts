@@ -1,7 +1,8 @@
 /** Validates Jobs, including their selector and immutable fields. The status is validated in job-status.ts. */
+
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { matchesLabels, validateLabelSelector } from '../../meta/labels.js'
-import { internalForm } from '../../schema/internal.js'
+import { internalForm, sameInternal } from '../../schema/internal.js'
 import type { Job, JobSpec } from '../../types/batch-v1.js'
 import type { Container, PodSpec, PodTemplateSpec } from '../../types/core-v1.js'
 import { immutable, mapValue, same, selectorValue, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
@@ -77,7 +78,9 @@ function validateLabelValue(template: PodTemplateSpec | undefined, label: string
 export function validateJobUpdate(object: Job, before: Job, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, old] = [specOf(object), specOf(before)]
   const kept = (['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const).flatMap((name) =>
-    same(spec[name], old[name]) ? [] : [invalid(path.child(name), internalValue(name, spec[name]), fieldImmutable)],
+    same(internalValue(name, spec[name]), internalValue(name, old[name]))
+      ? []
+      : [invalid(path.child(name), internalValue(name, spec[name]), fieldImmutable)],
   )
   return [
     ...validateFullMetadata(object.metadata, { namespaced: true }),
@@ -120,10 +123,12 @@ function validateTemplateUpdate({ spec }: Job, old: Job, gates: Gates): FieldErr
     : old.spec?.suspend === true && old.status?.startTime === undefined
   const allowed = mayRedirect ? withSchedulingDirectives(previous, template) : previous
   if (!isSuspendedWithoutPods(old) || !isGateOn('MutablePodResourcesForSuspendedJobs', gates))
-    return same(template, allowed) ? [] : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
+    return sameInternal('PodTemplateSpec', template, allowed)
+      ? []
+      : [invalid(at, internalForm('PodTemplateSpec', template), fieldImmutable)]
   const current = template.spec ?? { containers: [] }
   const kept = withResources(allowed.spec ?? current, current)
-  return same(current, kept) ? [] : [invalid(at.child('spec'), internalForm('PodSpec', current), fieldImmutable)]
+  return sameInternal('PodSpec', current, kept) ? [] : [invalid(at.child('spec'), internalForm('PodSpec', current), fieldImmutable)]
 }
 
 const isSuspendedWithoutPods = ({ spec, status }: Job): boolean =>
@@ -151,7 +156,7 @@ function withSchedulingDirectives(old: PodTemplateSpec, { metadata, spec }: PodT
     metadata: { ...old.metadata, labels: metadata?.labels, annotations: metadata?.annotations },
     spec: {
       ...(old.spec ?? { containers: [] }),
-      affinity: same(affinity, spec?.affinity) ? spec?.affinity : affinity,
+      affinity: sameInternal('Affinity', affinity ?? {}, spec?.affinity ?? {}) ? spec?.affinity : affinity,
       nodeSelector: spec?.nodeSelector,
       tolerations: spec?.tolerations,
       schedulingGates: spec?.schedulingGates,

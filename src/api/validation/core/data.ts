@@ -1,6 +1,9 @@
 /** Validates ConfigMaps and Secrets: keys, total size, the keys that each Secret type requires, and `immutable`. */
+
 import { textOfBase64 } from '../../../base/bytes.js'
 import { getOwn } from '../../../base/records.js'
+import { exact } from '../../codec/exact-json.js'
+import { JsonSyntaxError, parseJson } from '../../codec/json-text.js'
 import type { ConfigMap, Secret } from '../../types/core-v1.js'
 import { entriesOf, immutable, same, validateFullMetadata, validateKubeFinalizers, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
@@ -103,14 +106,13 @@ function validateJsonObject(data: Data, key: string): FieldError[] {
 
 /** Returns Go's error message for text that is not a JSON object. */
 function jsonError(text: string): string | undefined {
-  if (text.trim() === '') return 'unexpected end of JSON input'
   try {
-    const value: unknown = JSON.parse(text)
+    const value = exact(parseJson(text).value)
     if (value === null || (typeof value === 'object' && !Array.isArray(value))) return undefined
     const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
     return `json: cannot unmarshal ${kind} into Go value of type map[string]interface {}`
-  } catch {
-    const first = text.trim()[0] ?? ''
-    return `invalid character ${first === "'" ? `'\\''` : `'${first}'`} looking for beginning of value`
+  } catch (error) {
+    if (error instanceof JsonSyntaxError) return error.message
+    throw error
   }
 }

@@ -1,4 +1,5 @@
 /** Validates core/v1 and events.k8s.io/v1 Events. As in upstream's events.go, errors of both use the core/v1 field names. */
+import { internalForm } from '../../schema/internal.js'
 import type { Event } from '../../types/core-v1.js'
 import type { Event as EventsV1Event } from '../../types/events-v1.js'
 import { dnsSubdomain, immutable, qualifiedName, validateKubeFinalizers } from '../checks.js'
@@ -21,7 +22,7 @@ interface EventFields {
   readonly lastTimestamp: string | undefined
   readonly count: number
   readonly series: { readonly count?: number | undefined; readonly lastObservedTime?: string | undefined } | undefined
-  readonly related: unknown
+  readonly related: Event['related']
 }
 
 function fromCoreEvent(event: Event): EventFields {
@@ -135,7 +136,7 @@ export function validateEventsV1Update(object: EventsV1Event, before: EventsV1Ev
     ...unchanged('type', event.type, old.type),
     ...unchanged('eventTime', event.eventTime ?? null, old.eventTime ?? null),
     ...unchanged('action', event.action, old.action),
-    ...unchanged('related', event.related ?? null, old.related ?? null),
+    ...unchanged('related', event.related && goReference(event.related), old.related && goReference(old.related)),
     ...unchanged('reportingController', event.reporter, old.reporter),
     ...unchanged('reportingInstance', event.instance, old.instance),
   ]
@@ -143,8 +144,4 @@ export function validateEventsV1Update(object: EventsV1Event, before: EventsV1Ev
 
 const goSource = (source: EventFields['source']): unknown => ({ Component: source?.component ?? '', Host: source?.host ?? '' })
 
-function goReference(reference: EventFields['involved']): unknown {
-  const names = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'] as const
-  const goNames: Readonly<Record<string, string>> = { uid: 'UID', apiVersion: 'APIVersion' }
-  return Object.fromEntries(names.map((name) => [goNames[name] ?? `${name[0]?.toUpperCase()}${name.slice(1)}`, reference?.[name] ?? '']))
-}
+const goReference = (reference: EventFields['involved']): unknown => internalForm('ObjectReference', reference ?? {})

@@ -76,7 +76,9 @@ function validateBounds(limit: LimitRangeItem, name: string, path: FieldPath): F
   const at = path.child('maxLimitRequestRatio').key(name)
   if (ratio && ratio.cmp(Quantity.of(1)) < 0) errors.push(invalid(at, String(ratio), `ratio ${ratio} is less than 1`))
   if (ratio && min && max) {
-    const highest = max.toNumber() / min.toNumber()
+    // Upstream rounds up to whole units if one of the amounts overflows as milli-units.
+    const overflows = [ratio, min, max].some((one) => one.toNumber() >= 2 ** 63 / 1000)
+    const highest = overflows ? Math.ceil(max.toNumber()) / Math.ceil(min.toNumber()) : max.toNumber() / min.toNumber()
     if (ratio.toNumber() > highest)
       errors.push(invalid(at, String(ratio), `ratio ${ratio} is greater than max/min = ${highest.toFixed(6)}`))
   }

@@ -3,6 +3,7 @@
 import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
+import { sameInternal } from '../../schema/internal.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimTemplate } from '../../types/core-v1.js'
 import {
   dnsLabel,
@@ -12,7 +13,6 @@ import {
   optionalString,
   quantityOf,
   requiredString,
-  same,
   validateFullMetadata,
   validateKubeFinalizers,
 } from '../checks.js'
@@ -109,7 +109,7 @@ export function validatePersistentVolumeClaimUpdate(
     ...validateStorageClassAnnotationUpdate(claim, old),
   ]
   const [previous, current] = withoutMutableFields(claim, old)
-  if (!same(current, previous)) {
+  if (!sameInternal('PersistentVolumeClaimSpec', current, previous)) {
     const text = 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
     errors.push(forbiddenField(field('spec'), `${text}\n${claimSpecDiff(previous, current)}`))
   }

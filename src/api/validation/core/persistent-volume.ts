@@ -3,6 +3,7 @@
 import { cloneJson, getOwn } from '../../../base/records.js'
 import type { Gates } from '../../gates/history.js'
 import type { ApiObject } from '../../meta/object.js'
+import { sameInternal } from '../../schema/internal.js'
 import type {
   CSIPersistentVolumeSource,
   NodeSelector,
@@ -207,7 +208,7 @@ export function validatePersistentVolumeUpdate(
   const [current, previous] = [cloneJson(sourceOf(spec)), sourceOf(old)]
   // controllerExpandSecretRef may be added.
   if (current.csi && old.csi && !old.csi.controllerExpandSecretRef) delete current.csi.controllerExpandSecretRef
-  if (!same(current, previous))
+  if (!sameInternal('PersistentVolumeSource', current, previous))
     errors.push(
       forbiddenField(
         field('spec', 'persistentvolumesource'),

@@ -3,6 +3,7 @@
 import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { qosClassOf } from '../../kinds/core/pod-resources.js'
+import { sameInternal } from '../../schema/internal.js'
 import type { Container, EphemeralContainer, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.js'
 import { each, same } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid } from '../field-path.js'
@@ -16,14 +17,14 @@ const isStatic = ({ metadata }: Pod): boolean => metadata.annotations?.['kuberne
 
 /** Ephemeral containers can be added, but not changed or removed (ValidatePodEphemeralContainersUpdate). */
 export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
-  if (isStatic(old)) return [forbiddenField(field(''), 'static pods do not support ephemeral containers')]
+  if (isStatic(old)) return [forbiddenField(field('[]'), 'static pods do not support ephemeral containers')]
   const { errors, rules } = validatePodUpdateCommon(pod, old, gates)
   const path = specPath.child('ephemeralContainers')
   const kept = (previous: EphemeralContainer): FieldError[] => {
     const current = specOf(pod).ephemeralContainers?.find(({ name }) => name === previous.name)
     const container = `existing ephemeral containers ${JSON.stringify(previous.name)}`
     if (!current) return [forbiddenField(path, `${container} may not be removed\n`)]
-    return same(current, previous)
+    return sameInternal('EphemeralContainer', current, previous)
       ? []
       : [forbiddenField(path, `${container} may not be changed\n${ephemeralContainerDiff(previous, current)}`)]
   }
@@ -40,8 +41,8 @@ export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unk
  */
 export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
   const [spec, previous] = [specOf(pod), specOf(old)]
-  if (isStatic(old)) return [forbiddenField(field(''), 'static pods cannot be resized')]
-  if (previous.os?.name === 'windows') return [forbiddenField(field(''), 'windows pods cannot be resized')]
+  if (isStatic(old)) return [forbiddenField(field('[]'), 'static pods cannot be resized')]
+  if (previous.os?.name === 'windows') return [forbiddenField(field('[]'), 'windows pods cannot be resized')]
   const { errors } = validatePodUpdateCommon(pod, old, gates)
   if ((old.status?.qosClass || qosClassOf(previous)) !== qosClassOf(spec))
     errors.push(invalid(specPath, pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing'))
@@ -68,10 +69,10 @@ export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gat
 
 /** Kubernetes 1.34 has no gate for it, and reports nothing else. */
 function refusePodLevelResize(errors: readonly FieldError[], gates: Gates): FieldError[] {
-  if (gates.kubernetesVersion === '1.34') return [forbiddenField(field(''), 'pods with pod-level resources cannot be resized')]
+  if (gates.kubernetesVersion === '1.34') return [forbiddenField(field('[]'), 'pods with pod-level resources cannot be resized')]
   const text =
     'resize of pods with pod-level resources is forbidden when InPlacePodLevelResourcesVerticalScalingEnabled feature gate is disabled'
-  return [...errors, forbiddenField(field(''), text)]
+  return [...errors, forbiddenField(field('[]'), text)]
 }
 
 const isResizableInit = ({ restartPolicy }: Container, gates: Gates): boolean =>
@@ -159,5 +160,6 @@ function withOldCpuAndMemory(
     const { cpu, memory } = previous?.[name] ?? {}
     return { ...others, ...(cpu === undefined ? {} : { cpu }), ...(memory === undefined ? {} : { memory }) } as Record<string, string>
   }
-  return { ...current, requests: list('requests'), limits: list('limits') }
+  // Upstream leaves out the claims, so a container that has some cannot be resized.
+  return { requests: list('requests'), limits: list('limits') }
 }

@@ -2,6 +2,7 @@
 
 import { cloneJson } from '../../../base/records.js'
 import type { Gates } from '../../gates/history.js'
+import { sameInternal } from '../../schema/internal.js'
 import type { Container, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.js'
 import { each, entriesOf, inRange, mapValue, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
@@ -95,13 +96,13 @@ export function validatePodUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gat
     ...validateOnlyAddedTolerations(spec.tolerations, previous.tolerations, specPath.child('tolerations')),
     ...validateOnlyRemovedGates(spec, previous, specPath.child('schedulingGates')),
   )
-  if (same(spec, previous)) return errors
+  if (sameInternal('PodSpec', spec, previous)) return errors
   const rest = withoutUpdatable(spec, previous)
   if (previous.schedulingGates?.length) errors.push(...validateGatedUpdates(rest, previous))
-  if (same(rest, previous)) return errors
+  if (sameInternal('PodSpec', rest, previous)) return errors
   return [
     ...errors,
-    forbiddenField(specPath, `pod updates may not change fields other than ${updatable.join(',')}\n${podSpecDiff(previous, rest)}`),
+    forbiddenField(specPath, `pod updates may not change fields other than ${updatable.join(',')}\n${podSpecDiff(previous, rest, gates)}`),
   ]
 }
 
@@ -177,7 +178,7 @@ function validateGatedUpdates(rest: PodSpec, previous: PodSpec): FieldError[] {
     rest.nodeSelector = previous.nodeSelector
   }
   const before = previous.affinity?.nodeAffinity
-  if (same(rest.affinity?.nodeAffinity, before)) return errors
+  if (sameInternal('Affinity', { nodeAffinity: rest.affinity?.nodeAffinity }, { nodeAffinity: before })) return errors
   errors.push(...validateNodeAffinityUpdate(rest, previous, specPath.child('affinity', 'nodeAffinity')))
   const others = rest.affinity?.podAffinity ?? rest.affinity?.podAntiAffinity
   if (!previous.affinity && !others) delete rest.affinity
@@ -188,11 +189,11 @@ function validateGatedUpdates(rest: PodSpec, previous: PodSpec): FieldError[] {
 function validateNodeAffinityUpdate(spec: PodSpec, previous: PodSpec, path: FieldPath): FieldError[] {
   const needed = 'requiredDuringSchedulingIgnoredDuringExecution'
   const before = previous.affinity?.nodeAffinity?.[needed]?.nodeSelectorTerms ?? []
-  const terms = spec.affinity?.nodeAffinity?.[needed]?.nodeSelectorTerms ?? []
+  const terms = spec.affinity?.nodeAffinity?.[needed]?.nodeSelectorTerms
   const at = path.child(needed, 'nodeSelectorTerms')
   if (before.length === 0) return []
-  if (before.length !== terms.length)
-    return [invalid(at, terms.map(goTerm), 'no additions/deletions to non-empty NodeSelectorTerms list are allowed')]
+  if (before.length !== terms?.length)
+    return [invalid(at, terms?.map(goTerm), 'no additions/deletions to non-empty NodeSelectorTerms list are allowed')]
   return each(terms, at, (term, itemPath, i) =>
     onlyAdds(term, before[i] ?? {}) ? [] : [invalid(itemPath, goTerm(term), 'only additions are allowed (no mutations or deletions)')],
   )

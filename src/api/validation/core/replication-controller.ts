@@ -1,9 +1,10 @@
 /** Validates ReplicationControllers and PodTemplates. */
 
+import { minorOf } from '../../../base/kubernetes-version.js'
 import { getOwn } from '../../../base/records.js'
 import type { Gates } from '../../gates/history.js'
 import type { PodTemplate, PodTemplateSpec, ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.js'
-import { entriesOf, mapValue, nonNegative, validateKubeFinalizers } from '../checks.js'
+import { entriesOf, mapValue, nonNegative, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { validatePodTemplateSpec } from './pod-spec.js'
 
@@ -20,6 +21,7 @@ export const validateReplicationControllerUpdate = (
   _warn: unknown,
   gates: Gates,
 ): FieldError[] => [
+  ...(minorOf(gates.kubernetesVersion) < 35 ? validateFullMetadata(object.metadata, { namespaced: true }) : []),
   ...validateKubeFinalizers(object.metadata),
   ...validateControllerSpec(specOf(object), specOf(old), field('spec'), gates),
 ]

@@ -7,11 +7,12 @@ import { isDns1123Subdomain, isPathSegmentName } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
 export function validateIpAddress(object: IPAddress): FieldError[] {
-  const name = object.metadata.name ?? ''
+  const { name, generateName } = object.metadata
   const parent = object.spec?.parentRef
   const path = field('spec', 'parentRef')
   return [
     ...validateKubeFinalizers(object.metadata),
+    ...(generateName ? validateIp(field('metadata', 'generateName'), generateName) : []),
     ...(name ? validateIp(field('metadata', 'name'), name) : []),
     ...(parent
       ? [

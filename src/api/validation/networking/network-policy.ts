@@ -1,9 +1,10 @@
 /** Validates NetworkPolicies. */
 
+import { minorOf } from '../../../base/kubernetes-version.js'
 import type { Gates } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../types/networking-v1.js'
-import { each, oneOf, portNumber, validateKubeFinalizers, validateString } from '../checks.js'
+import { each, oneOf, portNumber, validateFullMetadata, validateKubeFinalizers, validateString } from '../checks.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { cidrContains, parseCidr, validateLegacyCidr } from '../ip.js'
 import { isPortName } from '../names.js'
@@ -21,7 +22,8 @@ export function validateNetworkPolicyUpdate(object: NetworkPolicy, old: NetworkP
   const { ingress = [], egress = [] } = specOf(old)
   const peers = [...ingress.flatMap(({ from }) => from ?? []), ...egress.flatMap(({ to }) => to ?? [])]
   const known = peers.flatMap(({ ipBlock }) => (ipBlock ? [ipBlock.cidr, ...(ipBlock.except ?? [])] : []))
-  return [...validateKubeFinalizers(object.metadata), ...validateSpec(specOf(object), field('spec'), known, gates)]
+  const meta = minorOf(gates.kubernetesVersion) < 36 ? validateFullMetadata(object.metadata, { namespaced: true }) : []
+  return [...meta, ...validateKubeFinalizers(object.metadata), ...validateSpec(specOf(object), field('spec'), known, gates)]
 }
 
 function validateSpec(

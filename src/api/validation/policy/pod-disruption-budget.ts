@@ -1,7 +1,7 @@
 /** Validates PodDisruptionBudgets. */
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { PodDisruptionBudget } from '../../types/policy-v1.js'
-import { nonNegative, oneOf, validateKubeFinalizers } from '../checks.js'
+import { nonNegative, oneOf } from '../checks.js'
 import { validateConditions } from '../conditions.js'
 import { type FieldError, field, invalid } from '../field-path.js'
 import { validateAtMost100Percent, validateIntOrPercent } from '../int-or-percent.js'
@@ -34,7 +34,6 @@ export function validatePodDisruptionBudgetStatusUpdate(object: PodDisruptionBud
   const { status } = object
   const path = field('status')
   return [
-    ...validateKubeFinalizers(object.metadata),
     ...validateConditions(status?.conditions, path.child('conditions')),
     ...counts.flatMap((name) => nonNegative(status?.[name], path.child(name))),
   ]

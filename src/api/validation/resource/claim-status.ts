@@ -1,5 +1,5 @@
 /** Validates a ResourceClaim's status: the allocation, its consumers, and the device status that drivers report. */
-import { internalForm } from '../../schema/internal.js'
+import { internalForm, sameInternal } from '../../schema/internal.js'
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -73,7 +73,10 @@ const validateConsumer = ({ resource, name, uid }: ResourceClaimConsumerReferenc
 /** An allocation is validated when it is set. After that it can be removed but not changed. */
 function validateAllocationResult(allocation: AllocationResult, old: AllocationResult | undefined, known: RequestNames): FieldError[] {
   const at = path.child('allocation')
-  if (old) return same(allocation, old) ? [] : [invalid(at, internalForm('AllocationResult', allocation), fieldImmutable)]
+  if (old)
+    return sameInternal('AllocationResult', allocation, old)
+      ? []
+      : [invalid(at, internalForm('AllocationResult', allocation), fieldImmutable)]
   const { devices, nodeSelector: nodes } = allocation
   return [
     ...validateSlice(resultsMax, devices?.results, at.child('devices', 'results'), (item, itemPath) =>

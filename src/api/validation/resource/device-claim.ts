@@ -1,4 +1,7 @@
 /** Validates a claim's spec.devices: requests, constraints and configuration. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type {
   DeviceClaim,
   DeviceClaimConfiguration,
@@ -29,21 +32,27 @@ export function requestNames(claim: DeviceClaim | undefined): RequestNames {
 export const validateRequestReferences = (names: readonly string[] | undefined, path: FieldPath, known: RequestNames): FieldError[] =>
   validateSet(requestsMax, names, path, { key: (name) => name, check: (name, at) => validateRequestReference(name, at, known) })
 
-export function validateDeviceClaim(claim: DeviceClaim | undefined, path: FieldPath): FieldError[] {
+export function validateDeviceClaim(claim: DeviceClaim | undefined, path: FieldPath, gates: Gates): FieldError[] {
   const known = requestNames(claim)
   return [
-    ...validateSet(requestsMax, claim?.requests, path.child('requests'), { key: ({ name }) => name, check: validateDeviceRequest }),
-    ...validateSlice(constraintsMax, claim?.constraints, path.child('constraints'), (item, at) => validateConstraint(item, at, known)),
+    ...validateSet(requestsMax, claim?.requests, path.child('requests'), {
+      key: ({ name }) => name,
+      check: (item, at) => validateDeviceRequest(item, at, gates),
+    }),
+    ...validateSlice(constraintsMax, claim?.constraints, path.child('constraints'), (item, at) =>
+      validateConstraint(item, at, known, gates),
+    ),
     ...validateSlice(configurationsMax, claim?.config, path.child('config'), (item, at) => validateClaimConfiguration(item, at, known)),
   ]
 }
 
-function validateDeviceRequest({ name, exactly, firstAvailable }: DeviceRequest, path: FieldPath): FieldError[] {
+function validateDeviceRequest({ name, exactly, firstAvailable }: DeviceRequest, path: FieldPath, gates: Gates): FieldError[] {
   const errors = dnsLabel(name, path.child('name'))
   const one = 'exactly one of `exactly` or `firstAvailable` is required'
   if (!firstAvailable?.length)
     return [...errors, ...(exactly ? validateRequestedDevices(exactly, path.child('exactly')) : [required(path, one)])]
-  if (exactly) return [...errors, invalid(path, null, `${one}, but multiple fields are set`)]
+  const both = invalid(path, null, `${one}, but multiple fields are set`)
+  if (exactly && minorOf(gates.kubernetesVersion) >= 35) return [...errors, both]
   const check = (request: DeviceSubRequest, at: FieldPath): FieldError[] => [
     ...dnsLabel(request.name, at.child('name')),
     ...validateRequestedDevices(request, at),
@@ -51,6 +60,7 @@ function validateDeviceRequest({ name, exactly, firstAvailable }: DeviceRequest,
   return [
     ...errors,
     ...validateSet(alternativesMax, firstAvailable, path.child('firstAvailable'), { key: (request) => request.name, check }),
+    ...(exactly ? [...validateRequestedDevices(exactly, path.child('exactly')), both] : []),
   ]
 }
 
@@ -75,10 +85,12 @@ function validateConstraint(
   { requests, matchAttribute, distinctAttribute }: DeviceConstraint,
   path: FieldPath,
   known: RequestNames,
+  gates: Gates,
 ): FieldError[] {
   const errors = validateRequestReferences(requests, path.child('requests'), known)
   if (matchAttribute !== undefined) return [...errors, ...validateFullyQualifiedName(matchAttribute, path.child('matchAttribute'))]
   if (distinctAttribute !== undefined) return [...errors, ...validateFullyQualifiedName(distinctAttribute, path.child('distinctAttribute'))]
+  if (!isGateOn('DRAConsumableCapacity', gates)) return [...errors, required(path.child('matchAttribute'))]
   // Upstream's message says "multiple fields are set", although none is.
   return [...errors, required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')]
 }

@@ -1,17 +1,23 @@
 /** Validates DeviceClasses. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import type { DeviceClass, DeviceClassSpec } from '../../types/resource-v1.js'
-import { same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
+import { same, validateKubeFinalizers } from '../checks.js'
 import { isExtendedResource } from '../core/resources.js'
 import { type FieldError, field, invalid } from '../field-path.js'
-import { isLongName, type NameRule } from '../names.js'
+import { isLongName, nameRules } from '../names.js'
 import { configurationsMax, validateConfiguration, validateSelectors } from './selection.js'
 import { validateSlice } from './sized.js'
 
 const path = field('spec')
 const specOf = (object: DeviceClass): DeviceClassSpec => object.spec ?? {}
 
-/** A generateName is not validated. */
-export const deviceClassName: NameRule = (name, prefix) => (prefix ? [] : isLongName(name))
+/** Since 1.35, a generateName is not validated. */
+export function deviceClassName(name: string, prefix: boolean, _object: unknown, gates: Gates): string[] {
+  if (minorOf(gates.kubernetesVersion) < 35) return nameRules['dns-subdomain'](name, prefix)
+  return prefix ? [] : isLongName(name)
+}
 
 export const validateDeviceClass = (object: DeviceClass): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
@@ -19,7 +25,6 @@ export const validateDeviceClass = (object: DeviceClass): FieldError[] => [
 ]
 
 export const validateDeviceClassUpdate = (object: DeviceClass, old: DeviceClass): FieldError[] => [
-  ...validateFullMetadata(object.metadata, { namespaced: false, nameRule: deviceClassName }),
   ...validateKubeFinalizers(object.metadata),
   ...validateSpec(specOf(object), specOf(old)),
 ]

@@ -1,4 +1,7 @@
 /** Validates a device in a ResourceSlice: attributes, capacity, taints, counter consumption and node selection. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import { internalForm } from '../../schema/internal.js'
 import type {
   CounterSet,
@@ -26,25 +29,23 @@ const countersMax = 32
 const labelBytesMax = 63
 
 /** If the slice sets `perDeviceNodeSelection`, each device must select its own nodes. */
-export function validateDevice(device: Device, old: Device | undefined, path: FieldPath, perDeviceNodeSelection: boolean): FieldError[] {
+export function validateDevice(
+  device: Device,
+  old: Device | undefined,
+  path: FieldPath,
+  { perDeviceNodeSelection, gates }: { readonly perDeviceNodeSelection: boolean; readonly gates: Gates },
+): FieldError[] {
   const { name, attributes = {}, capacity = {}, taints, consumesCounters, nodeAllocatableResourceMappings: mappings } = device
   const properties = Object.keys(attributes).length + Object.keys(capacity).length
   const values = Object.values(attributes).reduce((sum, attribute) => sum + Math.max(1, listsOf(attribute).flat().length), 0)
+  const keys = { keyBytesMax: qualifiedBytesMax, reportsOnKey: minorOf(gates.kubernetesVersion) < 36 }
   const isShared = device.allowMultipleAllocations === true
   return [
     ...dnsLabel(name, path.child('name')),
     ...validateTotal(properties, propertiesMax, 'attributes and capacities', path),
     ...validateTotal(values, attributeValuesMax, 'attribute values', path),
-    ...validateMap(
-      attributes,
-      path.child('attributes'),
-      { keyBytesMax: qualifiedBytesMax },
-      validateQualifiedName,
-      validateDeviceAttribute,
-    ),
-    ...validateMap(capacity, path.child('capacity'), { keyBytesMax: qualifiedBytesMax }, validateQualifiedName, (item, at) =>
-      validateDeviceCapacity(item, at, isShared),
-    ),
+    ...validateMap(attributes, path.child('attributes'), keys, validateQualifiedName, validateDeviceAttribute),
+    ...validateMap(capacity, path.child('capacity'), keys, validateQualifiedName, (item, at) => validateDeviceCapacity(item, at, isShared)),
     ...(old && same(old.taints, taints)
       ? []
       : validateSlice(taintsMax, taints, path.child('taints'), (taint, at) => validateDeviceTaint(taint, at))),

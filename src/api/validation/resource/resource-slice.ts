@@ -1,4 +1,5 @@
 /** Validates ResourceSlices. */
+import type { Gates } from '../../gates/history.js'
 import { internalForm } from '../../schema/internal.js'
 import type { ResourcePool, ResourceSlice, ResourceSliceSpec } from '../../types/resource-v1.js'
 import { dnsSubdomain, immutable, notPositiveError, validateKubeFinalizers } from '../checks.js'
@@ -15,17 +16,17 @@ const counterSetsMax = 8
 const path = field('spec')
 const specOf = (object: ResourceSlice): Partial<ResourceSliceSpec> => object.spec ?? {}
 
-export const validateResourceSlice = (object: ResourceSlice): FieldError[] => [
+export const validateResourceSlice = (object: ResourceSlice, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), undefined),
+  ...validateSpec(specOf(object), undefined, gates),
 ]
 
-export const validateResourceSliceUpdate = (object: ResourceSlice, old: ResourceSlice): FieldError[] => [
+export const validateResourceSliceUpdate = (object: ResourceSlice, old: ResourceSlice, _warn: unknown, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), specOf(old)),
+  ...validateSpec(specOf(object), specOf(old), gates),
 ]
 
-function validateSpec(spec: Partial<ResourceSliceSpec>, old: Partial<ResourceSliceSpec> | undefined): FieldError[] {
+function validateSpec(spec: Partial<ResourceSliceSpec>, old: Partial<ResourceSliceSpec> | undefined, gates: Gates): FieldError[] {
   const { driver, pool, devices, sharedCounters: counters } = spec
   const selectsNodesPerDevice = spec.perDeviceNodeSelection === true
   const usesAdvancedFeatures = devices?.some(
@@ -53,7 +54,7 @@ function validateSpec(spec: Partial<ResourceSliceSpec>, old: Partial<ResourceSli
           item,
           old?.devices?.find(({ name }) => name === item.name),
           at,
-          selectsNodesPerDevice,
+          { perDeviceNodeSelection: selectsNodesPerDevice, gates },
         ),
     }),
     ...validateSet(counterSetsMax, counters, path.child('sharedCounters'), { key: ({ name }) => name, check: validateSharedCounters }),
@@ -87,7 +88,7 @@ function validateNodeSelection({
       errors.push(
         invalid(
           path.child('nodeSelector', 'nodeSelectorTerms'),
-          terms.map((term) => internalForm('NodeSelectorTerm', term)),
+          selector.nodeSelectorTerms?.map((term) => internalForm('NodeSelectorTerm', term)),
           'must have exactly one node selector term',
         ),
       )

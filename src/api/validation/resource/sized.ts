@@ -29,17 +29,24 @@ export function validateSet<T>(
   return [...errors, ...repeated]
 }
 
-/** Validates a map's keys and values. Key errors are reported on the map itself. Error paths shorten keys to `keyBytesMax` characters. */
+/** Validates a map's keys and values. Key errors name the map, unless `reportsOnKey`. Paths shorten keys to `keyBytesMax` characters. */
 export function validateMap<T>(
   map: Readonly<Record<string, T>> | undefined,
   path: FieldPath,
-  { max = Number.POSITIVE_INFINITY, keyBytesMax }: { readonly max?: number; readonly keyBytesMax: number },
+  {
+    max = Number.POSITIVE_INFINITY,
+    keyBytesMax,
+    reportsOnKey,
+  }: { readonly max?: number; readonly reportsOnKey?: boolean; readonly keyBytesMax: number },
   checkKey: Check<string>,
   check: Check<T>,
 ): FieldError[] {
   const entries = entriesOf(map)
   if (entries.length > max) return [tooMany(path, entries.length, max)]
-  return entries.flatMap(([key, value]) => [...checkKey(key, path), ...check(value, path.key(shortened(key, keyBytesMax)))])
+  return entries.flatMap(([key, value]) => {
+    const at = path.key(shortened(key, keyBytesMax))
+    return [...checkKey(key, reportsOnKey ? at : path), ...check(value, at)]
+  })
 }
 
 /** Replaces the middle of an overlong text with '...'. */

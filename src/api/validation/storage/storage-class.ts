@@ -1,4 +1,7 @@
 /** Validates StorageClasses and VolumeAttributesClasses. Their driver and parameters are immutable. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import type { TopologySelectorTerm } from '../../types/core-v1.js'
 import type { StorageClass, VolumeAttributesClass } from '../../types/storage-v1.js'
 import {
@@ -87,8 +90,14 @@ export function validateVolumeAttributesClass(object: VolumeAttributesClass): Fi
   ]
 }
 
-export function validateVolumeAttributesClassUpdate(object: VolumeAttributesClass, old: VolumeAttributesClass): FieldError[] {
+export function validateVolumeAttributesClassUpdate(
+  object: VolumeAttributesClass,
+  old: VolumeAttributesClass,
+  _warn: unknown,
+  gates: Gates,
+): FieldError[] {
   return [
+    ...(minorOf(gates.kubernetesVersion) < 35 ? validateVolumeAttributesClass(object) : []),
     ...validateKubeFinalizers(object.metadata),
     ...(object.driverName === old.driverName ? [] : [forbiddenField(field('driverName'), 'updates to driverName are forbidden.')]),
     ...(same(object.parameters, old.parameters) ? [] : [forbiddenField(field('parameters'), 'updates to parameters are forbidden.')]),

@@ -1,7 +1,10 @@
 /** Validates VolumeAttachments. The spec is immutable. */
+
+import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import { internalForm } from '../../schema/internal.js'
 import type { VolumeAttachment, VolumeAttachmentSource, VolumeAttachmentSpec, VolumeError } from '../../types/storage-v1.js'
-import { dnsSubdomain, entriesOf, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
+import { dnsSubdomain, entriesOf, requiredString, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { validateVolumeSpec } from '../core/persistent-volume.js'
 import { validateCsiDriverName } from '../core/volume-sources.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
@@ -11,11 +14,28 @@ import { fieldImmutable } from '../object-meta.js'
 const specOf = (object: VolumeAttachment): Partial<VolumeAttachmentSpec> => object.spec ?? {}
 const path = field('spec')
 
-export function validateVolumeAttachment(object: VolumeAttachment): FieldError[] {
-  return [...validateKubeFinalizers(object.metadata), ...validateAttachmentFields(object)]
+export function validateVolumeAttachment(object: VolumeAttachment, gates: Gates): FieldError[] {
+  const errors = [...validateKubeFinalizers(object.metadata), ...validateAttachmentFields(object, gates)]
+  if (alwaysChecksNames(gates)) return errors
+  const { attacher } = specOf(object)
+  const check = !attacher && minorOf(gates.kubernetesVersion) < 35 ? dnsSubdomain : validateCsiDriverName
+  return [...errors, ...check(attacher, path.child('attacher')), ...validateVolumeName(object)]
 }
 
-export function validateVolumeAttachmentUpdate(object: VolumeAttachment, old: VolumeAttachment): FieldError[] {
+/** Before 1.36, only a create checks the format of the attacher and the volume's name, after everything else. */
+const alwaysChecksNames = ({ kubernetesVersion }: Gates): boolean => minorOf(kubernetesVersion) >= 36
+
+function validateVolumeName(object: VolumeAttachment): FieldError[] {
+  const name = specOf(object).source?.persistentVolumeName
+  return name === undefined ? [] : dnsSubdomain(name, path.child('source', 'persistentVolumeName'))
+}
+
+export function validateVolumeAttachmentUpdate(
+  object: VolumeAttachment,
+  old: VolumeAttachment,
+  _warn: unknown,
+  gates: Gates,
+): FieldError[] {
   const spec = specOf(object)
   const inline = spec.source?.inlineVolumeSpec
   const reported = {
@@ -28,23 +48,22 @@ export function validateVolumeAttachmentUpdate(object: VolumeAttachment, old: Vo
   }
   return [
     ...validateFullMetadata(object.metadata, { namespaced: false }),
-    ...validateAttachmentFields(object),
-    ...(same(spec, specOf(old)) ? [] : [invalid(path, reported, fieldImmutable)]),
+    ...validateAttachmentFields(object, gates),
+    ...(same(spec, specOf(old)) && !inline === !specOf(old).source?.inlineVolumeSpec ? [] : [invalid(path, reported, fieldImmutable)]),
   ]
 }
 
-function validateAttachmentFields(object: VolumeAttachment): FieldError[] {
+function validateAttachmentFields(object: VolumeAttachment, gates: Gates): FieldError[] {
   const { attacher, source, nodeName } = specOf(object)
   const { attachmentMetadata, attachError, detachError } = object.status ?? {}
-  const name = source?.persistentVolumeName
   return [
-    ...validateCsiDriverName(attacher, path.child('attacher')),
+    ...(alwaysChecksNames(gates) ? validateCsiDriverName : requiredString)(attacher, path.child('attacher')),
     ...validateVolumeSource(source ?? {}, path.child('source')),
     ...dnsSubdomain(nodeName, path.child('nodeName')),
     ...validateMetadata(attachmentMetadata, field('status', 'attachmentMetadata')),
     ...volumeError(attachError, field('status', 'attachError')),
     ...volumeError(detachError, field('status', 'detachError')),
-    ...(name === undefined ? [] : dnsSubdomain(name, path.child('source', 'persistentVolumeName'))),
+    ...(alwaysChecksNames(gates) ? validateVolumeName(object) : []),
   ]
 }
 

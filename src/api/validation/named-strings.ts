@@ -1,0 +1,15 @@
+/** Upstream prints a value of a named string type, such as a Protocol, as JSON, which escapes `<`, `>` and `&`. A plain string keeps them. */
+import { childType, typeOf } from '../patch/typed-value.js'
+import type { ObjectSchema } from '../schema/types.js'
+import type { FieldError } from './field-path.js'
+import { escapeHtml } from './go-text.js'
+
+/** Escapes the error's value if its field has a named string type, or is a resource name. */
+export function withNamedStringEscaped(error: FieldError, schema: ObjectSchema): FieldError {
+  let type = typeOf(schema)
+  for (const step of error.field.match(/\[[^\]]*\]|[^.[]+/g) ?? []) type = type.type === 'list' ? type.items : childType(type, step)
+  // A resource name is reported under its own key. Nearly every enum has a named type, though its path may not be the field's.
+  const isNamed = type.type === 'string' ? type.goName || type.format === 'quantity' : error.reason === 'FieldValueNotSupported'
+  if (schema.custom || !isNamed) return error
+  return { ...error, detail: error.detail.replace(/^\w+ value: "(?:[^"\\]|\\.)*"/, escapeHtml) }
+}
