@@ -31,7 +31,7 @@ function subject(title: string, ownName = `case-${++count}`) {
   }
 }
 
-const managersOf = ({ metadata, message }: Loose): string[] => metadata.managedFields?.map(({ manager }) => manager) ?? [message]
+const managersOf = ({ metadata }: Loose): string[] => metadata.managedFields.map(({ manager }) => manager)
 
 await world.ask('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
 
@@ -111,7 +111,7 @@ t.test('status and the main resource stay apart', async (t) => {
   t.strictSame((await set.patch('merge', { metadata: { annotations: null } }, '/status')).metadata.annotations, annotations)
   t.strictSame((await subject('service-cidr').create({ 'status.conditions.0.type': 'Ready' })).status, {})
   const request = subject('signing-request')
-  await request.create()
+  await request.create({ 'metadata.labels.a': 'b' })
   const approved = await request.patch('merge', { status: { conditions: [{ type: 'Approved', status: 'True' }] } }, '/approval')
   t.strictSame(managersOf(approved), ['creator', 'patcher'])
 })
