@@ -1,12 +1,6 @@
-/** Runs a short command to find out what this machine can do. One that times out shows only that the machine is slow. */
+/** Runs a short command to find out what this machine can do. */
 import type { ChildProcess } from 'node:child_process'
-
-/** A first trial may have to wait for kernel modules to load. */
-export const trialTimeoutMs = 60_000
-
-export const timedOut = (what: string, timeoutMs: number = trialTimeoutMs): string => `${what} timed out after ${timeoutMs / 1000} s`
-export const isTimeout = (problem: string): boolean => / timed out after /.test(problem)
-export const timeoutAdvice = 'Try again when the machine is less busy. If it times out again, look for a program that hangs'
+import { timedOut, trialTimeoutMs } from '../../base/trial-timeout.js'
 
 export interface TrialResult {
   readonly output: string

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { trialTimeoutMs } from '../../../src/base/trial-timeout.js'
 import { checkKubectl } from '../../../src/cli/doctor/kubectl.js'
 import { chooseRuntime } from '../../../src/cluster/drivers/runtime.js'
 import { findTool } from '../../../src/kernel/drivers/host-tools.js'
-import { trialTimeoutMs } from '../../../src/kernel/drivers/trial.js'
 import { whyRelayed } from '../../../src/node/faults/drivers/support.js'
 import { probeOci } from '../../../src/node/runtime/drivers/oci/probe.js'
 import { until } from '../../support/cluster.js'
@@ -65,6 +65,18 @@ t.test('a kubectl that does not respond', async (t) => {
 t.test("a container engine's kernel without an nftables feature", async (t) => {
   useStandIns(t, { nft: '! grep -q numgen' }, { TROUPE_CONTAINER: '1' })
   await t.rejects(chooseRuntime({ runtime: 'oci' }), { message: /lacks numgen.*Docker Desktop must be 4.35.*nft_numgen/ })
+})
+
+t.test("the machine's AppArmor profiles for servers", async (t) => {
+  const profiles = {
+    'usr.sbin.mysqld.1': { name: '/usr/sbin/mysqld', mode: 'enforce' },
+    'named.2': { name: 'named', mode: 'complain' },
+    'tcpdump.3': { name: 'tcpdump', mode: 'enforce' },
+  }
+  mountOver(t, '/sys/kernel', '--bind', t.testdir({ security: { apparmor: { policy: { profiles } } } }))
+  const [found, ...others] = (await probeOci()).findings.filter(({ check }) => check === 'apparmor')
+  t.match(found, { isFatal: false, advice: 'printf %s /usr/sbin/mysqld | sudo tee' })
+  t.same([found.command, others], [undefined, []])
 })
 
 t.test('Fedora has tc in a package of its own', async (t) => {

@@ -2,11 +2,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { type NftFeature, nftFeatures } from '../../../../base/nft-features.js'
+import { posixShell } from '../../../../base/shell.js'
+import { isTimeout, timeoutAdvice } from '../../../../base/trial-timeout.js'
+import { serverProfiles } from '../../../../kernel/drivers/apparmor-profiles.js'
 import { findTool, toolPath } from '../../../../kernel/drivers/host-tools.js'
-import { awaitTrial, isTimeout, timeoutAdvice } from '../../../../kernel/drivers/trial.js'
+import { awaitTrial } from '../../../../kernel/drivers/trial.js'
 import { assignedIds, type SubordinateIds, spawnInUserNamespace, subordinateIds } from '../../../../kernel/drivers/user-namespace.js'
-import { quoted } from '../shell.js'
-import { serverProfiles } from './host-profiles.js'
 
 export type EngineName = 'crun' | 'runc'
 
@@ -148,7 +149,7 @@ function profileFindings(): OciFinding[] {
     check: 'apparmor',
     isFatal: false,
     problem: `images that run ${name}: this machine's AppArmor profile for it also confines it in pods`,
-    advice: `Unless this machine runs that server itself, unload the profile until the next boot:\nprintf %s ${quoted(name)} | sudo tee /sys/kernel/security/apparmor/.remove`,
+    advice: `Unless this machine runs that server itself, unload the profile until the next boot:\nprintf %s ${posixShell.quote(name)} | sudo tee /sys/kernel/security/apparmor/.remove`,
   }))
 }
 

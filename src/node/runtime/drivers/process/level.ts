@@ -8,8 +8,8 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
+import { timedOut, trialTimeoutMs } from '../../../../base/trial-timeout.js'
 import { isExecutable } from '../../../../kernel/drivers/host-tools.js'
-import { timedOut, trialTimeoutMs } from '../../../../kernel/drivers/trial.js'
 import type { ImageHost } from '../../images.js'
 
 export interface Level {
