@@ -149,7 +149,7 @@ function profileFindings(): OciFinding[] {
     check: 'apparmor',
     isFatal: false,
     problem: `images that run ${name}: this machine's AppArmor profile for it also confines it in pods`,
-    advice: `Unless this machine runs that server itself, unload the profile until the next boot:\nprintf %s ${posixShell.quote(name)} | sudo tee /sys/kernel/security/apparmor/.remove`,
+    advice: `Unless this machine runs that server itself, unload the profile until the next boot:\nprintf %s ${posixShell.word(name)} | sudo tee /sys/kernel/security/apparmor/.remove`,
   }))
 }
 
