@@ -13,6 +13,7 @@ import { splice } from '../../src/node/network/drivers/relay.js'
 import { selfSignedKeyPair } from '../../src/pki/drivers/self-signed.js'
 import { until } from '../support/cluster.js'
 import { watchTimers } from '../support/long-timers.js'
+import { isWindows } from '../support/platform.js'
 import { upgraded, webSocket } from './clients.js'
 
 const dial = (port) => connect({ host: '127.0.0.1', port, allowHalfOpen: true }).on('error', () => {})
@@ -92,7 +93,9 @@ await t.test('a forwarded connection is reset when its stream fails, and ends no
   }
 })
 
-await t.test('an upgraded connection notices a reset while its input is not being read', async (t) => {
+const noReset = isWindows && 'under Wine, a socket with a pending write sends no reset'
+
+await t.test('an upgraded connection notices a reset while its input is not being read', { skip: noReset }, async (t) => {
   const pair = selfSignedKeyPair('server')
   let onLeft: (value: string) => void
   const left = new Promise((resolve) => (onLeft = resolve))
