@@ -95,9 +95,10 @@ t.test("an apply validates a custom resource's nulls, where a create prunes them
   t.strictSame((await subject('widget').create({ spec: { args: null } })).spec, { replicas: 1 })
   t.match((await subject('widget').apply({ spec: { args: null } })).message, 'spec.args in body must be of type array: "null"')
   t.strictSame((await subject('widget').apply({ spec: { note: null, replicas: null } })).spec, { note: null, replicas: 1 })
-  const { apply } = subject('widget')
+  const { apply, patch } = subject('widget')
   await apply()
   t.strictSame((await apply({ 'spec.settings': {} })).spec.settings, {}, 'a map that pruning empties is no null')
+  t.equal((await patch('apply', { apiVersion: 'oracle.test/v1', kind: 'Widget', status: null }, '/status')).kind, 'Widget')
 })
 
 t.test('status and the main resource stay apart', async (t) => {

@@ -26,10 +26,12 @@ export function readCustom(
   if (!isRecord(object)) throw new DecodeError('json: cannot unmarshal into an object')
   if (Object.hasOwn(object, 'metadata')) {
     const meta = decodeValue(object['metadata'], metadata)
+    // Upstream encodes the metadata again, so that an empty list here is no request to reset.
+    if ((meta.object['managedFields'] as unknown[] | undefined)?.length === 0) delete meta.object['managedFields']
     object['metadata'] = meta.object
     strict.push(...meta.strict.map((text) => text.replace('"', '"metadata.')))
   }
-  for (const path of pruneUnknown(object, structural)) strict.push(`unknown field ${JSON.stringify(path)}`)
+  for (const path of pruneUnknown(object, structural)) strict.push(`unknown field "${path}"`)
   if (!keepsNulls) pruneNulls(object, structural)
   strict.push(...readEmbedded(object, { structural, metadata }))
   return { object, strict }

@@ -10,6 +10,7 @@ export function withNamedStringEscaped(error: FieldError, schema: ObjectSchema):
   for (const step of error.field.match(/\[[^\]]*\]|[^.[]+/g) ?? []) type = type.type === 'list' ? type.items : childType(type, step)
   // A resource name is reported under its own key. Nearly every enum has a named type, though its path may not be the field's.
   const isNamed = type.type === 'string' ? type.goName || type.format === 'quantity' : error.reason === 'FieldValueNotSupported'
-  if (schema.custom || !isNamed) return error
+  // A Namespace's finalizers are validated as plain strings.
+  if (schema.custom || !isNamed || error.field.startsWith('spec.finalizers')) return error
   return { ...error, detail: error.detail.replace(/^\w+ value: "(?:[^"\\]|\\.)*"/, escapeHtml) }
 }

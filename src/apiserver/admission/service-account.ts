@@ -2,8 +2,11 @@
  * ServiceAccount: assigns a Pod its service account, and mounts the token, the cluster CA and the namespace at the standard path
  * (plugin/pkg/admission/serviceaccount).
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, Pod, PodSpec, ServiceAccount, Volume } from '../../api/types/core-v1.js'
+import { quoted } from '../../api/validation/go-text.js'
+import { isPathSegmentName } from '../../api/validation/names.js'
 import { cloneJson } from '../../base/records.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
@@ -54,10 +57,10 @@ async function admitPod(attributes: Attributes, spec: PodSpec, context: Admissio
 }
 
 function noAccount(attributes: Attributes, name: string): Error {
-  return forbiddenBy(
-    attributes,
-    `error looking up service account ${attributes.namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`,
-  )
+  const problems = isPathSegmentName(name)
+  const why =
+    problems.length > 0 ? `invalid resource name ${quoted(name)}: [${problems.join(' ')}]` : `serviceaccount ${quoted(name)} not found`
+  return forbiddenBy(attributes, `error looking up service account ${attributes.namespace}/${name}: ${why}`)
 }
 
 /** A mirror Pod has no service account. */

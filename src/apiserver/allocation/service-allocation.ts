@@ -12,6 +12,7 @@ import { ApiError, internalError } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ServicePort, ServiceSpec } from '../../api/types/core-v1.js'
 import { type FieldPath, field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { withNamedStringEscaped } from '../../api/validation/named-strings.js'
 import { cloneJson } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import type { Compare, Operation } from '../../store/protocol.js'
@@ -124,7 +125,12 @@ class ServiceClaim {
     if (old) carryOver(service, old)
     alignAddresses(service, old)
     const errors = chooseFamilies(service, old, this.#familiesOfCluster(), this.#options.gates)
-    if (errors.length > 0) throw invalidObject(this.#kind, object.metadata.name ?? '', errors)
+    if (errors.length > 0)
+      throw invalidObject(
+        this.#kind,
+        object.metadata.name ?? '',
+        errors.map((error) => withNamedStringEscaped(error, this.#kind.schema)),
+      )
     if (this.#needsAddresses(service)) this.#addresses(service, held.addresses)
     if (mayHaveNodePorts(service)) this.#nodePorts(service, held.ports)
     if (needsHealthCheckPort(service) && !(old && needsHealthCheckPort(old))) this.#healthPort(service)

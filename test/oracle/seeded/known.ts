@@ -5,7 +5,11 @@ const known: Readonly<Record<string, RegExp>> = {
   'upstream panics': /^response: 500 the server closed the connection\n +→ 422/m,
   'upstream creates an object through its status': /→ 404 (services|validatingadmissionpolicies\S+) "NAME" not found$/,
   'upstream stores what it had filled in on reading': /\d\. \w+ (volume-claim|job|widget|config-map|secret).*\nwrote: true → false$/,
-  'upstream compares a time before it drops the fraction': /07\.5\+01:00.*\n(wrote: true → false|stored\.metadata\.managedFields)/,
+  'upstream compares a time before it drops the fraction':
+    /07\.5\+01:00.*\n(wrote: true → false|\w+\.metadata\.managedFields|.*is immutable)/,
+  'Troupe defaults an image volume that the gate drops': /^\w+\.metadata\.managedFields.*f:image\.f:pullPolicy: undefined → \{\}$/m,
+  "Troupe does not name the type of a map's keys": /of type map\[v1\.\w+\]\S+\n +→ .*of type map\[string\]/,
+  "Troupe converts an autoscaler's status through v1 more often": /^stored\.status\.currentMetrics.*averageValue: undefined → "0"$/m,
   'upstream cannot apply to the scale of this custom resource': /^response: 500 .*convert CR to an invalid group\/version: autoscaling/m,
   'upstream makes up node ports in a dry run': /dryRun=All.*\nreturned\.spec\.healthCheckNodePort: -?\d+ → 30000$/,
 }

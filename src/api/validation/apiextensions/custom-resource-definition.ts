@@ -194,7 +194,10 @@ function validateStoredVersions(object: CustomResourceDefinition): FieldError[] 
   const path = field('status', 'storedVersions')
   const versions = specOf(object).versions ?? []
   if (stored.length === 0) return [invalid(path, null, 'must have at least one stored version')]
-  const missing = versions.filter(({ name, storage }) => storage && !stored.includes(name))
+  // A stored version accounts for only the first version with its name.
+  const missing = versions.filter(
+    ({ name, storage }, i) => storage && (!stored.includes(name) || versions.findIndex((one) => one.name === name) < i),
+  )
   return [
     ...missing.map(({ name }) => invalid(path, stored, `must have the storage version ${name}`)),
     ...each(stored, path, (version, at) => {

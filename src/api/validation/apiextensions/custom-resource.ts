@@ -58,7 +58,7 @@ export function validateCustomResourceStatus(object: KubeObject, old: KubeObject
   const status = schema?.properties?.['status']
   const errors = [
     ...(status && object.status !== undefined
-      ? validateSchemaValue(object.status, status, field('status'), new Correlation(object.status, old.status, status))
+      ? validateSchemaValue(object.status, status, field('status'), new Correlation(object.status, old.status ?? null, status))
       : []),
     ...scaleStatusErrors(object, scale),
     ...newListTypeErrors(object, old, schema),

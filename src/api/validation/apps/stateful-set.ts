@@ -1,5 +1,7 @@
 /** Validates StatefulSets. Only a few spec fields are mutable. */
+
 import type { Gates } from '../../gates/history.js'
+import { sameInternal } from '../../schema/internal.js'
 import type { StatefulSet, StatefulSetSpec, StatefulSetUpdateStrategy } from '../../types/apps-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
 import { dnsLabel, each, nonNegative, oneOf, same, selectorValue, validateKubeFinalizers } from '../checks.js'
@@ -30,12 +32,15 @@ const mutable = [
 export function validateStatefulSetUpdate(object: StatefulSet, old: StatefulSet, _warn: unknown, gates: Gates): FieldError[] {
   const [current, previous] = [specOf(object), specOf(old)]
   const kept = { ...current, ...Object.fromEntries(mutable.map((name) => [name, previous[name]])) }
+  const hasSameClaims = (current.volumeClaimTemplates ?? []).every(({ spec = {} }, i) =>
+    sameInternal('PersistentVolumeClaimSpec', spec, previous.volumeClaimTemplates?.[i]?.spec ?? {}),
+  )
   const text =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
   return [
     ...validateKubeFinalizers(object.metadata),
     ...validateSpec(current, previous, field('spec'), gates),
-    ...(same(kept, previous) ? [] : [forbiddenField(field('spec'), text)]),
+    ...(same(kept, previous) && hasSameClaims ? [] : [forbiddenField(field('spec'), text)]),
   ]
 }
 

@@ -7,7 +7,7 @@ import type {
   EphemeralContainer,
   PodSpec,
 } from '../../types/core-v1.js'
-import { each, oneOf, portNumber, requiredOneOf, requiredString, same, validateString } from '../checks.js'
+import { each, oneOf, portNumber, requiredOneOf, requiredString, validateString } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notFoundValue, required, tooLong } from '../field-path.js'
 import { isDns1123Label, isPortName } from '../names.js'
 import { validateEnvFrom, validateEnvVars } from './env.js'
@@ -95,7 +95,8 @@ export function validateEphemeralContainers(path: FieldPath, context: PodContext
     names.add(name)
     if (target && !others.has(target)) errors.push(notFoundValue(at.child('targetContainerName'), target))
     for (const field of notEphemeral)
-      if (!same(container[field], undefined)) errors.push(forbiddenField(at.child(field), 'cannot be set for an Ephemeral Container'))
+      if (field === 'resources' ? Object.keys(container[field] ?? {}).length > 0 : container[field] !== undefined)
+        errors.push(forbiddenField(at.child(field), 'cannot be set for an Ephemeral Container'))
     const mounts = each(container.volumeMounts, at.child('volumeMounts'), (mount, itemPath) =>
       (['subPath', 'subPathExpr'] as const)
         .filter((part) => mount[part])

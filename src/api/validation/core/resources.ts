@@ -73,7 +73,7 @@ export function validateQuotaResourceName(name: string, path: FieldPath): FieldE
 function validatePodResourceName(name: string, path: FieldPath): FieldError[] {
   const errors = validateResourceName(name, path)
   if (errors.length > 0 || name === 'cpu' || name === 'memory' || isHugePages(name)) return errors
-  return [notSupported(path, name, ['cpu', 'memory'])]
+  return [notSupported(path, name, ['cpu', 'hugepages-', 'memory'])]
 }
 
 /** A quantity must not be negative, and must be an integer for countable resources. */
