@@ -40,7 +40,7 @@ for (const [title, gates] of Object.entries({
     for (const [i, one] of gateCases.entries()) {
       if (bases[one.gate]?.some((base) => !isGateOn(base, gates))) continue
       const text = JSON.stringify(await runCase(send, one, i))
-      const isOn = isGateOn(one.gate, gates)
+      const isOn = isGateOn(one.gate, gates) || one.ignoredIn === world.registry.kubernetesVersion
       t.equal(one.on ? one.on.test(text) : !one.off.test(text), isOn, `${one.gate} is ${isOn ? 'on' : 'off'} in case ${i}`, { text })
     }
   })

@@ -13,6 +13,8 @@ export interface GateCase {
   /** The last response matches `on` only while the gate is on, and `off` only while it is off. */
   readonly on?: RegExp
   readonly off?: RegExp
+  /** A release that behaves as if the gate were always on. */
+  readonly ignoredIn?: string
 }
 
 type Send = (method: string, path: string, body?: unknown, headers?: Record<string, string>) => Promise<{ body: Loose }>
@@ -245,7 +247,7 @@ const storageCases: readonly GateCase[] = [
   { gate: 'DRAAdminAccess', ...claim(exactly({ adminAccess: false })), on: /adminAccess/ },
   { gate: 'DRAAdminAccess', ...claim(exactly({ adminAccess: true })), on: /admin access to devices requires/ },
   { gate: 'DRAPrioritizedList', ...claim(requests({ firstAvailable: [{ name: 's', deviceClassName: 'c' }] })), off: /Required value/ },
-  { gate: 'DRADeviceTaints', ...claim(exactly({ tolerations: [{ operator: 'Exists' }] })), on: /tolerations/ },
+  { gate: 'DRADeviceTaints', ...claim(exactly({ tolerations: [{ operator: 'Exists' }] })), on: /tolerations/, ignoredIn: '1.34' },
   { gate: 'DRAConsumableCapacity', ...claim(exactly({ capacity: { requests: { memory: '1' } } })), on: /capacity/ },
   {
     gate: 'DRAResourceClaimDeviceStatus',
