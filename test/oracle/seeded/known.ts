@@ -1,6 +1,6 @@
 /** The differences that Troupe is known to have. They are printed and count against the figures, but do not fail a run by themselves. */
 
-/** By reason, the pattern of a difference's printed text. docs/guides/kubernetes-versions.md lists them. */
+/** By reason, the pattern of a difference's printed text. */
 const known: Readonly<Record<string, RegExp>> = {
   'upstream panics': /^response: 500 the server closed the connection\n +→ 422/m,
   'upstream creates an object through its status': /→ 404 (services|validatingadmissionpolicies\S+) "NAME" not found$/,
