@@ -2,6 +2,7 @@
 
 /** By reason, the pattern of a difference's printed text. */
 const known: Readonly<Record<string, RegExp>> = {
+  "upstream sorts a custom resource's keys, and an error echoes them": /^update .*\n.*'Kind' is missing in .*\n +→ .*'Kind' is missing in /,
   'upstream panics': /^response: 500 the server closed the connection\n +→ 422/m,
   'upstream creates an object through its status': /→ 404 (services|validatingadmissionpolicies\S+) "NAME" not found$/,
   'upstream stores what it had filled in on reading': /\d\. \w+ (volume-claim|job|widget|config-map|secret).*\nwrote: true → false$/,
