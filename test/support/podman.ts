@@ -1,6 +1,6 @@
 /** A Podman with its own storage, in namespaces of its own, and a base image made from this machine's programs. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -69,6 +69,9 @@ export function baseImageArchive(): Promise<Uint8Array> {
     ...withLibraries('/bin/sh', ...programs.map(findTool)),
     { ...node, name: 'usr/local/bin/node' },
     ...libraries,
+    // troupe.local/shell is assembled with ldd, which is a Bash script.
+    ...withLibraries('/bin/bash'),
+    { name: 'usr/bin/ldd', mode: 0o755, content: readFileSync('/usr/bin/ldd') },
   ]
   return tarOf([...new Map(entries.map((entry) => [entry.name, entry])).values()])
 }
