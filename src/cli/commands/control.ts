@@ -21,7 +21,7 @@ export async function send<Name extends keyof Controls>(
   { name, timeout = 30_000 }: ControlOptions,
   control: Name,
   params?: Parameters<Controls[Name]>[0],
-) {
+): Promise<Awaited<ReturnType<Controls[Name]>>> {
   return (await sendControl((await registrationOf(name)).socket, control, params ?? {}, timeout)) as Awaited<ReturnType<Controls[Name]>>
 }
 
