@@ -62,7 +62,7 @@ await t.test('the serving certificate is verified', async (t) => {
   t.equal((await log('other-ca', 'insecureSkipTLSVerifyBackend=true')).text, 'output')
   t.match(await log('other-ca'), { status: 500, text: /signed by unknown authority/ })
   await addNode('joined', { labels: { 'troupe.dev/joined': 'true' } })
-  t.match((await log('joined')).text, 'not joined.kubelet.invalid')
+  t.match((await log('joined')).text, 'not valid for any names, but wanted to match joined.kubelet.invalid')
 })
 
 await t.test('a silent kubelet times out', async (t) => {
