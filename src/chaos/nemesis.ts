@@ -23,7 +23,7 @@ import { Findings } from './findings.js'
 import { type Injection, inject } from './injection.js'
 import { LoadMeter } from './load.js'
 import { checkPlan, type PlanSafety } from './plan/check-plan.js'
-import type { Plan, ProbePhase, Step } from './plan/plan.js'
+import { type Plan, type ProbePhase, parseWarnings, type Step } from './plan/plan.js'
 import { resolvePlan, sampleActors } from './plan/resolve-plan.js'
 import { roundStarts, type StepSchedule } from './plan/schedule.js'
 import { ProbeRunner } from './probe-runner.js'
@@ -482,7 +482,8 @@ class Run {
   }
 }
 
-function planWarnings({ steps, probes }: Plan): string[] {
+function planWarnings(plan: Plan): string[] {
+  const { probes } = plan
   const unused = probes.flatMap(({ name, phases, tolerance, abort }) =>
     (tolerance > 0 || abort) && !phases.includes('during')
       ? `probe "${name}" sets tolerance or abort, which apply only to the phase "during"`
@@ -493,5 +494,5 @@ function planWarnings({ steps, probes }: Plan): string[] {
       ? `probe "${name}" sets exists: false, so its field and condition are not checked`
       : [],
   )
-  return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused, ...absent]
+  return [...parseWarnings(plan), ...unused, ...absent]
 }

@@ -145,8 +145,9 @@ t.test('an empty field counts as not set, with a warning', async (t) => {
     }
   const kept = { selector: { labelSelectors: { app: '' }, namespaces: ['a'] }, replace: { body: '' } }
   t.hasStrict(parsePlan(mesh('HTTPChaos', { ...http, ...kept })).steps[0].fault, kept)
-  for (const selector of [null, { labelSelectors: { app: null } }])
-    t.throws(() => parsePlan(mesh('HTTPChaos', { ...http, abort: true, selector })), /has no value/)
+  const aborting = (selector) => parsePlan(mesh('HTTPChaos', { ...http, abort: true, selector }))
+  t.throws(() => aborting({ labelSelectors: { app: null } }), /has no value/)
+  t.match(aborting(null).steps[0].warnings.join(), 'spec.selector is empty')
 })
 
 t.test('PodChaos takes the fields of its other actions', async (t) => {

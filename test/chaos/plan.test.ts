@@ -338,26 +338,40 @@ t.test('the fault reference matches the code', async (t) => {
   t.equal(readFileSync(page, 'utf8'), referencePage(), 'rewrite it with UPDATE=1')
 })
 
-t.test('a field without a value takes its default, unless that would widen the fault or weaken a check', async (t) => {
+t.test('a field without a value counts as not set, with a warning', async (t) => {
   const fault = { type: 'pause', actors: 'scheduler' }
   const probe = { name: 'a', check: { type: 'object', path: '/a' } }
   const parse = (step = {}, more = {}) => parsePlan({ name: 'p', duration: '5s', steps: [{ fault, ...step }], probes: [probe], ...more })
   const empty = (...names) => Object.fromEntries(names.map((name) => [name, null]))
   const probes = [{ ...probe, ...empty('every', 'timeout', 'phases') }]
-  t.strictSame(parse(empty('name', 'at', 'every', 'optional'), { ...empty('settle', 'settleMs', 'stableFor', 'clients'), probes }), parse())
+  const { warnings, ...plan } = parse(empty('name', 'at', 'every', 'optional'), {
+    ...empty('settle', 'settleMs', 'stableFor', 'clients'),
+    probes,
+  })
+  t.strictSame(plan, parse())
+  t.equal(warnings.length, 11)
+  const withoutNulls = (value = {}) => JSON.parse(JSON.stringify(value, (_, one) => one ?? undefined))
   for (const [path, step, more] of [
-    ...['for', 'times', 'when', 'schedule', 'fault'].map((name) => [name, empty(name)]),
-    ['fault.pick', { fault: { ...fault, pick: null } }],
-    ['requests.resource', { fault: { type: 'api-error', code: 500, requests: empty('resource') } }],
-    ['selector.labelSelectors', { fault: { type: 'pod-kill', selector: empty('labelSelectors') } }],
-    ['fault.mode', { fault: { type: 'node-stop', nodes: '*', mode: null } }],
-    ['fault.target', { fault: { type: 'pod-partition', selector: {}, target: null } }],
-    ['loss.loss', { fault: { type: 'pod-traffic', selector: {}, loss: empty('loss') } }],
-    ['when.count', { when: { requests: {}, count: null } }],
-    ['when.actors', { when: { requests: {}, actors: null } }],
-    ['check.condition', {}, { probes: [{ ...probe, check: { ...probe.check, condition: null } }] }],
+    ...['for', 'times', 'when', 'schedule'].map((name) => [`steps[0].${name}`, empty(name)]),
+    ['steps[0].fault.pick', { fault: { ...fault, pick: null } }],
+    ['steps[0].fault.requests.resource', { fault: { type: 'api-error', code: 500, requests: empty('resource') } }],
+    ['steps[0].fault.selector.labelSelectors', { fault: { type: 'pod-kill', selector: empty('labelSelectors') } }],
+    ['steps[0].fault.mode', { fault: { type: 'node-stop', nodes: '*', mode: null } }],
+    ['steps[0].fault.target', { fault: { type: 'pod-partition', selector: {}, target: null } }],
+    ['steps[0].when.count', { when: { requests: {}, count: null } }],
+    ['probes[0].check.condition', {}, { probes: [{ ...probe, check: { ...probe.check, condition: null } }] }],
     ['clients[0].pod', {}, { clients: [{ name: 'a', model: 'register', command: 'a', pod: null }] }],
+  ]) {
+    const parsed = parse(step, more)
+    const expected = { ...parse(withoutNulls(step), withoutNulls(more)), warnings: [`${path} has no value, so it counts as not set`] }
+    t.strictSame(parsed, expected, path)
+    t.strictSame(parsePlan(parsed), expected, 'it is the same when parsed again')
+  }
+  for (const [path, step] of [
+    ['fault', empty('fault')],
+    ['loss.loss', { fault: { type: 'pod-traffic', selector: {}, loss: empty('loss') } }],
+    ['when.actors', { when: { requests: {}, actors: null } }],
   ])
-    t.throws(() => parse(step, more), { code: 'InvalidPlan', message: `${path} has no value` })
+    t.throws(() => parse(step), { code: 'InvalidPlan', message: `${path} has no value` })
   t.throws(() => parse({ att: '1s' }), /att is an unknown field; valid fields: at, /)
 })

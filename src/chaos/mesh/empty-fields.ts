@@ -6,7 +6,7 @@ const maps = /^((label|annotation|field|node)Selectors|pods|queries|(request_|re
 
 function isEmpty(name: string, value: unknown): boolean {
   // Without a selector, HTTPChaos would act on the API server.
-  if (name === 'selector') return false
+  if (name === 'selector') return value === null
   if (value === '') return name !== 'body'
   return value === null || (Array.isArray(value) ? value.length === 0 : maps.test(name) && show(value) === '{}')
 }

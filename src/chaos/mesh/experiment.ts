@@ -41,7 +41,6 @@ export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Tim
   const copy = () => new PlanReader(spec.fields(), spec.path)
   const onPods = () => podSteps(kind, copy(), slot)
   const onActors = () => actorSteps(kind, copy(), slot)
-  spec.refuseEmpty('selector')
   // Without a selector, HTTPChaos means the API server.
   if (kind === 'HTTPChaos' && !spec.has('selector')) {
     const unknown = spec.names().find((name) => !httpChaosFields.includes(name))

@@ -6,13 +6,6 @@ import { parseSample } from '../pods/selector.js'
 import { canonicalActor, type Parameter, type Pick } from '../vocabulary.js'
 import { PlanReader, refusePlan, show } from './plan-reader.js'
 
-/** Without one of these, a fault acts on more targets, on other ones, more often or for longer. */
-const limitingParameters = [
-  ...['pick', 'mode', 'containerNames', 'direction', 'target', 'externalTargets', 'requests', 'events', 'calls'],
-  ...['path', 'method', 'methods', 'patterns', 'code', 'request_headers', 'response_headers'],
-  ...['probability', 'percent', 'skip', 'times', 'forMs', 'afterMs', 'afterEvents'],
-]
-
 /** A fault of a plan, or of one injection. Throws code 'InvalidPlan'. */
 export function parseFault(value: unknown, path = 'fault'): Fault {
   if (value === undefined) refusePlan(path, 'is missing')
@@ -23,7 +16,6 @@ export function parseFault(value: unknown, path = 'fault'): Fault {
       reader.at('type'),
       `${type === undefined ? 'has no value' : `is ${show(type)}`}, but must be one of ${faultTypes.join(', ')}`,
     )
-  reader.refuseEmpty(...limitingParameters)
   const fault: Record<string, unknown> = { type }
   for (const [name, parameter] of Object.entries(faultCatalog[type as FaultType].parameters)) {
     if (!reader.has(name) && !parameter.required) {
@@ -81,7 +73,6 @@ const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'd
 const selectorFields = ['actor', 'user', 'userAgent', 'resource', 'subresource', 'namespace', 'name'] as const
 
 export function parseRequests(reader: PlanReader): RequestSelector {
-  reader.refuseEmpty(...selectorFields, 'verb')
   const selector: Record<string, readonly string[]> = {}
   for (const field of selectorFields) {
     if (reader.has(field)) selector[field] = reader.texts(field)

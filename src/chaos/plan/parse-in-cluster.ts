@@ -37,7 +37,6 @@ function parsePodRef(parent: PlanReader, field: string): PodRef {
 
 function parseServiceRef(reader: PlanReader): ServiceRef {
   const { namespace, name } = parseName(reader, 'service')
-  reader.refuseEmpty('from')
   const given = reader.take('port')
   const from = reader.take('from') === undefined ? undefined : parsePodRef(reader, 'from')
   if (from?.container) refusePlan(reader.at('from.container'), 'is not allowed: the containers of a pod share its network')
@@ -63,7 +62,6 @@ export function parseInClusterCheck(type: 'http' | 'tcp' | 'exec', reader: PlanR
 
 export function parseClient(value: unknown, i: number): PlanClient {
   const reader = new PlanReader(value, `clients[${i}]`)
-  reader.refuseEmpty('pod')
   const client: PlanClient = {
     name: reader.text('name'),
     model: reader.choice('model', modelNames),

@@ -4,6 +4,7 @@
  */
 import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
 import { CodedError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
@@ -52,6 +53,7 @@ export function parsePlan(value: unknown): Plan {
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
     ...(clients.length > 0 ? { clients } : {}),
   }
+  const earlier = reader.has('warnings') ? reader.texts('warnings') : []
   reader.take(stableFor)
   reader.end()
   for (const list of ['steps', 'probes', 'clients'] as const) {
@@ -62,7 +64,16 @@ export function parsePlan(value: unknown): Plan {
     }
   }
   for (const [i, step] of plan.steps.entries()) checkTimes(step, plan, `steps[${i}]`)
-  return plan
+  const warnings = [...earlier, ...emptyFields(reader.fields(), '').map((path) => `${path} has no value, so it counts as not set`)]
+  return warnings.length > 0 ? { ...plan, warnings } : plan
+}
+
+/** The paths of the fields without a value. One that a template left empty can widen a fault. Inside `equals`, null is a value. */
+function emptyFields(value: unknown, path: string): string[] {
+  if (value === null) return [path]
+  if (Array.isArray(value)) return value.flatMap((item, i) => emptyFields(item, `${path}[${i}]`))
+  if (!isRecord(value)) return []
+  return Object.entries(value).flatMap(([name, inner]) => (name === 'equals' ? [] : emptyFields(inner, path ? `${path}.${name}` : name)))
 }
 
 /** Rejects contradictions in a step's timing. */
@@ -93,8 +104,7 @@ function durationOf(reader: PlanReader, name: string, fallback?: number): number
 
 function parseStep(value: unknown, i: number): Step {
   const reader = new PlanReader(value, `steps[${i}]`)
-  reader.refuseEmpty('fault', 'for', 'forMs', 'times', 'when', 'schedule', 'sample')
-  const fault = parseFault(reader.take('fault'), reader.at('fault'))
+  const fault = parseFault(reader.required('fault'), reader.at('fault'))
   const [forMs, everyMs] = [durationOf(reader, 'for'), durationOf(reader, 'every')]
   if (everyMs === 0) refusePlan(reader.at('every'), 'must be greater than 0')
   const step: Step = {
@@ -118,7 +128,6 @@ function parseStep(value: unknown, i: number): Step {
 }
 
 function parseSamples(reader: PlanReader, fault: Fault): NonNullable<Step['sample']> {
-  reader.refuseEmpty(...reader.names())
   const sampled = actorGlobs(fault).filter(({ parameter }) => reader.has(parameter))
   const samples = Object.fromEntries(sampled.map(({ parameter }) => [parameter, parseSample(reader.object(parameter))]))
   reader.end()
@@ -143,7 +152,6 @@ function parseTrigger(reader: PlanReader): Trigger {
       ? 'actor'
       : refusePlan(reader.path, 'must set "requests" or "actors"')
   reader.take('type')
-  reader.refuseEmpty('count')
   const count = reader.integer('count', { min: 1, max: 1_000_000 }, 1)
   let trigger: Trigger
   if (type === 'requests')
@@ -212,7 +220,6 @@ function parseUrlCheck(reader: PlanReader): Check {
 }
 
 function parseObjectCheck(reader: PlanReader): Check {
-  reader.refuseEmpty('field', 'condition')
   const path = reader.text('path')
   if (!path.startsWith('/')) refusePlan(reader.at('path'), `is ${show(path)}, but must begin with /`)
   const field = reader.has('field') ? reader.text('field') : reader.take('field')

@@ -59,11 +59,6 @@ export class PlanReader {
     return isSet
   }
 
-  /** Refuses these fields if they are written without a value. It is for fields whose absence widens a fault or weakens a check. */
-  refuseEmpty(...names: readonly string[]): void {
-    for (const name of names) if (this.#fields[name] === null) refusePlan(this.at(name), 'has no value; give it one, or remove it')
-  }
-
   /** Returns the raw value of a field that must have one. */
   required(name: string): unknown {
     return this.take(name) ?? this.#missing(name)

@@ -26,6 +26,8 @@ export interface Plan {
   readonly steps: readonly Step[]
   readonly probes: readonly Probe[]
   readonly clients?: readonly PlanClient[]
+  /** From parsing: the fields that had no value. */
+  readonly warnings?: readonly string[]
 }
 
 /** A pod by its name, or any running pod with these labels. */
@@ -142,6 +144,9 @@ export type Check =
 export function formatPlan(plan: Plan): string {
   return JSON.stringify(plan, null, 2)
 }
+
+/** The warnings that parsing left on the plan and on its steps, each once. */
+export const parseWarnings = (plan: Plan): string[] => [...new Set([plan, ...plan.steps].flatMap(({ warnings = [] }) => warnings))]
 
 /** Summarizes a plan in one line. */
 export function summarize({ name, steps, durationMs, seed }: Plan): string {

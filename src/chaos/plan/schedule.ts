@@ -24,7 +24,6 @@ export function parseCron(reader: PlanReader, name: string): string {
 }
 
 export function parseStepSchedule(reader: PlanReader): StepSchedule {
-  reader.refuseEmpty('untilMs')
   const time = (name: string) => reader.duration(name, { min: 0 })
   return {
     cron: parseCron(reader, 'cron'),

@@ -62,7 +62,6 @@ export function parsePatterns(reader: PlanReader, name: string): readonly string
 
 export function parseStressors(reader: PlanReader): Stressors {
   const workers = (own: PlanReader): number => {
-    own.refuseEmpty('load', 'size')
     if (own.has('options')) refusePlan(own.at('options'), 'is not supported: Troupe does not run stress-ng')
     return own.integer('workers', { min: 1, max: 64 }, 1)
   }

@@ -38,7 +38,6 @@ export interface PodTarget extends Sample {
 }
 
 export function parseSample(reader: PlanReader, fallback: Sample['mode'] = 'all'): Sample {
-  reader.refuseEmpty('mode')
   const mode = reader.choice('mode', modes, fallback)
   const given = reader.take('value')
   if (mode === 'one' || mode === 'all') return { mode }
@@ -55,7 +54,6 @@ export function parsePodNames(reader: PlanReader): PodNames {
 }
 
 export function parseSelector(reader: PlanReader): PodSelector {
-  reader.refuseEmpty(...reader.names())
   const labels = (name: string) => reader.stringMap(name)
   const texts = (name: string) => (show(reader.take(name)) === '[]' ? [] : reader.texts(name))
   return reader.optional({

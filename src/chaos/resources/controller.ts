@@ -23,6 +23,7 @@ import type { Context } from '../../kernel/context.js'
 import type { ActiveRuns } from '../active-runs.js'
 import type { FaultTarget } from '../fault-target.js'
 import { checkPlan } from '../plan/check-plan.js'
+import { parseWarnings } from '../plan/plan.js'
 import { resolvePlan } from '../plan/resolve-plan.js'
 import type { ChaosResult } from '../result.js'
 import { chaosDefinitions, chaosKinds, chaosVersion } from './definitions.js'
@@ -221,8 +222,7 @@ class Controller {
     // `troupe chaos heal` may have stopped the object during the pod lookup.
     if (this.#parts.healed.has(healedId(object))) return queue.add(key)
     const { plan, writes } = parsed
-    for (const warning of new Set(plan.steps.flatMap(({ warnings = [] }) => warnings)))
-      events.event(object, 'Warning', 'UnusedField', warning)
+    for (const warning of parseWarnings(plan)) events.event(object, 'Warning', 'UnusedField', warning)
     const run: Run = {
       uid: object.metadata.uid ?? '',
       generation: object.metadata.generation ?? 0,

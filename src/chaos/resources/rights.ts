@@ -30,7 +30,7 @@ const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
 }
 
 const namespacedFields = {
-  plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'steps', 'probes', 'clients'],
+  plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'steps', 'probes', 'clients', 'warnings'],
   // Not `when`: a trigger observes actors, or holds other users' requests.
   step: ['name', 'fault', 'atMs', 'forMs', 'everyMs', 'times', 'schedule', 'warnings'],
   fault: ['type', 'selector', 'mode', 'value'],

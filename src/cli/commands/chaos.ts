@@ -7,7 +7,7 @@ import { checkHistory } from '../../chaos/clients/check-history.js'
 import { HistoryReader, historyMiBMax } from '../../chaos/clients/history-reader.js'
 import type { ModelName } from '../../chaos/clients/signatures.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
-import { formatPlan, type Plan, summarize } from '../../chaos/plan/plan.js'
+import { formatPlan, type Plan, parseWarnings, summarize } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { anomalyLines, describeCounts } from '../../chaos/report/history.js'
 import { reportHistoryHtml } from '../../chaos/report/html.js'
@@ -60,7 +60,7 @@ export async function check({ model, maxSteps, report, json = false }: CheckOpti
 /** Parses a plan and prints its warnings. Checks that need a cluster, such as whether an actor exists, happen when it runs. */
 export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json' | 'seed'>, path: string): Promise<number> {
   const plan = await readPlan(path, seed)
-  for (const warning of new Set(plan.steps.flatMap(({ warnings = [] }) => warnings))) process.stderr.write(`Warning: ${warning}\n`)
+  for (const warning of parseWarnings(plan)) process.stderr.write(`Warning: ${warning}\n`)
   process.stdout.write(`${json ? formatPlan(plan) : summarize(plan)}\n`)
   return exitCodes.ok
 }
