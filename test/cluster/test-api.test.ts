@@ -52,6 +52,27 @@ t.test('reset heals injected faults', async (t) => {
   await t.rejects(cluster.chaos.heal(id), { code: 'NoSuchFault' })
 })
 
+t.test("apply leaves out a custom resource's nulls only where the schema refuses them", async (t) => {
+  const [crd, text] = [widgetCrd(), { type: 'string' }]
+  const item = { type: 'object', required: ['name'], properties: { name: text, note: text } }
+  const properties = {
+    color: text,
+    size: { ...text, default: 'small' },
+    owner: { ...text, nullable: true },
+    parts: { type: 'array', items: item },
+    tags: { type: 'object', additionalProperties: text },
+  }
+  crd.spec.versions[0].schema.openAPIV3Schema = { type: 'object', properties: { spec: { type: 'object', properties } } }
+  await cluster.apply(crd)
+  const apply = async (spec) => (await cluster.apply({ ...widget('one'), spec }))[0].spec
+  await apply({ color: 'red', size: 'large' })
+  const given = { color: null, size: null, owner: null, parts: [{ name: 'a', note: null }], tags: { 'a.b/c': null, d: 'e' } }
+  t.strictSame(await apply(given), { size: 'small', owner: null, parts: [{ name: 'a' }], tags: { d: 'e' } })
+  t.equal(given.color, null, "the caller's object is unchanged")
+  await t.rejects(apply({ parts: [{ name: null }] }), /spec.parts\[0\].name: Required value/)
+  await t.rejects(apply({ parts: [null] }), { code: 'Invalid' })
+})
+
 t.test('apply takes text, objects, files and folders, in any order', async (t) => {
   const dir = t.testdir({
     'a.json': JSON.stringify(widget('one', { namespace: 'shop' })),

@@ -1,5 +1,7 @@
 /** cluster.apply() and cluster.delete(). */
+import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import { serviceAccounts } from '../../client/resources.js'
 import { create, type DeleteOptions } from './client.js'
 import { type Connection, unlessMissing } from './connection.js'
@@ -74,7 +76,13 @@ async function applyObject(
   const { managedFields: _fields, resourceVersion: _version, uid: _uid, ...metadata } = object.metadata
   const { fieldManager, force, dryRun = false } = options
   const request = { namespace: target.namespace, fieldManager: fieldManager ?? 'troupe', force: force ?? true, dryRun, signal }
-  const stored = await connection.client.apply(target.resource, { ...object, metadata }, request)
+  const send = (body: Unstructured): Promise<Unstructured> => connection.client.apply(target.resource, { ...body, metadata }, request)
+  const stored = await send(object).catch((error: unknown) => {
+    // Templates leave fields empty. A plain `kubectl apply` prunes them from a custom resource, but a server-side one is refused.
+    const paths = refusedNulls(error)
+    if (paths.size === 0) throw error
+    return send(withoutNulls(object, paths) as Unstructured)
+  })
   if (object.kind !== 'CustomResourceDefinition' || dryRun) return stored
   const established = await watchUntil(connection, target, signal, (crd) => {
     if (!hasCondition(crd, 'NamesAccepted', 'False')) return hasCondition(crd, 'Established')
@@ -82,6 +90,18 @@ async function applyObject(
   })
   connection.mapper.invalidate()
   return established ?? stored
+}
+
+function refusedNulls(error: unknown): Set<string> {
+  const causes = (error instanceof ApiError && error.status.details?.causes) || []
+  return new Set(causes.flatMap(({ field, message }) => (field && message?.startsWith('Invalid value: "null"') ? `.${field}` : [])))
+}
+
+function withoutNulls(value: unknown, paths: ReadonlySet<string>, path = ''): unknown {
+  if (Array.isArray(value)) return value.map((item, i) => withoutNulls(item, paths, `${path}[${i}]`))
+  if (!isRecord(value) || typeof value['toJSON'] === 'function') return value
+  const kept = Object.entries(value).filter(([name, inner]) => inner !== null || !paths.has(`${path}.${name}`))
+  return Object.fromEntries(kept.map(([name, inner]) => [name, withoutNulls(inner, paths, `${path}.${name}`)]))
 }
 
 /** Objects that do not exist are skipped. */
