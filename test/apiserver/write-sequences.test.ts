@@ -135,3 +135,25 @@ t.test("errors have upstream's text", async (t) => {
   ] as const)
     t.match((await subject(title).create(changes)).message, text)
 })
+
+t.test('duplicate owners are removed before admission in a create or an update, and after it in a patch', async (t) => {
+  const [b, a] = ['b', 'a'].map((uid) => ({ apiVersion: 'v1', kind: 'Secret', name: uid, uid }))
+  const body = { metadata: { name: 'owned', ownerReferences: [b, a, b, a, b] } }
+  const path = '/api/v1/namespaces/default/configmaps'
+  for (const [when, ...request] of [
+    ['', 'POST', path, body],
+    ['', 'PUT', `${path}/owned`, body],
+    [' after mutating admission happens', 'PATCH', `${path}/owned`, body, patchHeaders('merge')],
+  ]) {
+    const { warnings, body: stored } = await world.ask(...request)
+    t.strictSame(stored.metadata.ownerReferences, [b, a])
+    t.match(warnings[0], new RegExp(`duplicate entries${when};.*observed: b, a, b$`))
+  }
+})
+
+t.test("odd names get upstream's messages", async (t) => {
+  const pod = await subject('pod-scheduling').create({ 'spec.runtimeClassName': 'a%', 'spec.priorityClassName': undefined })
+  t.match(pod, { code: 500, message: `invalid resource name "a%": [may not contain '%']` })
+  const quota = await subject('resource-quota').create({ 'spec.scopeSelector.matchExpressions.0.scopeName': '<' })
+  t.match(quota.message, 'scopeName: Invalid value: "\\u003c": unsupported scope')
+})

@@ -7,7 +7,11 @@ import { escapeHtml } from './go-text.js'
 /** Escapes the error's value if its field has a named string type, or is a resource name. */
 export function withNamedStringEscaped(error: FieldError, schema: ObjectSchema): FieldError {
   let type = typeOf(schema)
-  for (const step of error.field.match(/\[[^\]]*\]|[^.[]+/g) ?? []) type = type.type === 'list' ? type.items : childType(type, step)
+  for (const step of error.field.match(/\[[^\]]*\]|[^.[]+/g) ?? []) {
+    if (type.type !== 'list') type = childType(type, step)
+    // Some of upstream's paths leave out the index.
+    else type = step.startsWith('[') ? type.items : childType(type.items, step)
+  }
   // A resource name is reported under its own key. Nearly every enum has a named type, though its path may not be the field's.
   const isNamed = type.type === 'string' ? type.goName || type.format === 'quantity' : error.reason === 'FieldValueNotSupported'
   // A Namespace's finalizers are validated as plain strings.

@@ -3,12 +3,13 @@
  */
 
 import type { KubeObject } from '../../api/meta/object.js'
+import { ApiError } from '../../api/meta/status.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
 import { cloneJson, getOwn } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
-import { forbiddenBy, isAbout } from './forbidden-by.js'
+import { forbiddenBy, isAbout, unsendableName } from './forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const classes = { group: 'node.k8s.io', resource: 'runtimeclasses' }
@@ -38,6 +39,8 @@ export const runtimeClass: AdmissionPlugin = {
 }
 
 async function classOf(attributes: Attributes, name: string, context: AdmissionContext): Promise<RuntimeClass> {
+  const problem = unsendableName(name)
+  if (problem) throw new ApiError(500, '', problem)
   let found = context.lookup.get<RuntimeClass>(classes, '', name)
   if (!found) {
     await context.lookup.refresh()

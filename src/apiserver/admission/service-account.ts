@@ -6,10 +6,9 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, Pod, PodSpec, ServiceAccount, Volume } from '../../api/types/core-v1.js'
 import { quoted } from '../../api/validation/go-text.js'
-import { isPathSegmentName } from '../../api/validation/names.js'
 import { cloneJson } from '../../base/records.js'
 import type { Attributes } from './attributes.js'
-import { forbiddenBy, isAbout } from './forbidden-by.js'
+import { forbiddenBy, isAbout, unsendableName } from './forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const accounts = { group: '', resource: 'serviceaccounts' }
@@ -57,9 +56,7 @@ async function admitPod(attributes: Attributes, spec: PodSpec, context: Admissio
 }
 
 function noAccount(attributes: Attributes, name: string): Error {
-  const problems = isPathSegmentName(name)
-  const why =
-    problems.length > 0 ? `invalid resource name ${quoted(name)}: [${problems.join(' ')}]` : `serviceaccount ${quoted(name)} not found`
+  const why = unsendableName(name) ?? `serviceaccount ${quoted(name)} not found`
   return forbiddenBy(attributes, `error looking up service account ${attributes.namespace}/${name}: ${why}`)
 }
 

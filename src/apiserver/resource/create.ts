@@ -98,6 +98,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
     ...requestAttributes(call, 'CreateOptions'),
   }
   await scope.admission.admit(attributes)
+  dedupOwnerReferences(object, attributes.warn, { afterAdmission: true })
   const generated = !object.metadata.name && Boolean(object.metadata.generateName)
   fillSystemFields(object, scope.context)
   const denied = await authorizeFields(scope, { call, target, object })

@@ -64,14 +64,15 @@ export function fillSystemFields({ metadata }: KubeObject, { clock, ids }: Conte
 }
 
 /** Removes duplicate owner references, with a warning. */
-export function dedupOwnerReferences({ metadata }: KubeObject, warn: (text: string) => void): void {
+export function dedupOwnerReferences({ metadata }: KubeObject, warn: (text: string) => void, { afterAdmission = false } = {}): void {
   if (!metadata.ownerReferences || metadata.ownerReferences.length < 2) return
   const { owners, repeated } = dedupOwners(metadata.ownerReferences)
   if (repeated.length === 0) return
   metadata.ownerReferences = owners
-  const uids = [...new Set(repeated.map(({ uid }) => uid))].sort().join(',')
+  const uids = repeated.map(({ uid }) => uid).join(', ')
+  const when = afterAdmission ? ' after mutating admission happens' : ''
   warn(
-    `.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
+    `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
   )
 }
 

@@ -3,7 +3,8 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from './body.js'
-import { ensureNamespace, type UpdateRules } from './prepare.js'
+import { dedupOwnerReferences, ensureNamespace, type UpdateRules } from './prepare.js'
+import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
 import { trackWrite } from './tracking.js'
 import { updateObject } from './update.js'
@@ -17,6 +18,7 @@ export async function put(scope: RequestScope, call: ApiCall, target: ResourceTa
     kind.strategy.applyDefaults?.(object)
     ensureNamespace(object, target)
     checkName(object, target)
+    dedupOwnerReferences(object, warnTo(call))
     return object
   }
   let decoded: KubeObject | undefined = decode()

@@ -129,7 +129,7 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
   const attributes = attributesOf(request, object, old)
   await scope.admission.admit(attributes)
   if (attributes.object) request.accept?.(object, attributes.object)
-  dedupOwnerReferences(object, attributes.warn)
+  dedupOwnerReferences(object, attributes.warn, { afterAdmission: true })
   checkRevision(request, object, old)
   const denied = target.subresource?.name === 'status' ? await authorizeFields(scope, { call, target, object, old }) : []
   const claim = target.subresource ? undefined : scope.allocation.claim(kind, object, old, dryRun)
