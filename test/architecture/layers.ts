@@ -33,9 +33,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   kernel: {
     may: ['base'],
     parts: {
-      host: ['drivers/user-namespace', 'drivers/host-tools'],
+      host: ['drivers/user-namespace', 'drivers/host-tools', 'drivers/make-directory'],
       commands: ['drivers/spawn-command'],
-      files: ['drivers/atomic-write', 'thread/cache-directory'],
+      files: ['drivers/atomic-write', 'drivers/make-directory', 'thread/cache-directory'],
       sockets: ['drivers/relayed-socket'],
       threads: ['thread/platform', 'thread/pool', 'thread/user-module', 'thread/check-options'],
     },
