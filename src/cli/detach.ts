@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync } from 'node:
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../base/errors.js'
-import { makeDirectory } from '../cluster/drivers/data-dir.js'
+import { makeDirectory } from '../kernel/drivers/make-directory.js'
 import { exitCodes } from './exit-codes.js'
 import { onInterrupt } from './interrupt.js'
 import { defaultDataDir, find, type Registration } from './registry.js'
@@ -24,7 +24,7 @@ export const detachedLogOf = (name: string, dataDir: string | undefined): string
 
 async function openLog(path: string): Promise<number> {
   try {
-    await makeDirectory(dirname(path))
+    makeDirectory(dirname(path), 0o700)
     // A cluster that runs under another name may still be writing to it.
     if (existsSync(path)) renameSync(path, `${path}.1`)
     return openSync(path, 'w', 0o600)

@@ -4,8 +4,8 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { mkdir, readdir } from 'node:fs/promises'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -14,6 +14,7 @@ import type { ConfigFile } from '../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
+import { makeDirectory } from '../kernel/drivers/make-directory.js'
 import type { RunningContainer } from './container/record.js'
 
 export interface Registration {
@@ -67,7 +68,7 @@ export async function commandSocket(name: string): Promise<string> {
   // Containers that share the directory can have the same pid.
   const file = join(`troupe-${process.getuid?.()}`, `${name}-${randomBytes(3).toString('hex')}.sock`)
   const path = join(Buffer.byteLength(join(tmpdir(), file)) <= 103 ? tmpdir() : '/tmp', file)
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  makeDirectory(dirname(path), 0o700)
   return path
 }
 
@@ -108,7 +109,7 @@ function recordOf(name: string): StoredRecord | undefined {
 /** Throws 'InvalidOption' if another process has taken the name. */
 export async function register(registration: Registration, options?: StartOptions): Promise<void> {
   const { name } = registration
-  await mkdir(stateDir(), { recursive: true, mode: 0o700 })
+  makeDirectory(stateDir(), 0o700)
   await unregister(name)
   try {
     writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity(), options })}\n`, { mode: 0o600, flag: 'wx' })
@@ -186,7 +187,7 @@ export function noteStarting(name: string, step: string | undefined): void {
   if ((findStarting(name)?.pid ?? pid) !== pid) return
   try {
     if (step === undefined) return rmSync(startingFileOf(name), { force: true })
-    mkdirSync(stateDir(), { recursive: true, mode: 0o700 })
+    makeDirectory(stateDir(), 0o700)
     writeFileSync(startingFileOf(name), JSON.stringify({ ...ownIdentity(), step }), { mode: 0o600 })
   } catch {
     // The start does not depend on it.

@@ -129,6 +129,17 @@ t.test('export logs', slow, async (t) => {
   t.match(await command('export', 'logs', config), { code: 8, stderr: 'Cannot write' })
 })
 
+t.test('an output directory that cannot be created is an error, not a hang', slow, async (t) => {
+  const plan = file('plan.yaml', '{ name: a, duration: 1s, clients: [{ name: a, model: register, command: a }] }')
+  for (const args of [
+    ['export', 'logs'],
+    ['study', 'export'],
+    ['chaos', 'run', plan, '--histories'],
+    ['hunt', 'operator', '--workload', plan, '--out'],
+  ])
+    t.match(await command(...args, '/proc/nowhere/out'), { code: 8, stderr: '/proc/nowhere' }, args.join(' '))
+})
+
 t.test('a later start', slow, async (t) => {
   await cluster.client.patch('node/node-2', { metadata: { labels: { own: 'kept' } } })
   await cluster.close()

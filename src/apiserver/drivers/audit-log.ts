@@ -1,10 +1,11 @@
 /** Implements AuditLog on a file, with lumberjack's rotation: backups are named NAME-TIME.EXT, optionally compressed, and pruned. */
 import { createReadStream, createWriteStream } from 'node:fs'
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { regularTargetOf } from '../../kernel/drivers/replace-file.js'
 import type { OpenAuditLog } from '../audit/log.js'
 import type { AuditLogSettings } from '../audit/protocol.js'
@@ -45,7 +46,7 @@ export const openAuditLog: OpenAuditLog = async (settings) => {
 
 async function openLogFile(path: string): Promise<{ file: Awaited<ReturnType<typeof open>>; size: number }> {
   try {
-    await mkdir(dirname(path), { recursive: true })
+    makeDirectory(dirname(path))
     const file = await open(path, 'a', 0o600)
     return { file, size: (await file.stat()).size }
   } catch (cause) {

@@ -1,6 +1,6 @@
 /** `troupe chaos run`: runs a plan from a file or a seed, writes its reports, and shrinks it if it fails. */
 import { randomInt } from 'node:crypto'
-import { access, constants, mkdir } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
@@ -13,6 +13,7 @@ import { reportHtml } from '../../chaos/report/html.js'
 import { reportJunit } from '../../chaos/report/junit.js'
 import { formatSections, reportText } from '../../chaos/report/text.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -100,7 +101,7 @@ async function checkOutputs(options: RunOptions, plan: Plan): Promise<void> {
   const check = (what: string, file: string) => access(dirname(resolve(file)), constants.W_OK).catch(unwritable(what, file))
   for (const file of [report, junit]) if (file) await check('the report', file)
   if (savePlan || (shrinkRunsOf(options) > 0 && !dryRun)) await check('the plan', savePlan ?? shrunkFileOf(options, plan))
-  if (histories) await mkdir(histories, { recursive: true }).catch(unwritable('the histories', histories))
+  if (histories) await Promise.resolve(histories).then(makeDirectory).catch(unwritable('the histories', histories))
 }
 
 async function generate(cluster: PlanCluster, base: Plan, namespace: string): Promise<Plan> {

@@ -1,9 +1,10 @@
 /** `troupe export logs`: saves what explains a failed job. A part that cannot be read never keeps the others from being saved. */
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { detachedLogOf } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { dataDirOf } from '../known-clusters.js'
@@ -39,7 +40,7 @@ class Export {
       // The file of an earlier export must not pass for this one's.
       await rm(path, { force: true })
       if (text === undefined) return
-      await mkdir(dirname(path), { recursive: true })
+      makeDirectory(dirname(path))
       await writeFile(path, text)
     } catch (cause) {
       throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(cause)}`, { cause })

@@ -1,7 +1,7 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
 
 import { once } from 'node:events'
-import { access, constants, mkdir } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
@@ -9,6 +9,7 @@ import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
@@ -24,11 +25,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet, json = false } = flags
   const resultFile = join(out, 'hunt-result.json')
   const options = optionsOf(flags, command, await freeName(flags.name), resultFile)
-  for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])])
-    await writing(
-      folder,
-      mkdir(folder, { recursive: true }).then(() => access(folder, constants.W_OK)),
-    )
+  for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])]) await writing(folder, makeWritable(folder))
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
   const unpublished: Promise<unknown>[] = []
@@ -72,6 +69,11 @@ async function freeName(name: string | undefined): Promise<string> {
   if (!(await find(name ?? 'hunt'))) return name ?? 'hunt'
   if (name === undefined) return `hunt-${process.pid}`
   throw new CodedError('InvalidOption', `Cannot start the hunt: cluster "${name}" is already running`)
+}
+
+async function makeWritable(folder: string): Promise<void> {
+  makeDirectory(folder)
+  await access(folder, constants.W_OK)
 }
 
 async function writing(path: string, work: Promise<void>): Promise<void> {

@@ -1,8 +1,9 @@
 /** `troupe study`: lists the lessons, runs or copies one, checks a student's copy, or grades a lab. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import { lessonOf, lessons } from '../../study/catalog.js'
 import { checkFile, gradeFile } from '../../study/drivers/grader.js'
@@ -92,7 +93,7 @@ export async function copy(name: string, directory = '.', { json = false }: Outp
   const taken = files.find((file) => existsSync(file))
   if (taken) throw new CodedError('FileUnusable', `Cannot copy "${name}": ${taken} already exists. Name another directory.`)
   try {
-    mkdirSync(directory, { recursive: true })
+    makeDirectory(directory)
     // Not copyFile(), which would keep the mode of a read-only installation.
     for (const { from, to } of copies) writeFileSync(to, readFileSync(from), { flag: 'wx' })
   } catch (error) {

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { posixShell } from '../../base/shell.js'
-import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { cacheDirectory } from '../../kernel/thread/cache-directory.js'
 
 /** What `troupe envtest` passes to main.ts through the scripts. */
@@ -61,7 +61,7 @@ export async function writeFiles(path: string, files: Readonly<Record<string, st
     for (const name of Object.keys(files))
       if (isBrokenLink(join(path, name)) || (await isForeign(join(path, name))))
         throw new Error(`its "${name}" was not written by Troupe; choose another --dir`)
-    await makeDirectory(path)
+    makeDirectory(path, 0o700)
     // Another test run may be executing the file.
     for (const [name, text] of Object.entries(files)) await writeAtomically(join(path, name), text, { mode: 0o755 })
   } catch (cause) {

@@ -12,12 +12,13 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { isTemporaryFile, writeAtomically } from '../../kernel/drivers/atomic-write.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type DirectoryLock, isLockFile, lockDirectory } from './directory-lock.js'
 import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-dirs.js'
@@ -80,7 +81,7 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
   let lock: DirectoryLock | undefined
   let isNew = false
   try {
-    await makeDirectory(dir)
+    makeDirectory(dir, 0o700)
     await checkContents(dir)
     lock = await lockDirectory(dir)
     isNew = !(await readdir(dir)).includes('version')
@@ -128,20 +129,6 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
   }
 }
 
-/**
- * Creates a directory and its missing parents with mode 0700. Node's `recursive` option loops for ever where a parent exists but nothing
- * can be created in it, as below /proc or behind a dangling link.
- */
-export async function makeDirectory(dir: string): Promise<void> {
-  const make = () => mkdir(dir, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => (error.code === 'EEXIST' ? undefined : error))
-  const failed = await make()
-  if (!failed) return
-  if (failed.code !== 'ENOENT' || dirname(dir) === dir) throw failed
-  await makeDirectory(dirname(dir))
-  const again = await make()
-  if (again) throw again
-}
-
 async function checkContents(dir: string): Promise<void> {
   // Earlier releases named their temporary files NAME.PID.new.
   const names = (await readdir(dir)).filter(
@@ -170,6 +157,6 @@ async function checkContents(dir: string): Promise<void> {
 
 /** Replaces a file atomically, with mode 0600. Creates its directory if needed. */
 export async function writePrivateFile(path: string, text: string, { flush = false } = {}): Promise<void> {
-  await mkdir(dirname(path), { recursive: true })
+  makeDirectory(dirname(path))
   await writeAtomically(path, text, { mode: 0o600, flush })
 }

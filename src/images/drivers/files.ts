@@ -1,7 +1,5 @@
 /** File and digest helpers of the image store. */
 import { createHash, type Hash } from 'node:crypto'
-import { existsSync, mkdirSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { type ImageContent, invalidImage, type Layer } from '../manifest.js'
 
@@ -9,16 +7,6 @@ export const errnoOf = (error: unknown): string => String((error as NodeJS.Errno
 
 /** A digest as a file name. A colon would separate directories in overlayfs's lowerdir option. */
 export const keyOf = (digest: string): string => digest.replace(':', '-')
-
-/** Makes a private directory and its parents. Node's `recursive` option loops forever below /proc. */
-export function makeDirectory(dir: string): void {
-  if (!existsSync(dirname(dir)) && dirname(dir) !== dir) makeDirectory(dirname(dir))
-  try {
-    mkdirSync(dir, 0o700)
-  } catch (error) {
-    if (errnoOf(error) !== 'EEXIST') throw error
-  }
-}
 
 /** Computes a digest with the algorithm of `like`. */
 export class Digester {

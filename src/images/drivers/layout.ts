@@ -15,12 +15,13 @@ import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError } from '../../base/errors.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import type { Catalog } from '../catalog.js'
 import type { LayerEntry } from '../file-tree.js'
 import { asObject, parseJson } from '../json.js'
 import type { Descriptor, ImageContent, Layer } from '../manifest.js'
-import { Digester, digestsOf, errnoOf, keyOf, makeDirectory } from './files.js'
+import { Digester, digestsOf, errnoOf, keyOf } from './files.js'
 import { currentIdMapping, type IdMapping } from './ownership.js'
 import type { Session } from './session.js'
 import { type TreeInfo, TreeWriter } from './tree-writer.js'
@@ -53,7 +54,7 @@ export class Layout {
 
   /** Only the owner may enter: images hold setuid programs and private content. */
   create(): void {
-    for (const name of ['blobs', 'listings', 'layers', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name))
+    for (const name of ['blobs', 'listings', 'layers', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name), 0o700)
     if (process.geteuid && statSync(join(this.#dir, 'blobs')).uid !== process.geteuid())
       throw new CodedError('ImageStoreUnusable', `${this.#dir} belongs to another user; set TROUPE_IMAGE_DIR to a directory of your own`)
   }

@@ -1,9 +1,10 @@
 /** Writes a study site into a directory. It replaces only files that an earlier export wrote and nobody has changed since. */
 import { createHash } from 'node:crypto'
-import { lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { lstat, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { type Site, siteFile } from '../protocol.js'
 import { readAssets } from './files.js'
 
@@ -26,7 +27,7 @@ async function readManifest(path: string): Promise<string[] | undefined> {
 }
 
 async function writeSite(dir: string, files: ReadonlyMap<string, string>): Promise<void> {
-  await mkdir(dir, { recursive: true })
+  makeDirectory(dir)
   const existing = await readdir(dir)
   const earlier = existing.includes(manifestFile) ? await readManifest(join(dir, manifestFile)) : []
   const lines = [...files].map(([name, content]) => lineOf(name, content))

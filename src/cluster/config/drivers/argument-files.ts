@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
+import { makeDirectory } from '../../../kernel/drivers/make-directory.js'
 import { replaceFile } from '../../../kernel/drivers/replace-file.js'
-import { makeDirectory } from '../../drivers/data-dir.js'
 
 /** Throws code 'FileUnusable', details {path}. */
 export const readArgumentFile = (flag: string, path: string): string => readTextFile(path, { role: flag })
@@ -24,7 +24,7 @@ export async function servingPairIn(
       (one) => existsSync(paths[one]) && readArgumentFile(flag, paths[one]) !== own[one],
     )
     if (single) throw new Error(`it has only ${basename(paths[single])}; apiserver.crt and apiserver.key must be given as a pair`)
-    await makeDirectory(directory)
+    makeDirectory(directory, 0o700)
     await replaceFile(paths.key, own.key, { isPrivate: true })
     await replaceFile(paths.certificate, own.certificate, { isPrivate: true })
   } catch (cause) {

@@ -9,8 +9,8 @@ import { editYaml } from '../../../api/codec/yaml-edit.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { isRecord } from '../../../base/records.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
+import { makeDirectory } from '../../../kernel/drivers/make-directory.js'
 import { regularTargetOf, replaceFile } from '../../../kernel/drivers/replace-file.js'
-import { makeDirectory } from '../../drivers/data-dir.js'
 import { contextOf } from '../kubeconfig.js'
 import { parseCertificates } from './certificate-checks.js'
 
@@ -60,7 +60,7 @@ export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void>
   const own = JSON.parse(kubeconfig) as Fields
   const name = String(own['current-context'])
   return usable(path, async () => {
-    await makeDirectory(dirname(resolve(path)))
+    makeDirectory(dirname(resolve(path)), 0o700)
     await update(path, (config) => {
       refuseClash(config, name)
       // What the user set for this same cluster, such as a namespace, outlasts a restart.

@@ -1,7 +1,8 @@
 /** Writes snapshot files. A file gets its name only when it is complete. */
-import { mkdir, readdir, rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { makeDirectory } from '../../../kernel/drivers/make-directory.js'
 import { replaceFile } from '../../../kernel/drivers/replace-file.js'
 
 /** Writes the file with mode 0600 and returns its size. Throws code 'FileUnusable', or the error of `chunks`. */
@@ -36,7 +37,7 @@ export async function writeNextSnapshot(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<string> {
   try {
-    await mkdir(directory, { recursive: true, mode: 0o700 })
+    makeDirectory(directory, 0o700)
   } catch (error) {
     throw new CodedError('FileUnusable', `Cannot use the directory "${directory}": ${messageOf(error)}`, { cause: error })
   }
