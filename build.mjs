@@ -426,14 +426,14 @@ if (has('--unbundled')) rmSync(chunksStamp, { force: true })
 await finish([...sources.map(compile), ...lazyPackages.map(bundleLibrary), bundleGrpc()])
 removeOrphans()
 copyContainerfile()
-await finish([writeMutants()])
+// With --unbundled the next step requires modules that the templates import, and Node 20 cannot do both at once.
+await finish([writeMutants(), writeBootstrapTemplates()])
 await finish([
   ...programs.map(bundleProgram),
   bundleCommonJs(),
   bundleDashboard(),
   bundleStudySite(),
   writeDescriptions(),
-  writeBootstrapTemplates(),
   ...(forPackage ? [writeDeclarations()] : []),
 ])
 await finish([mergeModules()])
