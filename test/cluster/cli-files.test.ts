@@ -132,7 +132,8 @@ t.test('a cluster is found, and stopped, from another PID namespace', namespaces
   const inContainer = (...args) =>
     spawnSync('unshare', [...container, process.execPath, main, ...args], { env: { ...process.env, ...env }, encoding: 'utf8' })
   const { pid } = JSON.parse((await up(t, 'host', ...small, '--data-dir', `${at('slash')}/`)).stdout)
-  t.match(inContainer('up', '--name', 'host', '--ephemeral', '--json'), { status: 0, stdout: `"pid":${pid}` })
+  t.match(inContainer('up', '--name', 'host', '--ephemeral'), { status: 5, stderr: /was not started with --ephemeral/ })
+  t.match(inContainer('up', '--name', 'host', '--json'), { status: 0, stdout: `"pid":${pid}` })
   t.match(inContainer('down', '--name', 'host'), { status: 0, stderr: /is down/ })
   t.notOk(existsSync(at('slash/lock')))
 })

@@ -86,7 +86,7 @@ t.test('paths are remembered in absolute form', async (t) => {
     },
   })
   for (const [component, { acts }] of Object.entries(flagCatalog))
-    for (const name of Object.keys(acts).filter((one) => /-(files?|dir|path)$/.test(one))) {
+    for (const name of Object.keys(acts).filter((one) => /(?<!-max)-(files?|dir|path)$/.test(one))) {
       await start({}, { [component]: { [name]: 'x' } })
       t.equal((await start()).options[component][name], `${root}/x`, name)
     }
