@@ -1,12 +1,17 @@
 /** `troupe up --in podman` with a real Podman, and the other commands on that cluster. */
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:https'
 import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import t from 'tap'
+import { selfSignedKeyPair } from '../../src/pki/drivers/self-signed.js'
 import { until } from '../support/cluster.js'
 import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { imageArchive } from '../support/images.js'
 import { shellFor } from '../support/kubectl.js'
+import { validatingWebhook } from '../support/manifests.js'
 import { enterPodman, importBaseImage, podman } from '../support/podman.js'
 import { registryAccount, startRegistry } from '../support/registry.js'
 import { startTroupe, troupe } from '../support/troupe.js'
@@ -55,7 +60,7 @@ t.test('a detached cluster serves kubectl, published ports and the other command
     file('app.yaml', application),
     `--kube-apiserver-arg=token-auth-file=${file('tokens.csv', 'secret,ann,1\n')}`,
   ]
-  const ports = ['--publish', '8080:30080', '--publish', '8089']
+  const ports = ['--publish', '8080:30080', '--publish', '8089', '--host-loopback-port', '9443']
   first = JSON.parse(
     await ok('up', ...inPodman, '--nodes=1', '--addons=cloud', ...ports, ...hostFiles, '--kubeconfig', file('merged'), '-d', '--json'),
   )
@@ -96,6 +101,23 @@ t.test('a detached cluster serves kubectl, published ports and the other command
   t.equal((await troupe(['image', 'import', process.execPath], env)).code, 8, 'a large file that is no archive')
   t.equal((await troupe(['image', 'rm', 'nginx:1.27'], env)).code, 5, 'the image is in use')
   t.notOk(existsSync(file('data/troupe/.images')), "this machine's store is not used")
+})
+
+t.test("the API server calls a webhook on the host's loopback", async (t) => {
+  const { certificate: cert, key } = selfSignedKeyPair('host.troupe.internal')
+  const server = createServer({ cert, key }, async (incoming, outgoing) => {
+    const { request, ...review } = await json(incoming)
+    const response = { uid: request.uid, allowed: false, status: { message: 'denied on the host' } }
+    outgoing.writeHead(200, { 'content-type': 'application/json', connection: 'close' }).end(JSON.stringify({ ...review, response }))
+  })
+  await once(server.listen(9443, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const configuration = validatingWebhook(['resourcequotas'], ['CREATE'])
+  configuration.webhooks[0].clientConfig = { url: 'https://host.troupe.internal:9443', caBundle: btoa(cert) }
+  const kubectl = shellFor(file('merged'))
+  await kubectl.ok('create --validate=false -f -', JSON.stringify(configuration))
+  const refusal = () => kubectl.ok('create quota q --dry-run=server').then(() => false, String)
+  t.match(await until('the webhook is called', refusal), 'denied on the host')
 })
 
 t.test('a plain up restarts it from its volume, and a kill of the process ends the container', async (t) => {
