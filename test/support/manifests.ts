@@ -22,7 +22,7 @@ export const service = (name, spec = {}) => ({
   spec: { selector: { app: name }, ports: [{ port: 80 }], ...spec },
 })
 
-const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+const openSchema = () => ({ openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } })
 
 export const widgetCrd = (spec = {}) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -32,7 +32,7 @@ export const widgetCrd = (spec = {}) => ({
     group: 'example.com',
     scope: 'Namespaced',
     names: { plural: 'widgets', kind: 'Widget', shortNames: ['wg'] },
-    versions: ['v1', 'v1beta1'].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
+    versions: ['v1', 'v1beta1'].map((name) => ({ name, served: true, storage: name === 'v1', schema: openSchema() })),
     ...spec,
   },
 })
