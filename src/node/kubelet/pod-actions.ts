@@ -333,6 +333,8 @@ export async function stopContainer(
       const timer = clock.after(graceMs, resolve)
       void hook.finally(() => timer.cancel()).then(resolve)
     })
+  // The container can end during its hook, and a pod that a reset restores takes over its id.
+  if (hook && state.containers.some((each) => each.id === id && each.phase === 'exited')) return
   const hasWaited = hook !== undefined || sidecars.some((each) => each.name === name)
   await parts.runtime.stopContainer(id, hasWaited ? Math.max(hookMinimumMs, deadline - clock.monotonic()) : graceMs)
 }

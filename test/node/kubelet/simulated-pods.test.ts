@@ -11,7 +11,7 @@ import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function simulate(
   seed: number,
-  scenario: (harness: ReturnType<typeof createWorld>, start: () => Promise<() => void>, machine: SimulatedMachine) => Promise<void>,
+  scenario: (harness: ReturnType<typeof createWorld>, start, machine: SimulatedMachine) => Promise<void>,
 ): Promise<string[]> {
   const harness = createWorld(seed)
   const machine = createSimulatedMachine()
@@ -22,7 +22,7 @@ async function simulate(
       `${harness.clock.now()} ${type} ${collection} ${object.metadata.name} ${JSON.stringify((object as Loose).status?.phase ?? '')}`,
     ),
   )
-  const start = async () => {
+  const start = async (more = {}) => {
     const actor = harness.actor('kubelet-n1')
     const ports: KubeletPorts = {
       runtime: () => createSimulatedRuntime({ clock: harness.clock, random, node: 'n1', machine }),
@@ -31,8 +31,9 @@ async function simulate(
       forwarder: createSimulatedForwarder,
       transport: () => nodeTransport(harness.api),
     }
-    await kubeletActor.init(actor.context, { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24' }, ports)
-    return () => actor.kill()
+    const config = { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24', ...more }
+    const { casts } = await kubeletActor.init(actor.context, config, ports)
+    return Object.assign(() => actor.kill(), casts)
   }
   await scenario(harness, start, machine)
   harness.stop()
@@ -103,6 +104,25 @@ t.test('a force-deleted pod is stopped without status writes', async (t) => {
       requests.args().flatMap(([{ method, path }]) => (path.includes('/pods/a') ? method : [])),
       ['DELETE'],
     )
+  })
+})
+
+t.test("a discarded pod's preStop hook does not stop the pod that resumes in its place", async (t) => {
+  await simulate(5, async (harness, start) => {
+    const { api, clock } = harness
+    const kubelet = await start({ skipsSimulatedWaits: true })
+    const manifest = () => pod('a', { containers: [{ name: 'c', image: 'nginx', lifecycle: { preStop: { sleep: { seconds: 5 } } } }] })
+    api.put('pods', manifest())
+    await harness.until('it runs', () => phases(harness, 'Running').length === 1)
+    const { metadata, status } = structuredClone(api.get('pods', 'default/a'))
+    void api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/a' })
+    await harness.until('its hook has begun', () => api.all('events').some(({ reason }) => reason === 'Killing'))
+    kubelet.discardPods({ uids: [metadata.uid] })
+    api.remove('pods', 'default/a')
+    api.put('pods', { ...manifest(), status })
+    const restoredAt = clock.now()
+    await harness.until('the hook has ended', () => clock.now() > restoredAt + 10_000)
+    t.same(api.get('pods', 'default/a').status.containerStatuses, status.containerStatuses)
   })
 })
 
