@@ -8,7 +8,7 @@ import { requestedVersion } from '../../src/cluster/config/kubernetes-version.js
 import { servedApis } from '../../src/cluster/config/runtime-config.js'
 import { chooseVersion, storedVersion } from '../../src/cluster/store/stored-version.js'
 import { releaseRequests } from '../oracle/release-requests.js'
-import { createFrontWorld } from '../support/front-world.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 /** The results for 1.34, 1.35 and 1.36. */
 const byRelease = (read) => kubernetesVersions.map(read)
@@ -95,11 +95,13 @@ t.test('Tables and default roles follow the release', async (t) => {
 })
 
 t.test('validation follows the release, in servers that share a thread', async (t) => {
-  const worlds = await Promise.all(byRelease((kubernetesVersion) => createFrontWorld({ api: { kubernetesVersion } })))
-  t.teardown(() => Promise.all(worlds.map((world) => world.close())))
+  const harnesses = await Promise.all(byRelease((kubernetesVersion) => createServerHarness({ api: { kubernetesVersion } })))
+  t.teardown(() => Promise.all(harnesses.map((harness) => harness.close())))
   const post = (path, body) =>
     Promise.all(
-      worlds.map((world) => world.request('POST', path, { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })),
+      harnesses.map((harness) =>
+        harness.request('POST', path, { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }),
+      ),
     )
   const sorts = releaseRequests.filter(({ id }) => id.includes('.sortBy('))
   t.equal(sorts.length, 4)

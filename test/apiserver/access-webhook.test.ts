@@ -1,9 +1,9 @@
 /** The authorization webhook in the authorizer chain, over real HTTPS. */
 import t, { type Test } from 'tap'
 import type { AccessWebhookSettings, AuthorizerSettings } from '../../src/apiserver/authz/protocol.js'
-import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
-import type { Loose } from '../support/resource-world.js'
+import type { Loose } from '../support/resource-harness.js'
 import { pki, serve } from '../support/review-server.js'
+import { createServerHarness, type ServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(60_000)
 
@@ -17,7 +17,7 @@ interface ReviewStatus {
 }
 
 interface Fixture {
-  readonly world: FrontWorld
+  readonly harness: ServerHarness
   /** The specs of the reviews that the webhook received. */
   readonly specs: Loose[]
   /** Sends a request as `user`. Returns the status code, and the Status message or the body. */
@@ -49,13 +49,13 @@ async function start(
     ...settings,
   }
   const authorizers = order === 'first' ? [webhook, ...own] : [...own, webhook]
-  const world = await createFrontWorld({ staticTokens: users, api: { authorizers } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ staticTokens: users, api: { authorizers } })
+  t.teardown(() => harness.close())
   return {
-    world,
+    harness,
     specs,
     async as(user, method, path, body, headers = {}) {
-      const { status, json, text } = await world.request(method, path, {
+      const { status, json, text } = await harness.request(method, path, {
         as: 'nobody',
         headers: { authorization: `Bearer ${user}`, ...(body ? { 'content-type': 'application/json' } : {}), ...headers },
         ...(body ? { body: JSON.stringify(body) } : {}),
@@ -71,7 +71,7 @@ const allowsPods = ({ resourceAttributes }: Loose): ReviewStatus =>
   resourceAttributes?.resource === 'pods' ? { allowed: true } : { allowed: false, reason: 'pods alone' }
 
 t.test('the webhook is called if no earlier authorizer allows the request, and its response is cached', async (t) => {
-  const { as, specs, world } = await start(t, allowsPods)
+  const { as, specs, harness } = await start(t, allowsPods)
   const list = `${pods}?fieldSelector=spec.nodeName%3Dn&labelSelector=app%20in%20(a,b),!old`
   t.match(await as('jane', 'GET', list), [200])
   t.same(specs, [
@@ -102,15 +102,15 @@ t.test('the webhook is called if no earlier authorizer allows the request, and i
   const message = 'secrets is forbidden: User "jane" cannot list resource "secrets" in API group "" in the namespace "default": pods alone'
   t.same(await as('jane', 'GET', secrets), [403, message])
   const reviewCount = specs.length
-  t.equal((await world.request('GET', secrets)).status, 200)
+  t.equal((await harness.request('GET', secrets)).status, 200)
   t.equal(specs.length, reviewCount, 'system:masters bypasses the webhook')
   t.match(await as('jane', 'GET', '/metrics'), [403])
   t.same(specs.at(-1)?.nonResourceAttributes, { path: '/metrics', verb: 'get' })
 })
 
 t.test('a denial stops the later authorizers', async (t) => {
-  const grant = (world: FrontWorld) =>
-    world.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
+  const grant = (harness: ServerHarness) =>
+    harness.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({
         metadata: { name: 'jane' },
@@ -120,14 +120,14 @@ t.test('a denial stops the later authorizers', async (t) => {
     })
   const denies = (): ReviewStatus => ({ denied: true, reason: 'never' })
   for (const order of ['first', 'last'] as const) {
-    const { as, world } = await start(t, denies, { order })
-    t.equal((await grant(world)).status, 201)
+    const { as, harness } = await start(t, denies, { order })
+    t.equal((await grant(harness)).status, 201)
     t.match(await as('jane', 'GET', pods), order === 'first' ? [403, /: never$/] : [200], order)
   }
 })
 
 t.test('impersonation, access reviews and CEL authorizer checks also use the webhook', async (t) => {
-  const { as, specs, world } = await start(t, ({ user, resourceAttributes, nonResourceAttributes }) => {
+  const { as, specs, harness } = await start(t, ({ user, resourceAttributes, nonResourceAttributes }) => {
     if (nonResourceAttributes) return { allowed: false }
     if (resourceAttributes.verb?.startsWith('impersonate')) return { allowed: user === 'jane' && resourceAttributes.verb === 'impersonate' }
     return { allowed: resourceAttributes.resource !== 'secrets', reason: 'so be it' }
@@ -146,7 +146,7 @@ t.test('impersonation, access reviews and CEL authorizer checks also use the web
 
   const review = async (kind: string, spec: object) =>
     (
-      await world.request('POST', `/apis/authorization.k8s.io/v1/${kind.toLowerCase()}s`, {
+      await harness.request('POST', `/apis/authorization.k8s.io/v1/${kind.toLowerCase()}s`, {
         headers: { 'content-type': 'application/json' },
         body: JSON.stringify({ apiVersion: 'authorization.k8s.io/v1', kind, spec }),
       })
@@ -161,7 +161,7 @@ t.test('impersonation, access reviews and CEL authorizer checks also use the web
 
   const policy = async (kind: string, spec: object) =>
     t.match(
-      await world.request('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, {
+      await harness.request('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, {
         headers: { 'content-type': 'application/json' },
         body: JSON.stringify({ metadata: { name: 'p' }, spec }),
       }),
@@ -180,12 +180,12 @@ t.test('impersonation, access reviews and CEL authorizer checks also use the web
 
 t.test('a failing webhook causes a 500 for requests that need it', async (t) => {
   const noResponse = (): undefined => undefined
-  const { as, world } = await start(t, noResponse)
+  const { as, harness } = await start(t, noResponse)
   t.match(await as('jane', 'GET', pods), [
     500,
     /^Internal Server Error: "\/api\/v1\/namespaces\/default\/pods": Post "https:.*status 404\n$/,
   ])
-  t.equal((await world.request('GET', pods)).status, 200)
+  t.equal((await harness.request('GET', pods)).status, 200)
   t.match(await as('jane', 'GET', '/api'), [200], 'a request that RBAC allows does not need the webhook')
   const strict = await start(t, noResponse, { onError: 'Deny', order: 'first' })
   t.match(await strict.as('jane', 'GET', '/api'), [500])

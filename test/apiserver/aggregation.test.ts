@@ -9,14 +9,14 @@ import type { ApiGroup } from '../../src/api/discovery/documents.js'
 import { type DiscoveredServer, withGroups } from '../../src/apiserver/aggregation/discovery.js'
 import { CodedError } from '../../src/base/errors.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
-import { createApiStage, until } from '../support/api-stage.js'
-import { createResourceWorld, type Loose } from '../support/resource-world.js'
+import { createExtensionFixture, until } from '../support/extension-fixture.js'
+import { createResourceHarness, type Loose } from '../support/resource-harness.js'
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices'
 
 t.test('built-in group-versions have APIServices from startup', async (t) => {
-  const world = await createResourceWorld()
-  const { items } = await world.must(200, 'GET', apiServices)
+  const harness = await createResourceHarness()
+  const { items } = await harness.must(200, 'GET', apiServices)
   const of = (name: string): Loose => items.find(({ metadata }: Loose) => metadata.name === name)
   t.match(of('v1.'), { spec: { version: 'v1', groupPriorityMinimum: 18000, versionPriority: 1 } })
   t.match(of('v2.autoscaling'), {
@@ -66,7 +66,7 @@ t.test('extension groups are sorted among the local groups by priority', (t) => 
 t.test('a server that starts listening after the first probe soon becomes available', async (t) => {
   let listens = false
   let probes = 0
-  const world = await createResourceWorld({
+  const harness = await createResourceHarness({
     outbound: {
       async request() {
         probes++
@@ -75,28 +75,28 @@ t.test('a server that starts listening after the first probe soon becomes availa
       },
     },
   })
-  await world.must(201, 'POST', '/api/v1/namespaces/default/services', {
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/services', {
     metadata: { name: 'late' },
     spec: { type: 'ExternalName', externalName: 'late.example.com' },
   })
   const service = { namespace: 'default', name: 'late' }
-  await world.must(201, 'POST', apiServices, {
+  await harness.must(201, 'POST', apiServices, {
     metadata: { name: 'v1.late' },
     spec: { group: 'late', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true, service },
   })
-  const condition = async () => (await world.must(200, 'GET', `${apiServices}/v1.late`)).status.conditions[0]
-  await world.pass(100)
+  const condition = async () => (await harness.must(200, 'GET', `${apiServices}/v1.late`)).status.conditions[0]
+  await harness.pass(100)
   t.match(await condition(), { status: 'False', reason: 'FailedDiscoveryCheck' })
   listens = true
-  await world.pass(1_000)
+  await harness.pass(1_000)
   t.match(await condition(), { status: 'True' })
 
   listens = false
-  await world.pass(60_000)
+  await harness.pass(60_000)
   probes = 0
-  await world.pass(600_000)
+  await harness.pass(600_000)
   t.ok(probes > 0 && probes <= 25 * 5, `${probes} probes of an unavailable server in ten minutes: expected five every 30 seconds`)
-  world.stop()
+  harness.stop()
 })
 
 /** Starts an API server with an extension server for the group `other`. */
@@ -104,14 +104,14 @@ async function withExtensionServer(t: Test, onRequest: RequestListener, onUpgrad
   const pki = createPki({ clusterName: 'other', dnsNames: ['other.default.svc'], ipAddresses: [] })
   const server = createServer({ key: pki.serverKey, cert: pki.serverCertificate }, onRequest).on('upgrade', onUpgrade)
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve))
-  const stage = await createApiStage()
+  const fixture = await createExtensionFixture()
   t.teardown(async () => {
-    await stage.close()
+    await fixture.close()
     server.close()
     server.closeAllConnections()
   })
-  await stage.serve('other', 443, (server.address() as AddressInfo).port)
-  await stage.must(201, 'POST', apiServices, {
+  await fixture.serve('other', 443, (server.address() as AddressInfo).port)
+  await fixture.must(201, 'POST', apiServices, {
     metadata: { name: 'v1.other' },
     spec: {
       group: 'other',
@@ -123,10 +123,10 @@ async function withExtensionServer(t: Test, onRequest: RequestListener, onUpgrad
     },
   })
   await until(
-    () => stage.must(200, 'GET', `${apiServices}/v1.other`),
+    () => fixture.must(200, 'GET', `${apiServices}/v1.other`),
     ({ status }) => status?.conditions?.[0]?.status === 'True',
   )
-  const { port, pki: own } = stage.world
+  const { port, pki: own } = fixture.harness
   const identity = { ca: own.caCertificate, cert: own.adminCertificate, key: own.adminKey }
   const upgraded = (): Promise<Duplex> =>
     new Promise((resolve, reject) => {
@@ -137,11 +137,11 @@ async function withExtensionServer(t: Test, onRequest: RequestListener, onUpgrad
       upgrade.on('error', reject)
       upgrade.end()
     })
-  return { stage, server, upgraded }
+  return { fixture, server, upgraded }
 }
 
 t.test('upgrades are proxied, and redirects are rejected', async (t) => {
-  const { stage, upgraded } = await withExtensionServer(
+  const { fixture, upgraded } = await withExtensionServer(
     t,
     ({ url = '' }, response) => {
       if (url.includes('/elsewhere')) return void response.writeHead(302, { location: 'https://example.com/' }).end()
@@ -152,7 +152,7 @@ t.test('upgrades are proxied, and redirects are rejected', async (t) => {
       socket.on('data', (data: Buffer) => socket.write(`${headers['x-remote-user']} says ${data}`))
     },
   )
-  t.match(await stage.ask('GET', '/apis/other/v1/elsewhere'), {
+  t.match(await fixture.ask('GET', '/apis/other/v1/elsewhere'), {
     status: 502,
     text: 'the backend attempted to redirect this request, which is not permitted',
   })
@@ -165,7 +165,7 @@ t.test('upgrades are proxied, and redirects are rejected', async (t) => {
 
 t.test('a connection reset or a malformed response from the server affects only that request', async (t) => {
   const connections: Socket[] = []
-  const { stage, server, upgraded } = await withExtensionServer(
+  const { fixture, server, upgraded } = await withExtensionServer(
     t,
     ({ url = '', socket }, response) => {
       if (url.includes('/odd')) return void socket.end('HTTP/1.1 099 Odd\r\nContent-Length: 0\r\n\r\n')
@@ -186,9 +186,9 @@ t.test('a connection reset or a malformed response from the server affects only 
   socket.on('error', () => {})
   socket.write('hello')
   await closed
-  t.match(await stage.ask('GET', '/apis/other/v1/odd'), {
+  t.match(await fixture.ask('GET', '/apis/other/v1/odd'), {
     status: 503,
     text: 'error trying to reach service: malformed HTTP status code "099"',
   })
-  t.match(await stage.ask('GET', '/apis/other/v1/even'), { status: 200 })
+  t.match(await fixture.ask('GET', '/apis/other/v1/even'), { status: 200 })
 })

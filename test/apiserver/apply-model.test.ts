@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { define, objectOf } from '../support/definitions.js'
-import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const apply = patchHeaders('apply')
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
@@ -112,12 +112,12 @@ function value(): fc.Arbitrary<string> {
   return fc.constantFrom('1', '2')
 }
 
-async function runSteps(t: Test, world: ResourceWorld, adapter: KindAdapter, run: readonly Step[]): Promise<void> {
+async function runSteps(t: Test, harness: ResourceHarness, adapter: KindAdapter, run: readonly Step[]): Promise<void> {
   const model = new Model()
-  await world.ask('DELETE', adapter.path)
+  await harness.ask('DELETE', adapter.path)
   for (const step of run) {
     const url = `${adapter.path}?fieldManager=${step.manager}&force=${step.force}`
-    const response = await world.ask('PATCH', url, adapter.write(step.values), apply)
+    const response = await harness.ask('PATCH', url, adapter.write(step.values), apply)
     const conflicts = model.conflicts(step)
     if (conflicts.length > 0 && !step.force) {
       const reported = (response.body.details?.causes ?? []).map(({ field, message }: Loose) => {
@@ -132,7 +132,7 @@ async function runSteps(t: Test, world: ResourceWorld, adapter: KindAdapter, run
     model.take(step)
     const [found, wanted] = [adapter.read(response.body), Object.fromEntries(model.values)]
     if (!t.same(found, wanted)) throw new Error(`${JSON.stringify(found)} is not ${JSON.stringify(wanted)}`)
-    const again = await world.ask('PATCH', url, adapter.write(step.values), apply)
+    const again = await harness.ask('PATCH', url, adapter.write(step.values), apply)
     if (again.body.metadata.resourceVersion !== response.body.metadata.resourceVersion) throw new Error('the same apply changed something')
   }
 }
@@ -142,24 +142,24 @@ for (const [name, adapter] of [
   ['a custom kind', widget],
 ] as const)
   t.test(`for any sequence of applies, ${name} has the values and owners of the model`, async (t) => {
-    const world = await createResourceWorld()
-    t.teardown(() => world.stop())
+    const harness = await createResourceHarness()
+    t.teardown(() => harness.stop())
     const text = { type: 'string' }
     const items = objectOf({ k: text, v: text }, { required: ['k'] })
     const list = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['k'], items }
-    await define(world, { spec: { a: text, map: { type: 'object', additionalProperties: text }, list } })
+    await define(harness, { spec: { a: text, map: { type: 'object', additionalProperties: text }, list } })
     t.comment(`TROUPE_SEED=${seed}`)
     await fc.assert(
-      fc.asyncProperty(steps, (run) => runSteps(t, world, adapter, run)),
+      fc.asyncProperty(steps, (run) => runSteps(t, harness, adapter, run)),
       { seed, numRuns: 25, examples: [[emptying]] },
     )
   })
 
 t.test('an applied empty map has an owner, although a built-in kind does not store it', async (t) => {
-  const world = await createResourceWorld()
-  t.teardown(() => world.stop())
+  const harness = await createResourceHarness()
+  t.teardown(() => harness.stop())
   const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: {} }
-  const as = (manager: string) => world.ask('PATCH', `${configMap.path}?fieldManager=${manager}`, empty, apply)
+  const as = (manager: string) => harness.ask('PATCH', `${configMap.path}?fieldManager=${manager}`, empty, apply)
   t.match(await as('two'), { code: 201, body: { data: undefined } })
   t.match(await as('one'), { code: 409, body: { message: 'Apply failed with 1 conflict: conflict with "two": .data' } })
 })

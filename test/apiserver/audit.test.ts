@@ -15,7 +15,7 @@ import { requestInfo } from '../../src/apiserver/pipeline/router.js'
 import { createLogger } from '../../src/base/log.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { until } from '../support/cluster.js'
-import { createFrontWorld } from '../support/front-world.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(60_000)
 
@@ -84,22 +84,22 @@ t.test('the server logs events according to its policy', async (t) => {
     omitStages: [],
     omitManagedFields: false,
   }
-  const world = await createFrontWorld({ api: { audit: { policy, log: logTo('audit.log') } } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ api: { audit: { policy, log: logTo('audit.log') } } })
+  t.teardown(() => harness.close())
   const json = { 'content-type': 'application/json', 'user-agent': 'test/1', 'audit-id': 'my-id' }
-  const made = await world.request('POST', '/api/v1/namespaces/default/configmaps', {
+  const made = await harness.request('POST', '/api/v1/namespaces/default/configmaps', {
     headers: json,
     body: '{"metadata":{"name":"c"},"data":{"a":"1"}}',
   })
   t.equal(made.status, 201)
   t.equal(made.headers['audit-id'], 'my-id')
-  await world.request('POST', '/api/v1/namespaces/default/secrets', { headers: json, body: '{"metadata":{"generateName":"s-"}}' })
-  await world.request('GET', '/version')
-  await world.request('GET', '/api/v1/namespaces/default/pods/none')
-  await world.request('GET', '/api/v1/nodes', { as: 'nobody' })
-  await world.request('GET', '/api/v1/nodes', { as: 'nobody', headers: { authorization: 'Bearer wrong' } })
-  await world.request('GET', '/api/v1/namespaces', { headers: { 'impersonate-user': 'jane', 'impersonate-group': 'system:masters' } })
-  await world.request('GET', '/api/v1/namespaces/default/pods?watch=1&timeoutSeconds=1')
+  await harness.request('POST', '/api/v1/namespaces/default/secrets', { headers: json, body: '{"metadata":{"generateName":"s-"}}' })
+  await harness.request('GET', '/version')
+  await harness.request('GET', '/api/v1/namespaces/default/pods/none')
+  await harness.request('GET', '/api/v1/nodes', { as: 'nobody' })
+  await harness.request('GET', '/api/v1/nodes', { as: 'nobody', headers: { authorization: 'Bearer wrong' } })
+  await harness.request('GET', '/api/v1/namespaces', { headers: { 'impersonate-user': 'jane', 'impersonate-group': 'system:masters' } })
+  await harness.request('GET', '/api/v1/namespaces/default/pods?watch=1&timeoutSeconds=1')
   const events = await until('the watch has ended', () => {
     const all = eventsOf('audit.log')
     return all.at(-1)?.verb === 'watch' && all.at(-1)?.stage === 'ResponseComplete' && all
@@ -163,7 +163,7 @@ t.test('the server logs events according to its policy', async (t) => {
     ['RequestReceived', 'ResponseStarted', 'ResponseComplete'],
     'the stages of a watch',
   )
-  const { text } = await world.request('GET', '/metrics')
+  const { text } = await harness.request('GET', '/metrics')
   t.match(text, /^apiserver_audit_event_total \d+$/m)
   t.match(text, /^apiserver_audit_level_total\{level="Metadata"\} \d+$/m)
 })
@@ -267,9 +267,9 @@ t.test('the webhook backend sends events and retries on failure', async (t) => {
   const endpoint = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/audit` }
   const webhook = { endpoint, mode: 'batch' as const, bufferEvents: 100, batchEventsMax: 100, batchWaitMs: 20, initialBackoffMs: 5 }
   const policy = policyOf({ level: 'Metadata', resources: [{ resources: ['configmaps'] }] })
-  const world = await createFrontWorld({ api: { audit: { policy, webhook } } })
-  t.teardown(() => world.close())
-  await world.request('GET', '/api/v1/namespaces/default/configmaps')
+  const harness = await createServerHarness({ api: { audit: { policy, webhook } } })
+  t.teardown(() => harness.close())
+  await harness.request('GET', '/api/v1/namespaces/default/configmaps')
   await until('they have come', () => lists.flatMap(({ items }) => items).length === 2)
   t.match(lists[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived' }] })
 })

@@ -9,13 +9,13 @@ import type { FrontProxySettings, JwtAuthenticator } from '../../src/apiserver/a
 import type { Claims } from '../../src/apiserver/ports/crypto.js'
 import { issueCertificate } from '../../src/pki/drivers/x509.js'
 import { until } from '../support/cluster.js'
-import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { pki, serve } from '../support/review-server.js'
+import { createServerHarness, type ServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(60_000)
 
-async function whoAmI(world: FrontWorld, token: string): Promise<{ status: number; user: unknown }> {
-  const { status, json } = await world.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
+async function whoAmI(harness: ServerHarness, token: string): Promise<{ status: number; user: unknown }> {
+  const { status, json } = await harness.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
     as: 'nobody',
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
     body: '{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}',
@@ -42,8 +42,8 @@ t.test("OIDC tokens are verified with the issuer's keys", async (t) => {
     claimValidationRules: [{ claim: 'tenant', requiredValue: 'a' }],
     signingAlgorithms: ['RS256'],
   }
-  const world = await createFrontWorld({ api: { jwtAuthenticators: [oidc] } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ api: { jwtAuthenticators: [oidc] } })
+  t.teardown(() => harness.close())
   const sign = (claims: Record<string, unknown>, key = 0, alg = 'RS256') => {
     const now = Math.floor(Date.now() / 1000)
     return new SignJWT({
@@ -59,21 +59,21 @@ t.test("OIDC tokens are verified with the issuer's keys", async (t) => {
       .setProtectedHeader({ alg, kid: `k${key}` })
       .sign(keys[key]?.privateKey as KeyObject)
   }
-  const known = await whoAmI(world, await sign({}))
+  const known = await whoAmI(harness, await sign({}))
   t.match(known, { status: 201, user: { username: 'oidc:jane', groups: ['g:dev', 'system:authenticated'] } })
-  t.equal((await whoAmI(world, await sign({ aud: 'other' }))).status, 401, 'another audience')
-  t.equal((await whoAmI(world, await sign({ exp: 1 }))).status, 401, 'an expired token')
-  t.equal((await whoAmI(world, await sign({ tenant: 'b' }))).status, 401, 'a required claim with the wrong value')
-  t.equal((await whoAmI(world, await sign({ preferred: undefined }))).status, 401, 'no username claim')
-  t.equal((await whoAmI(world, await sign({}, 0, 'RS512'))).status, 401, 'an algorithm that is not allowed')
+  t.equal((await whoAmI(harness, await sign({ aud: 'other' }))).status, 401, 'another audience')
+  t.equal((await whoAmI(harness, await sign({ exp: 1 }))).status, 401, 'an expired token')
+  t.equal((await whoAmI(harness, await sign({ tenant: 'b' }))).status, 401, 'a required claim with the wrong value')
+  t.equal((await whoAmI(harness, await sign({ preferred: undefined }))).status, 401, 'no username claim')
+  t.equal((await whoAmI(harness, await sign({}, 0, 'RS512'))).status, 401, 'an algorithm that is not allowed')
   const parts = (await sign({})).split('.')
-  t.equal((await whoAmI(world, `${parts[0]}.${parts[1]}.${randomBytes(256).toString('base64url')}`)).status, 401, 'a forged signature')
+  t.equal((await whoAmI(harness, `${parts[0]}.${parts[1]}.${randomBytes(256).toString('base64url')}`)).status, 401, 'a forged signature')
   const calls = jwksFetches
   jwks = { keys: [await jwk(0), await jwk(1)] }
   await new Promise((resolve) => setTimeout(resolve, 1_050))
-  t.equal((await whoAmI(world, await sign({}, 1))).status, 201, 'a key that the issuer has just added')
+  t.equal((await whoAmI(harness, await sign({}, 1))).status, 201, 'a key that the issuer has just added')
   t.equal(jwksFetches, calls + 1, 'the keys were fetched once more')
-  const reviewed = await world.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
+  const reviewed = await harness.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token: await sign({}) } }),
   })
@@ -169,20 +169,20 @@ t.test('the token webhook authenticates bearer tokens', async (t) => {
     if (spec.token === 'elsewhere') return { status: { authenticated: true, user, audiences: ['other'] } }
     return { status: { authenticated: false } }
   })
-  const world = await createFrontWorld({
+  const harness = await createServerHarness({
     api: { tokenWebhook: { endpoint: { url, ca: pki.caCertificate, token: 'its-own' }, cacheMs: 60_000 } },
   })
-  t.teardown(() => world.close())
-  t.match(await whoAmI(world, 'good'), {
+  t.teardown(() => harness.close())
+  t.match(await whoAmI(harness, 'good'), {
     status: 201,
     user: { username: 'hook', uid: '7', groups: ['h', 'system:authenticated'], extra: { scopes: ['x'] } },
   })
-  t.equal((await whoAmI(world, 'good')).status, 201)
+  t.equal((await whoAmI(harness, 'good')).status, 201)
   t.equal(calls, 1, 'a success is cached')
-  t.equal((await whoAmI(world, 'bad')).status, 401)
-  t.equal((await whoAmI(world, 'bad')).status, 401)
+  t.equal((await whoAmI(harness, 'bad')).status, 401)
+  t.equal((await whoAmI(harness, 'bad')).status, 401)
   t.equal(calls, 2, 'a rejection is cached too')
-  t.equal((await whoAmI(world, 'elsewhere')).status, 401, 'a token for another audience')
+  t.equal((await whoAmI(harness, 'elsewhere')).status, 401, 'a token for another audience')
 })
 
 t.test('only an allowed front proxy can set the user by headers', async (t) => {
@@ -194,17 +194,17 @@ t.test('only an allowed front proxy can set the user by headers', async (t) => {
     groupHeaders: ['x-remote-group'],
     extraHeaderPrefixes: ['x-remote-extra-'],
   }
-  const world = await createFrontWorld({ api: { frontProxy: settings } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ api: { frontProxy: settings } })
+  t.teardown(() => harness.close())
   const send = (pair: { cert: string; key: string }, headers: Record<string, string | string[]>) =>
     new Promise<{ status: number; name: string; groups: string[]; extra: unknown }>((resolve, reject) => {
       const request = httpsRequest(
         {
           host: '127.0.0.1',
-          port: world.port,
+          port: harness.port,
           method: 'POST',
           path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
-          ca: world.pki.caCertificate,
+          ca: harness.pki.caCertificate,
           agent: false,
           headers: { 'content-type': 'application/json', ...headers },
           ...pair,
@@ -232,9 +232,9 @@ t.test('only an allowed front proxy can set the user by headers', async (t) => {
   })
   t.match(await send(clientOf('stranger'), headers), { status: 403 }, 'a proxy whose name is not allowed is anonymous')
   t.match(await send(clientOf('proxy'), {}), { status: 403 }, "a proxy's certificate is not a user")
-  const admin = { cert: world.pki.adminCertificate, key: world.pki.adminKey }
+  const admin = { cert: harness.pki.adminCertificate, key: harness.pki.adminKey }
   t.match(await send(admin, headers), { status: 201, name: 'kubernetes-admin' }, 'headers from an ordinary client are ignored')
-  const namesake = clientOf('proxy', world.pki, 'troupe-front-ca')
+  const namesake = clientOf('proxy', harness.pki, 'troupe-front-ca')
   t.match(await send(namesake, headers), { status: 201, name: 'proxy' }, "even if the client has the proxy's name")
   const userFor = (certificate: Parameters<typeof userOfFrontProxy>[0]['certificate']) =>
     userOfFrontProxy({ certificate, headers: { 'x-remote-user': 'x' }, values: () => [] }, { ...settings, allowedNames: [] })
@@ -265,12 +265,12 @@ function clientOf(commonName: string, authority = pki, name = 'troupe-elsewhere-
 }
 
 t.test('a legacy service account token is valid while its Secret holds it', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const json = { 'content-type': 'application/json' }
-  const account = await world.request('GET', '/api/v1/namespaces/default/serviceaccounts/default')
+  const account = await harness.request('GET', '/api/v1/namespaces/default/serviceaccounts/default')
   const { uid } = account.json.metadata
-  const key = createPrivateKey(world.pki.serviceAccountKey)
+  const key = createPrivateKey(harness.pki.serviceAccountKey)
   const sign = (claims: Record<string, unknown> = {}) =>
     new SignJWT({
       iss: 'kubernetes/serviceaccount',
@@ -284,19 +284,19 @@ t.test('a legacy service account token is valid while its Secret holds it', asyn
       .setProtectedHeader({ alg: 'ES256' })
       .sign(key)
   const token = await sign()
-  t.equal((await whoAmI(world, token)).status, 401, 'no Secret holds it')
+  t.equal((await whoAmI(harness, token)).status, 401, 'no Secret holds it')
   const data = { token: Buffer.from(token).toString('base64') }
   const metadata = {
     name: 'old',
     annotations: { 'kubernetes.io/service-account.name': 'default', 'kubernetes.io/service-account.uid': uid },
   }
   const body = JSON.stringify({ metadata, type: 'kubernetes.io/service-account-token', data })
-  t.equal((await world.request('POST', '/api/v1/namespaces/default/secrets', { headers: json, body })).status, 201)
-  t.match(await whoAmI(world, token), { status: 201, user: { username: 'system:serviceaccount:default:default', uid } })
-  t.equal((await whoAmI(world, await sign())).status, 401, 'a token with the same claims but another signature is rejected')
+  t.equal((await harness.request('POST', '/api/v1/namespaces/default/secrets', { headers: json, body })).status, 201)
+  t.match(await whoAmI(harness, token), { status: 201, user: { username: 'system:serviceaccount:default:default', uid } })
+  t.equal((await whoAmI(harness, await sign())).status, 401, 'a token with the same claims but another signature is rejected')
 
   const secret = '/api/v1/namespaces/default/secrets/old'
-  const bound = await world.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', {
+  const bound = await harness.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', {
     headers: json,
     body: JSON.stringify({ spec: { audiences: [], boundObjectRef: { kind: 'Secret', apiVersion: 'v1', name: 'old' } } }),
   })
@@ -304,41 +304,41 @@ t.test('a legacy service account token is valid while its Secret holds it', asyn
   const tokens = [token, bound.json.status.token as string]
   const label = async (labels: Record<string, string | null>) => {
     const headers = { 'content-type': 'application/merge-patch+json' }
-    t.equal((await world.request('PATCH', secret, { headers, body: JSON.stringify({ metadata: { labels } }) })).status, 200)
+    t.equal((await harness.request('PATCH', secret, { headers, body: JSON.stringify({ metadata: { labels } }) })).status, 200)
   }
   const used = 'kubernetes.io/legacy-token-last-used'
   for (const one of tokens) {
     await label({ [used]: '2020-01-01' })
-    t.equal((await whoAmI(world, one)).status, 201)
+    t.equal((await whoAmI(harness, one)).status, 201)
     const today = new Date().toISOString().slice(0, 10)
-    await until('its use is written down', async () => (await world.request('GET', secret)).json.metadata.labels[used] >= today)
+    await until('its use is written down', async () => (await harness.request('GET', secret)).json.metadata.labels[used] >= today)
   }
   await label({ 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' })
-  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 401, 'its Secret is marked as invalid')
+  for (const one of tokens) t.equal((await whoAmI(harness, one)).status, 401, 'its Secret is marked as invalid')
   const review = { headers: json, body: JSON.stringify({ spec: { token } }) }
-  t.match((await world.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review)).json.status, {
+  t.match((await harness.request('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review)).json.status, {
     error:
       /^the token in secret default\/old for service account default\/default has been marked invalid[.] Use tokens from the TokenRequest API/,
   })
   await label({ 'kubernetes.io/legacy-token-invalid-since': null })
-  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 201, 'the token is valid again')
+  for (const one of tokens) t.equal((await whoAmI(harness, one)).status, 201, 'the token is valid again')
   const tracking = '/api/v1/namespaces/kube-system/configmaps/kube-apiserver-legacy-service-account-token-tracking'
-  t.match((await world.request('GET', tracking)).json.data, { since: /^\d{4}-\d\d-\d\d$/ })
+  t.match((await harness.request('GET', tracking)).json.data, { since: /^\d{4}-\d\d-\d\d$/ })
 
-  await world.request('DELETE', secret)
-  for (const one of tokens) t.equal((await whoAmI(world, one)).status, 401, 'deleting the Secret invalidates the token')
+  await harness.request('DELETE', secret)
+  for (const one of tokens) t.equal((await whoAmI(harness, one)).status, 401, 'deleting the Secret invalidates the token')
 })
 
 t.test('disabled authenticators reject their credentials', async (t) => {
-  const world = await createFrontWorld({ api: { bootstrapTokens: false, anonymous: false, formerIssuers: ['https://old'] } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ api: { bootstrapTokens: false, anonymous: false, formerIssuers: ['https://old'] } })
+  t.teardown(() => harness.close())
   const data = Object.fromEntries(
     Object.entries({ 'token-id': 'abcdef', 'token-secret': '0123456789abcdef', 'usage-bootstrap-authentication': 'true' }).map(
       ([name, value]) => [name, Buffer.from(value).toString('base64')],
     ),
   )
   const body = JSON.stringify({ metadata: { name: 'bootstrap-token-abcdef' }, type: 'bootstrap.kubernetes.io/token', data })
-  await world.request('POST', '/api/v1/namespaces/kube-system/secrets', { headers: { 'content-type': 'application/json' }, body })
-  t.equal((await whoAmI(world, 'abcdef.0123456789abcdef')).status, 401, 'a bootstrap token')
-  t.equal((await world.request('GET', '/version', { as: 'nobody' })).status, 401, 'anonymous')
+  await harness.request('POST', '/api/v1/namespaces/kube-system/secrets', { headers: { 'content-type': 'application/json' }, body })
+  t.equal((await whoAmI(harness, 'abcdef.0123456789abcdef')).status, 401, 'a bootstrap token')
+  t.equal((await harness.request('GET', '/version', { as: 'nobody' })).status, 401, 'anonymous')
 })

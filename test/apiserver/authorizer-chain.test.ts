@@ -20,7 +20,7 @@ const webhook: AccessWebhookSettings = {
   conditions: [],
 }
 
-function world(...modes: AuthorizerSettings[]) {
+function harness(...modes: AuthorizerSettings[]) {
   const state = { now: 0, calls: 0, status: {} }
   const clock = { monotonic: () => state.now } as Clock
   const outbound = {
@@ -37,20 +37,20 @@ function world(...modes: AuthorizerSettings[]) {
 }
 
 t.test('AlwaysDeny allows only system:masters, and leaves the decision to later authorizers', async (t) => {
-  const { decide } = world({ type: 'AlwaysDeny' })
+  const { decide } = harness({ type: 'AlwaysDeny' })
   t.strictSame(await decide(), { allowed: false, reason: 'Everything is forbidden.' })
   t.equal((await decide('admin', ['system:masters'])).allowed, true)
-  t.equal((await world({ type: 'AlwaysDeny' }, { type: 'AlwaysAllow' }).decide()).allowed, true)
+  t.equal((await harness({ type: 'AlwaysDeny' }, { type: 'AlwaysAllow' }).decide()).allowed, true)
 })
 
 t.test('a webhook response that both allows and denies is a denial with an error', async (t) => {
-  const { state, decide } = world(webhook, { type: 'AlwaysAllow' })
+  const { state, decide } = harness(webhook, { type: 'AlwaysAllow' })
   state.status = { allowed: true, denied: true }
   t.has(await decide(), { allowed: false, denied: true, error: 'webhook subject access review returned both allow and deny response' })
 })
 
 t.test("a webhook's denial ends the chain, and no opinion continues it", async (t) => {
-  const { state, decide } = world(webhook, { type: 'AlwaysAllow' })
+  const { state, decide } = harness(webhook, { type: 'AlwaysAllow' })
   state.status = { allowed: false }
   t.equal((await decide('alice')).allowed, true)
   state.status = { allowed: false, denied: true, reason: 'suspended' }
@@ -62,7 +62,7 @@ for (const [allowed, ttlMs] of [
   [false, webhook.unauthorizedMs],
 ] as const)
   t.test(`a webhook response with allowed: ${allowed} is cached for its own TTL and user`, async (t) => {
-    const { state, decide } = world(webhook)
+    const { state, decide } = harness(webhook)
     state.status = { allowed }
     t.equal((await decide()).allowed, allowed)
     state.status = { allowed: !allowed }

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
-import { createResourceWorld, type Loose, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders } from '../support/resource-harness.js'
 
 interface Recorded {
   readonly title: string
@@ -29,11 +29,11 @@ function plain(object: Loose, recorded: Loose): Loose {
 
 for (const { title, steps } of cases)
   t.test(title, async (t) => {
-    const world = await createResourceWorld()
-    t.teardown(() => world.stop())
+    const harness = await createResourceHarness()
+    t.teardown(() => harness.stop())
     for (const { request, answer } of steps) {
       const [method, path, body, patch] = request
-      const { code, body: responseBody, warnings } = await world.ask(method, path, body, patch && patchHeaders(patch))
+      const { code, body: responseBody, warnings } = await harness.ask(method, path, body, patch && patchHeaders(patch))
       const causes = responseBody.details?.causes?.length
       const failure = { message: responseBody.message?.replace(/in record \([^)]*\)/, 'in record'), ...(causes ? { causes } : {}) }
       t.same(

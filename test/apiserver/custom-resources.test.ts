@@ -12,7 +12,7 @@ import {
   objectOf,
   widget,
 } from '../support/definitions.js'
-import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const path = '/apis/example.com/v1/widgets'
 const named = `${definitionsPath}/widgets.example.com`
@@ -20,25 +20,25 @@ const merge = patchHeaders('merge')
 const text = { type: 'string' }
 const short = { type: 'string', maxLength: 2 }
 
-async function worldOf(t: Test, options?: DefinitionOptions): Promise<ResourceWorld> {
-  const world = await createResourceWorld()
+async function harnessOf(t: Test, options?: DefinitionOptions): Promise<ResourceHarness> {
+  const harness = await createResourceHarness()
   t.teardown(() => {
-    world.stop()
-    if (world.crashes.length > 0) throw world.crashes[0]
+    harness.stop()
+    if (harness.crashes.length > 0) throw harness.crashes[0]
   })
-  await define(world, options)
-  return world
+  await define(harness, options)
+  return harness
 }
 
 /** Creates an object with this spec as a dry run. Returns `field: message` for each error, or the resulting spec if it is valid. */
-async function validate(world: ResourceWorld, spec: unknown): Promise<unknown> {
-  const { code, body } = await world.ask('POST', `${path}?dryRun=All`, widget('a', spec))
+async function validate(harness: ResourceHarness, spec: unknown): Promise<unknown> {
+  const { code, body } = await harness.ask('POST', `${path}?dryRun=All`, widget('a', spec))
   if (code === 201) return body.spec
   return (body.details?.causes ?? [body]).map((cause: Loose) => `${cause.field}: ${cause.message}`).sort()
 }
 
 t.test('unknown fields are pruned, with warnings or strict errors', async (t) => {
-  const world = await worldOf(t, {
+  const harness = await harnessOf(t, {
     spec: {
       a: text,
       free: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true, properties: { b: objectOf({ c: text }) } },
@@ -46,40 +46,40 @@ t.test('unknown fields are pruned, with warnings or strict errors', async (t) =>
     },
   })
   const spec = { a: 'x', b: 1, free: { z: { y: 1 }, b: { c: 'x', d: 1 } }, list: [{ a: 'x', b: 1 }] }
-  const made = await world.ask('POST', path, { ...widget('a', spec), other: 1 })
+  const made = await harness.ask('POST', path, { ...widget('a', spec), other: 1 })
   t.same(made.body.spec, { a: 'x', free: { z: { y: 1 }, b: { c: 'x' } }, list: [{ a: 'x' }] })
   t.notOk('other' in made.body)
   const unknown = ['other', 'spec.b', 'spec.free.b.d', 'spec.list[0].b'].map((one) => `unknown field "${one}"`)
   t.same(made.warnings, unknown)
-  const refused = await world.ask('POST', `${path}?fieldValidation=Strict`, { ...widget('b', spec), other: 1 })
+  const refused = await harness.ask('POST', `${path}?fieldValidation=Strict`, { ...widget('b', spec), other: 1 })
   t.equal(refused.code, 400)
   t.equal(refused.body.message, `Widget in version "v1" cannot be handled as a Widget: strict decoding error: ${unknown.join(', ')}`)
   const twice = '{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"c","x":1},"spec":{"a":"1","a":"2"}}'
   t.match(
-    (await world.ask('POST', `${path}?fieldValidation=Strict`, twice)).body.message,
+    (await harness.ask('POST', `${path}?fieldValidation=Strict`, twice)).body.message,
     /duplicate field "spec.a", unknown field "metadata.x"$/,
   )
 })
 
 t.test('a body must have the right kind and apiVersion', async (t) => {
-  const world = await worldOf(t)
+  const harness = await harnessOf(t)
   const { kind: _kind, ...kindless } = widget('a')
-  t.match(await world.ask('POST', path, kindless), {
+  t.match(await harness.ask('POST', path, kindless), {
     code: 400,
     body: { message: /^the object provided is unrecognized .*Object 'Kind' is missing in/ },
   })
-  t.match(await world.ask('POST', path, { ...widget('a'), apiVersion: 'example.com/v2' }), {
+  t.match(await harness.ask('POST', path, { ...widget('a'), apiVersion: 'example.com/v2' }), {
     code: 400,
     body: { message: 'the API version in the data (example.com/v2) does not match the expected API version (example.com/v1)' },
   })
-  t.match(await world.ask('POST', path, { ...widget('a'), kind: 'Gadget' }), {
+  t.match(await harness.ask('POST', path, { ...widget('a'), kind: 'Gadget' }), {
     code: 422,
     body: { message: 'Gadget.example.com "a" is invalid: kind: Invalid value: "Gadget": must be Widget' },
   })
 })
 
 t.test('defaults are applied, also to objects stored before the default existed', async (t) => {
-  const world = await worldOf(t, {
+  const harness = await harnessOf(t, {
     spec: {
       a: text,
       n: { ...text, nullable: true },
@@ -87,16 +87,16 @@ t.test('defaults are applied, also to objects stored before the default existed'
       o: objectOf({ i: { type: 'integer', default: 5 } }, { default: {} }),
     },
   })
-  const made = await world.must(201, 'POST', path, widget('a', { a: null, n: null, d: null }))
+  const made = await harness.must(201, 'POST', path, widget('a', { a: null, n: null, d: null }))
   t.same(made.spec, { n: null, d: 'x', o: { i: 5 } }, 'null means unset in a field that is not nullable')
   const later = definitionOf({ spec: { n: { ...text, nullable: true }, late: { ...text, default: 'now' } } })
-  await world.must(200, 'PATCH', named, { spec: later.spec }, merge)
-  const read = await world.must(200, 'GET', `${path}/a`)
+  await harness.must(200, 'PATCH', named, { spec: later.spec }, merge)
+  const read = await harness.must(200, 'GET', `${path}/a`)
   t.same(read.spec, { late: 'now', n: null }, 'a read applies the current schema')
 })
 
 t.test('each schema keyword has its own error message', async (t) => {
-  const world = await worldOf(t, {
+  const harness = await harnessOf(t, {
     spec: {
       s: { ...text, minLength: 2, maxLength: 4, pattern: '^[a-z]+$' },
       e: { ...text, enum: ['a', 'b'] },
@@ -130,19 +130,21 @@ t.test('each schema keyword has its own error message', async (t) => {
     ],
     [{ not: 7 }, ['<nil>: Invalid value: "": "spec.not" must not validate the schema (not)']],
   ] as const)
-    t.same(await validate(world, spec), wrong, JSON.stringify(spec))
+    t.same(await validate(harness, spec), wrong, JSON.stringify(spec))
   const good = { e: 'a', f: '1.2.3.4', i: 'any', s: 'abc', x: 4 }
-  t.same(await validate(world, good), good)
+  t.same(await validate(harness, good), good)
 })
 
 t.test('embedded resources have their kind and metadata validated', async (t) => {
-  const world = await worldOf(t, {
+  const harness = await harnessOf(t, {
     spec: { t: { type: 'object', 'x-kubernetes-embedded-resource': true, 'x-kubernetes-preserve-unknown-fields': true } },
   })
-  t.same(await validate(world, { t: {} }), ['spec.t.apiVersion: Required value', 'spec.t.kind: Required value'])
+  t.same(await validate(harness, { t: {} }), ['spec.t.apiVersion: Required value', 'spec.t.kind: Required value'])
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { labels: { a: 'b' }, odd: 1 }, spec: { any: 1 } }
-  t.same(await validate(world, { t: pod }), { t: { ...pod, metadata: { labels: { a: 'b' } } } })
-  t.match(await validate(world, { t: { ...pod, metadata: { labels: { 'a b': 'c' } } } }), [/^spec.t.metadata.labels: Invalid value: "a b"/])
+  t.same(await validate(harness, { t: pod }), { t: { ...pod, metadata: { labels: { a: 'b' } } } })
+  t.match(await validate(harness, { t: { ...pod, metadata: { labels: { 'a b': 'c' } } } }), [
+    /^spec.t.metadata.labels: Invalid value: "a b"/,
+  ])
 })
 
 t.test('set and map lists reject duplicates', async (t) => {
@@ -152,8 +154,8 @@ t.test('set and map lists reject duplicates', async (t) => {
     'x-kubernetes-list-map-keys': ['k'],
     items: objectOf({ k: text }, { required: ['k'] }),
   }
-  const world = await worldOf(t, { spec: { set: { type: 'array', 'x-kubernetes-list-type': 'set', items: text }, map } })
-  t.same(await validate(world, { set: ['a', 'a', 'a', 'b'], map: [{ k: 'x' }, { k: 'y' }, { k: 'x' }] }), [
+  const harness = await harnessOf(t, { spec: { set: { type: 'array', 'x-kubernetes-list-type': 'set', items: text }, map } })
+  t.same(await validate(harness, { set: ['a', 'a', 'a', 'b'], map: [{ k: 'x' }, { k: 'y' }, { k: 'x' }] }), [
     'spec.map[2]: Duplicate value: {"k":"x"}',
     'spec.set[1]: Duplicate value: "a"',
   ])
@@ -166,11 +168,11 @@ t.test('validation ratcheting allows unchanged values under a stricter schema', 
     'x-kubernetes-list-map-keys': ['k'],
     items: objectOf({ k: text, v }, { required: ['k'] }),
   })
-  const world = await worldOf(t, { spec: { a: text, b: text, m: items(text), l: { type: 'array', items: text } } })
-  await world.must(201, 'POST', path, widget('a', { a: 'long', b: 'long', m: [{ k: '1', v: 'long' }], l: ['long'] }))
+  const harness = await harnessOf(t, { spec: { a: text, b: text, m: items(text), l: { type: 'array', items: text } } })
+  await harness.must(201, 'POST', path, widget('a', { a: 'long', b: 'long', m: [{ k: '1', v: 'long' }], l: ['long'] }))
   const stricter = definitionOf({ spec: { a: short, b: short, m: items(short), l: { type: 'array', items: short } } })
-  await world.must(200, 'PATCH', named, { spec: stricter.spec }, merge)
-  await world.must(
+  await harness.must(200, 'PATCH', named, { spec: stricter.spec }, merge)
+  await harness.must(
     200,
     'PATCH',
     `${path}/a`,
@@ -185,39 +187,39 @@ t.test('validation ratcheting allows unchanged values under a stricter schema', 
     },
     merge,
   )
-  await world.must(422, 'PATCH', `${path}/a`, { spec: { b: 'longer' } }, merge)
-  await world.must(422, 'PATCH', `${path}/a`, { spec: { l: ['long', 'x'] } }, merge)
+  await harness.must(422, 'PATCH', `${path}/a`, { spec: { b: 'longer' } }, merge)
+  await harness.must(422, 'PATCH', `${path}/a`, { spec: { l: ['long', 'x'] } }, merge)
 })
 
 t.test('the status and scale subresources update only their own fields', async (t) => {
   const scale = { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size', labelSelectorPath: '.status.selector' }
-  const world = await worldOf(t, { spec: { size: { type: 'integer' }, a: text }, version: { subresources: { status: {}, scale } } })
-  const made = await world.must(201, 'POST', path, widget('a', { size: 1 }, { status: { size: 9 } }))
+  const harness = await harnessOf(t, { spec: { size: { type: 'integer' }, a: text }, version: { subresources: { status: {}, scale } } })
+  const made = await harness.must(201, 'POST', path, widget('a', { size: 1 }, { status: { size: 9 } }))
   t.notOk('status' in made, 'a create drops the status')
   const change = { metadata: { labels: { a: 'b' } }, spec: { size: 7 }, status: { size: 3, selector: 'a=b' } }
-  const patched = await world.must(200, 'PATCH', `${path}/a/status`, change, merge)
+  const patched = await harness.must(200, 'PATCH', `${path}/a/status`, change, merge)
   t.match(patched, { metadata: { generation: 1, labels: undefined }, spec: { size: 1 }, status: { size: 3 } })
-  await world.must(200, 'PATCH', `${path}/a/status`, { metadata: { labels: { '-': 'not looked at' } } }, merge)
-  t.match(await world.must(200, 'GET', `${path}/a/scale`), {
+  await harness.must(200, 'PATCH', `${path}/a/status`, { metadata: { labels: { '-': 'not looked at' } } }, merge)
+  t.match(await harness.must(200, 'GET', `${path}/a/scale`), {
     kind: 'Scale',
     spec: { replicas: 1 },
     status: { replicas: 3, selector: 'a=b' },
   })
-  t.match(await world.must(200, 'PATCH', `${path}/a/scale`, { spec: { replicas: 4 } }, merge), { spec: { replicas: 4 } })
-  const now = await world.must(200, 'GET', `${path}/a`)
+  t.match(await harness.must(200, 'PATCH', `${path}/a/scale`, { spec: { replicas: 4 } }, merge), { spec: { replicas: 4 } })
+  const now = await harness.must(200, 'GET', `${path}/a`)
   t.match(now, { metadata: { generation: 2 }, spec: { size: 4 } })
-  await world.must(200, 'PATCH', `${path}/a/scale`, { spec: { replicas: 4 } }, merge)
-  t.equal((await world.must(200, 'GET', `${path}/a`)).metadata.generation, 2, 'scaling to the same size is a no-op')
+  await harness.must(200, 'PATCH', `${path}/a/scale`, { spec: { replicas: 4 } }, merge)
+  t.equal((await harness.must(200, 'GET', `${path}/a`)).metadata.generation, 2, 'scaling to the same size is a no-op')
   t.same(
     now.metadata.managedFields.map(({ subresource }: Loose) => subresource),
     ['scale', undefined, 'status'],
   )
-  t.match(await world.ask('PATCH', `${path}/a/scale`, { spec: { replicas: -1 } }, merge), {
+  t.match(await harness.ask('PATCH', `${path}/a/scale`, { spec: { replicas: -1 } }, merge), {
     code: 422,
     body: { message: 'Widget.example.com "a" is invalid: .spec.size: Invalid value: -1: should be a non-negative integer' },
   })
-  await world.must(200, 'PATCH', `${path}/a`, { spec: { size: null } }, merge)
-  t.match(await world.ask('GET', `${path}/a/scale`), {
+  await harness.must(200, 'PATCH', `${path}/a`, { spec: { size: null } }, merge)
+  t.match(await harness.ask('GET', `${path}/a/scale`), {
     code: 500,
     body: { message: /the spec replicas field ".spec.size" does not exist/ },
   })
@@ -236,26 +238,26 @@ t.test("an object can be read in every served version, pruned by that version's 
     version('v1beta1', false, {}, { deprecated: true }),
     version('v2', false, { neu: text }),
   ]
-  const world = await worldOf(t, { definition: { versions } })
-  const watcher = await world.watch('/apis/example.com/v2/widgets?watch=1')
-  await world.must(201, 'POST', path, widget('a', { a: '1', old: '2' }))
+  const harness = await harnessOf(t, { definition: { versions } })
+  const watcher = await harness.watch('/apis/example.com/v2/widgets?watch=1')
+  await harness.must(201, 'POST', path, widget('a', { a: '1', old: '2' }))
   t.match(await watcher.next(), [{ type: 'ADDED', object: { apiVersion: 'example.com/v2', spec: { a: '1', old: undefined } } }])
   watcher.close()
-  t.same((await world.must(200, 'GET', '/apis/example.com/v2/widgets/a')).spec, { a: '1' })
-  t.same((await world.ask('GET', '/apis/example.com/v1beta1/widgets/a')).warnings, [
+  t.same((await harness.must(200, 'GET', '/apis/example.com/v2/widgets/a')).spec, { a: '1' })
+  t.same((await harness.ask('GET', '/apis/example.com/v1beta1/widgets/a')).warnings, [
     'example.com/v1beta1 Widget is deprecated; use example.com/v2 Widget',
   ])
   const stored = [version('v1', false, { old: text }, { served: false }), version('v2', true, { neu: { ...text, default: 'n' } })]
-  t.match(await world.must(200, 'PATCH', named, { spec: { versions: stored } }, merge), { status: { storedVersions: ['v1', 'v2'] } })
-  await world.must(404, 'GET', `${path}/a`)
-  const before = await world.must(200, 'GET', '/apis/example.com/v2/widgets/a')
-  const after = await world.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)
+  t.match(await harness.must(200, 'PATCH', named, { spec: { versions: stored } }, merge), { status: { storedVersions: ['v1', 'v2'] } })
+  await harness.must(404, 'GET', `${path}/a`)
+  const before = await harness.must(200, 'GET', '/apis/example.com/v2/widgets/a')
+  const after = await harness.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)
   t.not(after.metadata.resourceVersion, before.metadata.resourceVersion, 'a no-op write migrates the object to the new storage version')
   t.equal(
-    (await world.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)).metadata.resourceVersion,
+    (await harness.must(200, 'PATCH', '/apis/example.com/v2/widgets/a', {}, merge)).metadata.resourceVersion,
     after.metadata.resourceVersion,
   )
-  t.match(await world.ask('PATCH', named, { spec: { versions: [stored[1]] } }, merge), {
+  t.match(await harness.ask('PATCH', named, { spec: { versions: [stored[1]] } }, merge), {
     code: 422,
     body: { message: /status.storedVersions\[0\]: Invalid value: "v1": missing from spec.versions/ },
   })
@@ -275,7 +277,7 @@ t.test('printer columns evaluate their JSONPaths', async (t) => {
     column('string', '.metadata.labels.a\\.b/c'),
   ]
   const anything = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
-  const world = await worldOf(t, { schema: objectOf({ spec: anything, status: anything }), version: { additionalPrinterColumns } })
+  const harness = await harnessOf(t, { schema: objectOf({ spec: anything, status: anything }), version: { additionalPrinterColumns } })
   const spec = { s: 'text', n: 5, l: ['p', 'q'], o: { k: [1] }, d: '1970-01-01T00:00:00Z' }
   const status = {
     conditions: [
@@ -284,7 +286,7 @@ t.test('printer columns evaluate their JSONPaths', async (t) => {
     ],
   }
   const object = widget('a', spec, { status, metadata: { name: 'a', labels: { 'a.b/c': 'label' } } })
-  const kind = world.registry.findKind({ group: 'example.com', version: 'v1', kind: 'Widget' })
+  const kind = harness.registry.findKind({ group: 'example.com', version: 'v1', kind: 'Widget' })
   const served = { object, json: () => JSON.stringify(object) }
   const table = JSON.parse(tableOf(kind?.strategy, {}, [served], { version: 'v1', include: 'None', now: 60_000, headers: true }))
   t.same(table.rows[0].cells, ['a', 'text', 5, 'p', 'True', '{"k":[1]}', '60s', null, null, 'label'])
@@ -293,64 +295,64 @@ t.test('printer columns evaluate their JSONPaths', async (t) => {
 
 t.test("field selectors support the CRD's selectableFields", async (t) => {
   const selectableFields = [{ jsonPath: '.spec.colour' }, { jsonPath: '.spec.size' }]
-  const world = await worldOf(t, { spec: { colour: text, size: { type: 'integer' } }, version: { selectableFields } })
+  const harness = await harnessOf(t, { spec: { colour: text, size: { type: 'integer' } }, version: { selectableFields } })
   for (const [name, spec] of [
     ['a', { colour: 'red', size: 1 }],
     ['b', { colour: 'blue' }],
     ['c', {}],
   ] as const)
-    await world.must(201, 'POST', path, widget(name, spec))
+    await harness.must(201, 'POST', path, widget(name, spec))
   const select = async (selector: string) =>
-    (await world.must(200, 'GET', `${path}?fieldSelector=${selector}`)).items.map(({ metadata }: Loose) => metadata.name)
+    (await harness.must(200, 'GET', `${path}?fieldSelector=${selector}`)).items.map(({ metadata }: Loose) => metadata.name)
   t.same(await select('spec.colour=red'), ['a'])
   t.same(await select('spec.colour!=red'), ['b', 'c'])
   t.same(await select('spec.size=1,spec.colour=red'), ['a'])
-  t.match(await world.ask('GET', `${path}?fieldSelector=spec.other=1`), {
+  t.match(await harness.ask('GET', `${path}?fieldSelector=spec.other=1`), {
     code: 400,
     body: { message: 'field label not supported: spec.other' },
   })
 })
 
 t.test('a CRD with conflicting names is established only after its rival is deleted', async (t) => {
-  const world = await worldOf(t, { names: { shortNames: ['w'] } })
+  const harness = await harnessOf(t, { names: { shortNames: ['w'] } })
   const rival = definitionOf({ plural: 'wodgets', names: { shortNames: ['w', 'wo'] } })
-  await world.must(201, 'POST', definitionsPath, rival)
+  await harness.must(201, 'POST', definitionsPath, rival)
   const other = `${definitionsPath}/wodgets.example.com`
-  const refused = await eventually(world, other, (body) => conditionOf(body, 'NamesAccepted') === 'False')
+  const refused = await eventually(harness, other, (body) => conditionOf(body, 'NamesAccepted') === 'False')
   t.match(refused.status.conditions, [
     { type: 'NamesAccepted', reason: 'ListKindConflict', message: '"WidgetList" is already in use' },
     { type: 'Established', status: 'False', reason: 'NotAccepted' },
   ])
-  await world.must(404, 'GET', '/apis/example.com/v1/wodgets')
-  await world.must(200, 'DELETE', named)
-  await eventually(world, other, (body) => conditionOf(body, 'Established') === 'True')
-  await world.must(200, 'GET', '/apis/example.com/v1/wodgets')
+  await harness.must(404, 'GET', '/apis/example.com/v1/wodgets')
+  await harness.must(200, 'DELETE', named)
+  await eventually(harness, other, (body) => conditionOf(body, 'Established') === 'True')
+  await harness.must(200, 'GET', '/apis/example.com/v1/wodgets')
 })
 
 t.test('a deleted CRD remains until its last object is gone', async (t) => {
-  const world = await worldOf(t)
-  await world.must(201, 'POST', path, { ...widget('held'), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
-  await world.must(201, 'POST', path, widget('free'))
-  const deleted = await world.must(200, 'DELETE', named)
+  const harness = await harnessOf(t)
+  await harness.must(201, 'POST', path, { ...widget('held'), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
+  await harness.must(201, 'POST', path, widget('free'))
+  const deleted = await harness.must(200, 'DELETE', named)
   t.same(deleted.metadata.finalizers, ['customresourcecleanup.apiextensions.k8s.io'])
   t.equal(conditionOf(deleted, 'Terminating'), 'True')
-  await eventually(world, `${path}/free`, (_body, code) => code === 404)
-  t.match(await world.ask('POST', path, widget('late')), {
+  await eventually(harness, `${path}/free`, (_body, code) => code === 404)
+  t.match(await harness.ask('POST', path, widget('late')), {
     code: 403,
     body: { message: /create not allowed while custom resource definition is terminating$/ },
   })
-  await world.must(200, 'GET', named)
-  await world.must(200, 'PATCH', `${path}/held`, { metadata: { finalizers: null } }, merge)
-  await eventually(world, named, (_body, code) => code === 404)
-  await world.must(404, 'GET', path)
+  await harness.must(200, 'GET', named)
+  await harness.must(200, 'PATCH', `${path}/held`, { metadata: { finalizers: null } }, merge)
+  await eventually(harness, named, (_body, code) => code === 404)
+  await harness.must(404, 'GET', path)
 })
 
 t.test('aggregated discovery lists custom groups in name order', async (t) => {
-  const world = await worldOf(t, { version: { subresources: { status: {} } } })
+  const harness = await harnessOf(t, { version: { subresources: { status: {} } } })
   const spec = { ...definitionOf().spec, group: 'a.example.com' } as Loose
-  await world.must(201, 'POST', definitionsPath, { ...definitionOf(), metadata: { name: 'widgets.a.example.com' }, spec })
-  await eventually(world, '/apis/a.example.com/v1/widgets', (_body, code) => code === 200)
-  const { items } = aggregatedDiscovery(world.registry, 'apis')
+  await harness.must(201, 'POST', definitionsPath, { ...definitionOf(), metadata: { name: 'widgets.a.example.com' }, spec })
+  await eventually(harness, '/apis/a.example.com/v1/widgets', (_body, code) => code === 200)
+  const { items } = aggregatedDiscovery(harness.registry, 'apis')
   const responseKind = (group: string) => ({ group, version: 'v1', kind: 'Widget' })
   t.match(items.slice(-2), [
     { metadata: { name: 'a.example.com' }, versions: [{ resources: [{ responseKind: responseKind('a.example.com') }] }] },
@@ -362,21 +364,24 @@ t.test('aggregated discovery lists custom groups in name order', async (t) => {
 })
 
 t.test("a watch ends when the CRD's spec changes or the CRD is deleted", async (t) => {
-  const world = await worldOf(t, { spec: { a: text } })
-  const watcher = await world.watch(`${path}?watch=1`)
-  await world.must(200, 'PATCH', named, { metadata: { labels: { a: 'b' } } }, merge)
-  await world.pass(5_000)
-  await world.must(201, 'POST', path, widget('a'))
+  const harness = await harnessOf(t, { spec: { a: text } })
+  const watcher = await harness.watch(`${path}?watch=1`)
+  await harness.must(200, 'PATCH', named, { metadata: { labels: { a: 'b' } } }, merge)
+  await harness.pass(5_000)
+  await harness.must(201, 'POST', path, widget('a'))
   t.match(await watcher.next(), [{ type: 'ADDED' }], 'a label change does not end the watch')
-  await world.must(200, 'PUT', named, { ...(await world.must(200, 'GET', named)), spec: definitionOf({ spec: { a: text, b: text } }).spec })
-  await world.must(201, 'POST', path, widget('b'))
-  const later = await world.watch(`${path}?watch=1`)
+  await harness.must(200, 'PUT', named, {
+    ...(await harness.must(200, 'GET', named)),
+    spec: definitionOf({ spec: { a: text, b: text } }).spec,
+  })
+  await harness.must(201, 'POST', path, widget('b'))
+  const later = await harness.watch(`${path}?watch=1`)
   await later.next(2)
-  t.match(await world.until(watcher.rest()), { events: [{ type: 'ADDED', object: { metadata: { name: 'b' } } }], error: undefined })
-  await world.must(201, 'POST', path, widget('c'))
+  t.match(await harness.until(watcher.rest()), { events: [{ type: 'ADDED', object: { metadata: { name: 'b' } } }], error: undefined })
+  await harness.must(201, 'POST', path, widget('c'))
   t.match(await later.next(), [{ type: 'ADDED' }], 'a watch started after the change continues')
-  await world.must(200, 'DELETE', named)
-  const { events, error } = await world.until(later.rest())
+  await harness.must(200, 'DELETE', named)
+  const { events, error } = await harness.until(later.rest())
   t.same(
     events.map(({ type }) => type),
     ['DELETED', 'DELETED', 'DELETED'],

@@ -7,35 +7,35 @@ import { builtinRegistry } from '../../src/api/registry.js'
 import type { Authorizer } from '../../src/apiserver/authz/authorizer.js'
 import { createAuthorizer } from '../../src/apiserver/authz/rbac.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
-import { saidOf, sectionsOf } from '../support/recorded.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import { messagesOf, sectionsOf } from '../support/recorded.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 const registry = () => builtinRegistry({ apisOn: Object.keys(disabledTables) })
 const recorded = sectionsOf(readFileSync(resolve(import.meta.dirname, '../../../test/apiserver/devices.jsonl'), 'utf8'))
 
 t.test("validation errors match upstream's", async (t) => {
-  const world = await createResourceWorld({ registry: registry() })
-  for (const { section, cases } of recorded) t.strictSame(await saidOf(world.ask, section, cases), cases, section.title)
-  world.stop()
+  const harness = await createResourceHarness({ registry: registry() })
+  for (const { section, cases } of recorded) t.strictSame(await messagesOf(harness.ask, section, cases), cases, section.title)
+  harness.stop()
 })
 
 t.test("writing a claim's admin access, allocation or device status needs extra permissions", async (t) => {
   let authorize: Authorizer['authorize'] = () => ({ allowed: true, reason: '' })
-  const world = await createResourceWorld({ decide: (attributes) => authorize(attributes) })
-  authorize = createAuthorizer(world.resources.lookup).authorize
+  const harness = await createResourceHarness({ decide: (attributes) => authorize(attributes) })
+  authorize = createAuthorizer(harness.resources.lookup).authorize
   const group = '/apis/resource.k8s.io/v1/namespaces/default'
   const claims = `${group}/resourceclaims`
   const rbac = '/apis/rbac.authorization.k8s.io/v1'
   const may = async (name: string, resource: string, verb: string, resourceNames: string[]): Promise<void> => {
     const rules = [{ apiGroups: ['resource.k8s.io'], resources: [resource], verbs: [verb], resourceNames }]
-    await world.must(201, 'POST', `${rbac}/clusterroles`, { metadata: { name: verb }, rules })
+    await harness.must(201, 'POST', `${rbac}/clusterroles`, { metadata: { name: verb }, rules })
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: verb }
     const subjects = [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }]
-    await world.must(201, 'POST', `${rbac}/clusterrolebindings`, { metadata: { name: verb }, roleRef, subjects })
+    await harness.must(201, 'POST', `${rbac}/clusterrolebindings`, { metadata: { name: verb }, roleRef, subjects })
   }
   const label = (value: string) => ({ metadata: { labels: { 'resource.kubernetes.io/admin-access': value } } })
   const errorOf = async (method: string, path: string, body: object, user: User): Promise<string> => {
-    const { code, body: response } = await world.ask(method, path, body, { user, ...(method === 'PATCH' ? patchHeaders('merge') : {}) })
+    const { code, body: response } = await harness.ask(method, path, body, { user, ...(method === 'PATCH' ? patchHeaders('merge') : {}) })
     return code < 300 ? '' : String(response.message).replace(/^.*? is invalid: /s, '')
   }
   const writer: User = { name: 'writer', groups: [] }
@@ -44,9 +44,9 @@ t.test("writing a claim's admin access, allocation or device status needs extra 
     'spec.devices.requests[0].adminAccess: Forbidden: admin access to devices requires the `resource.kubernetes.io/admin-access: true` label on the containing namespace'
   t.equal(await errorOf('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), needsLabel)
   t.equal(await errorOf('POST', `${group}/resourceclaimtemplates`, { metadata: { name: 'a' }, spec: { spec: admin } }, writer), needsLabel)
-  await world.must(200, 'PATCH', '/api/v1/namespaces/default', label('true'), patchHeaders('merge'))
+  await harness.must(200, 'PATCH', '/api/v1/namespaces/default', label('true'), patchHeaders('merge'))
   t.equal(await errorOf('POST', claims, { metadata: { name: 'a' }, spec: admin }, writer), '')
-  await world.must(200, 'PATCH', '/api/v1/namespaces/default', label('false'), patchHeaders('merge'))
+  await harness.must(200, 'PATCH', '/api/v1/namespaces/default', label('false'), patchHeaders('merge'))
 
   const result = { request: 'one', driver: 'gpu.example.com', pool: 'p', device: 'd' }
   const nodeSelector = { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n'] }] }] }
@@ -84,10 +84,10 @@ t.test("writing a claim's admin access, allocation or device status needs extra 
   )
   t.equal(await errorOf('PATCH', status, of('gpu.example.com'), driverOn('n')), '')
 
-  await world.must(200, 'PATCH', `${claims}/a`, { metadata: { finalizers: ['a/b'] } }, patchHeaders('merge'))
-  await world.must(200, 'DELETE', `${claims}/a`)
+  await harness.must(200, 'PATCH', `${claims}/a`, { metadata: { finalizers: ['a/b'] } }, patchHeaders('merge'))
+  await harness.must(200, 'DELETE', `${claims}/a`)
   const late = 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'
   const users = { status: { reservedFor: [{ resource: 'pods', name: 'p', uid: 'u' }] } }
   t.equal(await errorOf('PATCH', status, users, writer), `status.reservedFor: Forbidden: ${late}`)
-  world.stop()
+  harness.stop()
 })

@@ -9,7 +9,7 @@ import { apiVersionOf, type KubeObject } from '../../src/api/meta/object.js'
 import { builtinRegistry } from '../../src/api/registry.js'
 import { conversionOf, isStorageVersion } from '../../src/apiserver/resource/conversion.js'
 import { noReference, reference } from '../api/reference.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 const registry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
 
@@ -41,9 +41,9 @@ t.test('every kind converts between its versions and round-trips', { skip: noRef
 })
 
 t.test('an object written in a beta version can be read in v1, and vice versa', async (t) => {
-  const world = await createResourceWorld({ registry })
+  const harness = await createResourceHarness({ registry })
   const [beta, stable] = ['v1beta1', 'v1'].map((version) => `/apis/resource.k8s.io/${version}/namespaces/default/resourceclaims`)
-  const watcher = await world.watch(`${beta}?watch=1&resourceVersion=0`)
+  const watcher = await harness.watch(`${beta}?watch=1&resourceVersion=0`)
   const claim = {
     metadata: { name: 'c' },
     spec: {
@@ -57,15 +57,15 @@ t.test('an object written in a beta version can be read in v1, and vice versa', 
   }
   const exactly = { deviceClassName: 'gpu', allocationMode: 'ExactCount', count: 1 }
   const firstAvailable = [{ name: 'a', deviceClassName: 'gpu', allocationMode: 'ExactCount', count: 2 }]
-  t.same((await world.must(201, 'POST', `${beta}`, claim)).spec.devices.requests, [
+  t.same((await harness.must(201, 'POST', `${beta}`, claim)).spec.devices.requests, [
     { name: 'one', ...exactly },
     { name: 'either', deviceClassName: '', firstAvailable },
   ])
-  t.same((await world.must(200, 'GET', `${stable}/c`)).spec.devices.requests, [
+  t.same((await harness.must(200, 'GET', `${stable}/c`)).spec.devices.requests, [
     { name: 'one', exactly },
     { name: 'either', firstAvailable },
   ])
-  await world.must(200, 'PATCH', `${stable}/c`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))
+  await harness.must(200, 'PATCH', `${stable}/c`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))
   const events = await watcher.next(2)
   t.match(events, [
     { type: 'ADDED', object: { apiVersion: 'resource.k8s.io/v1beta1', spec: { devices: { requests: [{ deviceClassName: 'gpu' }] } } } },
@@ -76,17 +76,17 @@ t.test('an object written in a beta version can be read in v1, and vice versa', 
   const slice = { metadata: { name: 's' }, spec: { driver: 'd', nodeName: 'n', pool: { name: 'p', generation: 1, resourceSliceCount: 1 } } }
   const device = { bindsToNode: true, taints: [{ key: 'k', effect: 'NoSchedule' }] }
   const path = (version: string) => `/apis/resource.k8s.io/${version}/resourceslices`
-  await world.must(201, 'POST', path('v1beta1'), { ...slice, spec: { ...slice.spec, devices: [{ name: 'x', basic: device }] } })
-  const { spec } = await world.must(200, 'GET', `${path('v1')}/s`)
+  await harness.must(201, 'POST', path('v1beta1'), { ...slice, spec: { ...slice.spec, devices: [{ name: 'x', basic: device }] } })
+  const { spec } = await harness.must(200, 'GET', `${path('v1')}/s`)
   t.match(spec.devices, [{ name: 'x', bindsToNode: true, taints: [{ key: 'k', timeAdded: String }] }])
-  t.match((await world.must(200, 'GET', `${path('v1beta1')}?fieldSelector=spec.nodeName=n`)).items, [
+  t.match((await harness.must(200, 'GET', `${path('v1beta1')}?fieldSelector=spec.nodeName=n`)).items, [
     { spec: { devices: [{ basic: device }] } },
   ])
-  world.stop()
+  harness.stop()
 })
 
 t.test('field ownership carries across versions', async (t) => {
-  const world = await createResourceWorld({ registry })
+  const harness = await createResourceHarness({ registry })
   const claim = (version: string, requests: object[]) => ({
     apiVersion: `resource.k8s.io/${version}`,
     kind: 'ResourceClaim',
@@ -94,8 +94,14 @@ t.test('field ownership carries across versions', async (t) => {
     spec: { devices: { requests } },
   })
   const path = (version: string) => `/apis/resource.k8s.io/${version}/namespaces/default/resourceclaims/c?fieldManager=me`
-  await world.must(201, 'PATCH', path('v1beta1'), claim('v1beta1', [{ name: 'r', deviceClassName: 'a', count: 2 }]), patchHeaders('apply'))
-  const { spec, metadata } = await world.must(
+  await harness.must(
+    201,
+    'PATCH',
+    path('v1beta1'),
+    claim('v1beta1', [{ name: 'r', deviceClassName: 'a', count: 2 }]),
+    patchHeaders('apply'),
+  )
+  const { spec, metadata } = await harness.must(
     200,
     'PATCH',
     path('v1'),
@@ -104,19 +110,19 @@ t.test('field ownership carries across versions', async (t) => {
   )
   t.match(spec.devices.requests, [{ name: 'r', exactly: { deviceClassName: 'a', count: 2 } }])
   t.match(metadata.managedFields, [{ manager: 'me', operation: 'Apply', apiVersion: 'resource.k8s.io/v1' }])
-  world.stop()
+  harness.stop()
 })
 
 t.test('a beta version works when v1 is disabled', async (t) => {
-  const world = await createResourceWorld({
+  const harness = await createResourceHarness({
     registry: builtinRegistry({ apisOn: ['resource.k8s.io/v1beta1'], apisOff: ['resource.k8s.io/v1'] }),
   })
-  t.same(world.registry.groups().find(({ group }) => group === 'resource.k8s.io')?.versions, ['v1beta1'])
+  t.same(harness.registry.groups().find(({ group }) => group === 'resource.k8s.io')?.versions, ['v1beta1'])
   const made = { metadata: { name: 'c' }, spec: { devices: { requests: [{ name: 'r', deviceClassName: 'a' }] } } }
-  await world.must(201, 'POST', '/apis/resource.k8s.io/v1beta1/namespaces/default/resourceclaims', made)
-  const stored = (await world.store.range({ key: '/registry/resourceclaims/default/c' })).items.map(({ value }) =>
+  await harness.must(201, 'POST', '/apis/resource.k8s.io/v1beta1/namespaces/default/resourceclaims', made)
+  const stored = (await harness.store.range({ key: '/registry/resourceclaims/default/c' })).items.map(({ value }) =>
     new TextDecoder().decode(value),
   )
   t.match(stored, [/"apiVersion":"resource.k8s.io\/v1".*"exactly":\{"deviceClassName":"a"/])
-  world.stop()
+  harness.stop()
 })

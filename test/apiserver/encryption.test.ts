@@ -11,9 +11,9 @@ import { createRandom } from '../../src/base/random.js'
 import { configMaps } from '../../src/client/resources.js'
 import { createSimCiphers } from '../../src/sim/ciphers.js'
 import { simulate } from '../../src/sim/simulation.js'
-import { createFrontWorld } from '../support/front-world.js'
 import { createMemoryStore } from '../support/memory-store.js'
-import { createResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness } from '../support/resource-harness.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(60_000)
 
@@ -135,11 +135,11 @@ t.test('the server encrypts the configured resources transparently', async (t) =
       { resources: ['*.'], providers: [{ type: 'secretbox', keys: [keyOf('k2', 6)] }, { type: 'identity' }] },
     ],
   }
-  const world = await createFrontWorld({ api: { encryption } })
-  t.teardown(() => world.close())
+  const harness = await createServerHarness({ api: { encryption } })
+  t.teardown(() => harness.close())
   const json = { 'content-type': 'application/json' }
-  const post = (path: string, body: unknown) => world.request('POST', path, { headers: json, body: JSON.stringify(body) })
-  const stored = async (key: string) => text((await world.store.range({ key })).items[0]?.value ?? new Uint8Array())
+  const post = (path: string, body: unknown) => harness.request('POST', path, { headers: json, body: JSON.stringify(body) })
+  const stored = async (key: string) => text((await harness.store.range({ key })).items[0]?.value ?? new Uint8Array())
   t.equal((await post('/api/v1/namespaces/default/secrets', { metadata: { name: 's' }, stringData: { password: 'hunter2' } })).status, 201)
   t.equal((await post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'c' }, data: { a: 'plain' } })).status, 201)
   const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } }
@@ -156,19 +156,19 @@ t.test('the server encrypts the configured resources transparently', async (t) =
     'the core group wildcard, for a resource with a two-part storage prefix',
   )
   t.match(await stored('/registry/clusterroles/admin'), /^\{/, 'an unlisted resource is plaintext')
-  const read = await world.request('GET', '/api/v1/namespaces/default/secrets/s')
+  const read = await harness.request('GET', '/api/v1/namespaces/default/secrets/s')
   t.equal(read.json.data.password, Buffer.from('hunter2').toString('base64'), 'clients get plaintext')
-  const patched = await world.request('PATCH', '/api/v1/namespaces/default/secrets/s', {
+  const patched = await harness.request('PATCH', '/api/v1/namespaces/default/secrets/s', {
     headers: { 'content-type': 'application/merge-patch+json' },
     body: '{"metadata":{"labels":{"x":"y"}}}',
   })
   t.equal(patched.json.metadata.labels.x, 'y', 'a compare-and-swap succeeds')
-  t.equal((await world.request('DELETE', '/api/v1/namespaces/default/secrets/s')).status, 200)
+  t.equal((await harness.request('DELETE', '/api/v1/namespaces/default/secrets/s')).status, 200)
   // Another server over the same store, first with the wrong key, then with the right one.
   const registry = builtinRegistry()
   const reading = (fill: number) =>
     encryptStore(
-      world.store,
+      harness.store,
       { resources: [{ resources: ['*.apps'], providers: [{ type: 'aesgcm', keys: [keyOf('k1', fill)] }] }] },
       nodeCiphers,
       registry,
@@ -185,17 +185,17 @@ t.test('a no-op update re-encrypts an outdated value', async (t) => {
   const secrets = '/api/v1/namespaces/default/secrets'
   const key = '/registry/secrets/default/s'
   const stored = async () => text((await memory.range({ key })).items[0]?.value ?? new Uint8Array())
-  const plain = await createResourceWorld({ memory })
+  const plain = await createResourceHarness({ memory })
   await plain.must(201, 'POST', secrets, { metadata: { name: 's' }, stringData: { password: 'hunter2' } })
   plain.stop()
   const providers: EncryptionProvider[] = [{ type: 'aesgcm', keys: [keyOf('k1', 5)] }, { type: 'identity' }]
   const store = encryptStore(memory, { resources: [{ resources: ['secrets'], providers }] }, nodeCiphers, builtinRegistry())
-  const world = await createResourceWorld({ memory, store })
-  const secret = await world.must(200, 'GET', `${secrets}/s`)
+  const harness = await createResourceHarness({ memory, store })
+  const secret = await harness.must(200, 'GET', `${secrets}/s`)
   t.match(await stored(), /^\{/)
-  const written = await world.must(200, 'PUT', `${secrets}/s`, secret)
+  const written = await harness.must(200, 'PUT', `${secrets}/s`, secret)
   t.match(await stored(), /^k8s:enc:aesgcm:v1:k1:/)
   t.not(written.metadata.resourceVersion, secret.metadata.resourceVersion)
-  t.same(await world.must(200, 'PUT', `${secrets}/s`, written), written, 'a second no-op update writes nothing')
-  world.stop()
+  t.same(await harness.must(200, 'PUT', `${secrets}/s`, written), written, 'a second no-op update writes nothing')
+  harness.stop()
 })

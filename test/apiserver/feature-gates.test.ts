@@ -5,15 +5,15 @@ import { isGateOn } from '../../src/api/gates/history.js'
 import { builtinRegistry } from '../../src/api/registry.js'
 import { changeable, gateCases, runCase } from '../support/gate-cases.js'
 import { deployment, podSpec } from '../support/manifests.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 const pods = '/api/v1/namespaces/default/pods'
 const pod = (name: string, spec = {}) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: podSpec(spec) })
 
 async function start(t, gates, more = {}) {
-  const world = await createResourceWorld({ gates, settings: { admissionPluginsOff: ['ServiceAccount'] }, ...more })
-  t.teardown(() => world.stop())
-  return world
+  const harness = await createResourceHarness({ gates, settings: { admissionPluginsOff: ['ServiceAccount'] }, ...more })
+  t.teardown(() => harness.stop())
+  return harness
 }
 
 const [even, odd] = [0, 1].map((parity) => [...new Set(gateCases.map(({ gate }) => gate))].filter((_, i) => i % 2 === parity))
@@ -35,24 +35,24 @@ for (const [title, gates] of Object.entries({
   'only the features that build on another off': { gatesOff: Object.keys(bases) },
 }))
   t.test(`each response shows the state of its gate, with ${title}`, async (t) => {
-    const world = await start(t, gates)
-    const send = (method, path, body, headers) => world.ask(method, path, body, { headers })
+    const harness = await start(t, gates)
+    const send = (method, path, body, headers) => harness.ask(method, path, body, { headers })
     for (const [i, one] of gateCases.entries()) {
       if (bases[one.gate]?.some((base) => !isGateOn(base, gates))) continue
       const text = JSON.stringify(await runCase(send, one, i))
-      const isOn = isGateOn(one.gate, gates) || one.ignoredIn === world.registry.kubernetesVersion
+      const isOn = isGateOn(one.gate, gates) || one.ignoredIn === harness.registry.kubernetesVersion
       t.equal(one.on ? one.on.test(text) : !one.off.test(text), isOn, `${one.gate} is ${isOn ? 'on' : 'off'} in case ${i}`, { text })
     }
   })
 
 t.test('an object keeps a feature that it used before the gate was turned off, and no other', async (t) => {
   const path = '/apis/apps/v1/namespaces/default/deployments'
-  const before = await createResourceWorld()
+  const before = await createResourceHarness()
   await before.must(201, 'POST', path, deployment('web', 1, podSpec({ hostnameOverride: 'a' })))
   before.stop()
-  const world = await start(t, { gatesOff: ['HostnameOverride', 'UserNamespacesSupport'] }, { memory: before.store })
+  const harness = await start(t, { gatesOff: ['HostnameOverride', 'UserNamespacesSupport'] }, { memory: before.store })
   const patched = async (spec) =>
-    (await world.must(200, 'PATCH', `${path}/web`, { spec: { template: { spec } } }, patchHeaders('merge'))).spec.template.spec
+    (await harness.must(200, 'PATCH', `${path}/web`, { spec: { template: { spec } } }, patchHeaders('merge'))).spec.template.spec
   const { hostnameOverride, hostUsers } = await patched({ hostnameOverride: 'b', hostUsers: false })
   t.strictSame([hostnameOverride, hostUsers], ['b', undefined])
   await patched({ hostnameOverride: null })
@@ -61,26 +61,26 @@ t.test('an object keeps a feature that it used before the gate was turned off, a
 
 t.test('PodTopologyLabelsAdmission and ClearingNominatedNodeNameAfterBinding decide what a binding does', async (t) => {
   for (const gatesOff of [[], ['PodTopologyLabelsAdmission', 'ClearingNominatedNodeNameAfterBinding']]) {
-    const world = await start(t, { gatesOff })
+    const harness = await start(t, { gatesOff })
     const labels = { 'topology.kubernetes.io/zone': 'a' }
-    await world.must(201, 'POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', labels } })
-    await world.must(201, 'POST', pods, pod('p'))
-    await world.must(200, 'PATCH', `${pods}/p/status`, { status: { nominatedNodeName: 'n' } }, patchHeaders('merge'))
+    await harness.must(201, 'POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', labels } })
+    await harness.must(201, 'POST', pods, pod('p'))
+    await harness.must(200, 'PATCH', `${pods}/p/status`, { status: { nominatedNodeName: 'n' } }, patchHeaders('merge'))
     const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name: 'p', labels: { b: 'c' } }, target: { kind: 'Node', name: 'n' } }
-    await world.must(201, 'POST', `${pods}/p/binding`, binding)
-    const { metadata, status } = await world.must(200, 'GET', `${pods}/p`)
+    await harness.must(201, 'POST', `${pods}/p/binding`, binding)
+    const { metadata, status } = await harness.must(200, 'GET', `${pods}/p`)
     t.strictSame([metadata.labels, status.nominatedNodeName], gatesOff.length > 0 ? [undefined, 'n'] : [{ b: 'c', ...labels }, undefined])
   }
 })
 
 t.test('without WatchList, a watch still begins with the existing objects', async (t) => {
-  const world = await start(t, { gatesOff: ['WatchList'] })
-  const { body } = await world.ask('GET', `${pods}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
+  const harness = await start(t, { gatesOff: ['WatchList'] })
+  const { body } = await harness.ask('GET', `${pods}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
   t.match(body.message, /sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled/)
-  await world.must(201, 'POST', pods, pod('old'))
-  const watch = await world.watch(`${pods}?watch=1&allowWatchBookmarks=true`)
+  await harness.must(201, 'POST', pods, pod('old'))
+  const watch = await harness.watch(`${pods}?watch=1&allowWatchBookmarks=true`)
   const first = await watch.next()
-  await world.must(201, 'POST', pods, pod('new'))
+  await harness.must(201, 'POST', pods, pod('new'))
   const events = [...first, ...(await watch.next())].map(({ type, object }) => `${type} ${object.metadata.name}`)
   t.strictSame(events, ['ADDED old', 'ADDED new'], 'and no bookmark comes between')
   watch.close()
@@ -94,11 +94,11 @@ t.test('APIServerIdentity decides whether a server has an identity Lease, from i
 
 t.test('the fields of v1beta1 devices are dropped too', async (t) => {
   const registry = builtinRegistry({ apisOn: ['resource.k8s.io/v1beta1'], gatesOff: ['DRADeviceTaints'] })
-  const world = await start(t, {}, { registry })
+  const harness = await start(t, {}, { registry })
   const devices = [{ name: 'd', basic: { bindsToNode: true, taints: [{ key: 'a', effect: 'NoSchedule' }] } }]
   const spec = { driver: 'a.com', nodeName: 'n', pool: { name: 'p', resourceSliceCount: 1 }, devices }
   const slice = { apiVersion: 'resource.k8s.io/v1beta1', kind: 'ResourceSlice', metadata: { name: 's' }, spec }
-  const created = await world.must(201, 'POST', '/apis/resource.k8s.io/v1beta1/resourceslices', slice)
+  const created = await harness.must(201, 'POST', '/apis/resource.k8s.io/v1beta1/resourceslices', slice)
   t.strictSame(created.spec.devices, [{ name: 'd', basic: { bindsToNode: true } }])
 })
 

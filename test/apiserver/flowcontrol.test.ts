@@ -14,7 +14,7 @@ import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom } from '../../src/base/random.js'
 import type { HttpResponse } from '../../src/http/listener.js'
 import { until } from '../support/cluster.js'
-import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
+import { createServerHarness, type ServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(60_000)
 
@@ -216,7 +216,7 @@ t.test('max-in-flight limits reads and writes separately', async (t) => {
 })
 
 /** Starts a POST whose body is sent only by end(). */
-function slowRequest({ port, pki }: FrontWorld, token: string): { end(): void; readonly status: Promise<number> } {
+function slowRequest({ port, pki }: ServerHarness, token: string): { end(): void; readonly status: Promise<number> } {
   const body = '{"metadata":{"name":"slow"}}'
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', 'content-length': body.length }
   const path = '/api/v1/namespaces/default/configmaps'
@@ -233,14 +233,14 @@ function slowRequest({ port, pki }: FrontWorld, token: string): { end(): void; r
 }
 
 t.test('the server applies priority and fairness and reports it', async (t) => {
-  const world = await createFrontWorld({
+  const harness = await createServerHarness({
     api: { flowControl: { fairness: true, readsMax: 400, writesMax: 200 } },
     staticTokens: [{ token: 'jane', user: { name: 'jane', groups: [] } }],
   })
-  t.teardown(() => world.close())
+  t.teardown(() => harness.close())
   const path = '/apis/flowcontrol.apiserver.k8s.io/v1'
   const list = async (resource: string) =>
-    (await world.request('GET', `${path}/${resource}`)).json.items as { metadata: { name: string; uid: string } }[]
+    (await harness.request('GET', `${path}/${resource}`)).json.items as { metadata: { name: string; uid: string } }[]
   const levels = await list('prioritylevelconfigurations')
   t.same(
     levels.map(({ metadata }) => metadata.name),
@@ -249,15 +249,15 @@ t.test('the server applies priority and fairness and reports it', async (t) => {
   const schemas = await list('flowschemas')
   const uid = (items: typeof levels, name: string) => items.find(({ metadata }) => metadata.name === name)?.metadata.uid
   const jane = { as: 'nobody' as const, headers: { authorization: 'Bearer jane' } }
-  const version = await world.request('GET', '/version', jane)
+  const version = await harness.request('GET', '/version', jane)
   t.equal(version.headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'global-default'))
   t.equal(version.headers['x-kubernetes-pf-prioritylevel-uid'], uid(levels, 'global-default'))
-  t.equal((await world.request('GET', '/api/v1/nodes')).headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'exempt'))
+  t.equal((await harness.request('GET', '/api/v1/nodes')).headers['x-kubernetes-pf-flowschema-uid'], uid(schemas, 'exempt'))
 
   // Give jane her own level with a single seat. While it is taken, other users are unaffected.
   const json = { 'content-type': 'application/json' }
   const post = (resource: string, body: object) =>
-    world.request('POST', `${path}/${resource}`, { headers: json, body: JSON.stringify(body) })
+    harness.request('POST', `${path}/${resource}`, { headers: json, body: JSON.stringify(body) })
   const limited = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } }
   t.equal((await post('prioritylevelconfigurations', { metadata: { name: 'one' }, spec: { type: 'Limited', limited } })).status, 201)
   const rules = [
@@ -274,53 +274,53 @@ t.test('the server applies priority and fairness and reports it', async (t) => {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
     subjects: [{ kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'jane' }],
   }
-  await world.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', { headers: json, body: JSON.stringify(binding) })
+  await harness.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', { headers: json, body: JSON.stringify(binding) })
   // A request that is waiting for its body holds the seat.
-  const slow = slowRequest(world, 'jane')
+  const slow = slowRequest(harness, 'jane')
   const refused = await until('she is refused', async () => {
-    const answer = await world.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)
+    const answer = await harness.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)
     return answer.status === 429 && answer
   })
   t.match(refused, { headers: { 'retry-after': '1', 'x-kubernetes-pf-flowschema-uid': String }, text: /^Too many requests/ })
-  t.equal((await world.request('GET', '/api/v1/nodes')).status, 200, 'other users are not rejected')
+  t.equal((await harness.request('GET', '/api/v1/nodes')).status, 200, 'other users are not rejected')
   slow.end()
   await until(
     'her seat is free again',
-    async () => (await world.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)).status === 404,
+    async () => (await harness.request('GET', '/api/v1/namespaces/default/configmaps/none', jane)).status === 404,
   )
-  const { text } = await world.request('GET', '/metrics')
+  const { text } = await harness.request('GET', '/metrics')
   t.match(text, /apiserver_flowcontrol_rejected_requests_total\{flow_schema="hers",priority_level="one",reason="concurrency-limit"\} \d+/)
   t.match(text, /^apiserver_current_inflight_requests\{request_kind="readOnly"\} [1-9]/m)
   t.match(text, /apiserver_flowcontrol_nominal_limit_seats\{priority_level="workload-low"\} 2\d\d/)
-  const dump = async (name: string) => (await world.request('GET', `/debug/api_priority_and_fairness/${name}`)).text
+  const dump = async (name: string) => (await harness.request('GET', `/debug/api_priority_and_fairness/${name}`)).text
   t.match(
     await dump('dump_priority_levels'),
     /^PriorityLevelName, +ActiveQueues, .*\n(.*\n)*one, +0, +true, +false, +0, +0, +\d+, +\d+, +0, +0$/m,
   )
   t.match(await dump('dump_queues'), /^workload-low, +127, /m)
   t.match(await dump('dump_requests'), /^PriorityLevelName, /)
-  t.equal((await world.request('GET', '/debug/api_priority_and_fairness/nonsense')).status, 404)
-  t.equal((await world.request('GET', '/configz')).status, 200)
-  const watch = await world.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1', jane)
+  t.equal((await harness.request('GET', '/debug/api_priority_and_fairness/nonsense')).status, 404)
+  t.equal((await harness.request('GET', '/configz')).status, 200)
+  const watch = await harness.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1', jane)
   t.equal(watch.status, 200, 'a watch succeeds with a single seat')
 })
 
 t.test('with priority and fairness off, there are no APF headers or dumps', async (t) => {
-  const world = await createFrontWorld({ api: { flowControl: { fairness: false, readsMax: 400, writesMax: 200 } } })
-  t.teardown(() => world.close())
-  const { headers } = await world.request('GET', '/api/v1/nodes')
+  const harness = await createServerHarness({ api: { flowControl: { fairness: false, readsMax: 400, writesMax: 200 } } })
+  t.teardown(() => harness.close())
+  const { headers } = await harness.request('GET', '/api/v1/nodes')
   t.notOk(headers['x-kubernetes-pf-flowschema-uid'])
-  t.equal((await world.request('GET', '/debug/api_priority_and_fairness/dump_queues')).status, 404)
+  t.equal((await harness.request('GET', '/debug/api_priority_and_fairness/dump_queues')).status, 404)
 })
 
 t.test("a FlowSchema's Dangling condition follows its priority level", async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const path = '/apis/flowcontrol.apiserver.k8s.io/v1'
   const post = (resource: string, body: object) =>
-    world.request('POST', `${path}/${resource}`, { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
+    harness.request('POST', `${path}/${resource}`, { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
   const missing = async () => {
-    const { json } = await world.request('GET', `${path}/flowschemas`, {
+    const { json } = await harness.request('GET', `${path}/flowschemas`, {
       headers: { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1' },
     })
     return Object.fromEntries(json.rows.map(({ cells }: { cells: string[] }) => [cells[0], cells.at(-1)]))
@@ -331,19 +331,19 @@ t.test("a FlowSchema's Dangling condition follows its priority level", async (t)
   const limited = { limitResponse: { type: 'Reject' } }
   await post('prioritylevelconfigurations', { metadata: { name: 'later' }, spec: { type: 'Limited', limited } })
   await until('it is there', async () => (await missing())['own'] === 'False')
-  await world.request('DELETE', `${path}/prioritylevelconfigurations/later`)
+  await harness.request('DELETE', `${path}/prioritylevelconfigurations/later`)
   await until('it is gone', async () => (await missing())['own'] === 'True')
 })
 
 t.test('at shutdown, watches end and requests in flight complete', async (t) => {
-  const world = await createFrontWorld({ staticTokens: [{ token: 'jane', user: { name: 'jane', groups: ['system:masters'] } }] })
-  const watch = world.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=60')
-  const slow = slowRequest(world, 'jane')
+  const harness = await createServerHarness({ staticTokens: [{ token: 'jane', user: { name: 'jane', groups: ['system:masters'] } }] })
+  const watch = harness.request('GET', '/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=60')
+  const slow = slowRequest(harness, 'jane')
   await until('both are under way', async () => {
-    const { text } = await world.request('GET', '/metrics')
+    const { text } = await harness.request('GET', '/metrics')
     return /verb="WATCH"/.test(text)
   })
-  const closed = world.close(5_000)
+  const closed = harness.close(5_000)
   t.equal((await watch).status, 200, 'the watch ends normally')
   slow.end()
   await closed

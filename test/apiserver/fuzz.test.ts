@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { HttpRequest, HttpResponse } from '../../src/http/listener.js'
 import { definitionOf, definitionsPath } from '../support/definitions.js'
-import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
+import { createServerHarness, type ServerHarness } from '../support/server-harness.js'
 import { type FuzzRequest, fuzzRequests, widgetDefinition } from './fuzz/requests.js'
 
 t.setTimeout(600_000)
@@ -36,14 +36,14 @@ function toHttpRequest({ method, url, headers, body }: FuzzRequest): HttpRequest
   }
 }
 
-async function send(world: FrontWorld, request: FuzzRequest): Promise<HttpResponse> {
+async function send(harness: ServerHarness, request: FuzzRequest): Promise<HttpResponse> {
   const incoming = toHttpRequest(request)
   let timer: ReturnType<typeof setTimeout> | undefined
   const late = new Promise<never>((_resolve, reject) => {
     timer = setTimeout(() => reject(new Error('no answer')), hangsMs)
   })
   try {
-    return await Promise.race([world.pipeline.serveAs(admin, incoming), late])
+    return await Promise.race([harness.pipeline.serveAs(admin, incoming), late])
   } finally {
     clearTimeout(timer)
     // A streamed body is not read. It is enough that the response started.
@@ -52,22 +52,22 @@ async function send(world: FrontWorld, request: FuzzRequest): Promise<HttpRespon
 }
 
 t.test('every request gets a response, and none causes an unexpected error', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   t.comment(`TROUPE_SEED=${seed} TROUPE_FUZZ_RUNS=${runs}`)
-  const { status } = await world.request('POST', definitionsPath, {
+  const { status } = await harness.request('POST', definitionsPath, {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(definitionOf(widgetDefinition)),
   })
   t.equal(status, 201)
   await fc.assert(
     fc.asyncProperty(fuzzRequests, async (request) => {
-      const response = await send(world, request)
-      const logged = world.logs.splice(0).find(({ level }) => level === 'error')
+      const response = await send(harness, request)
+      const logged = harness.logs.splice(0).find(({ level }) => level === 'error')
       if (logged) throw new Error(`${logged.message}: ${JSON.stringify(logged)}`)
       if (response.type === 'cut') throw new Error('cut off')
     }),
     { seed, numRuns: runs },
   )
-  t.equal((await world.request('GET', '/readyz')).text, 'ok')
+  t.equal((await harness.request('GET', '/readyz')).text, 'ok')
 })

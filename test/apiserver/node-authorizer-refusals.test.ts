@@ -16,7 +16,7 @@ const nodeRules = ['services', 'endpoints'].map((resource) => ({ verbs: ['get'],
 const unrelated = "no relationship found between node 'n1' and this object"
 
 /** A path is `resource/namespace/name/subresource`. Node n1 makes every request. */
-function world() {
+function harness() {
   const objects = new Map<string, KubeObject>()
   const listeners = new Map<string, (change: Change) => void>()
   const authorize = createNodeAuthorizer({
@@ -45,7 +45,7 @@ function world() {
 const podWithClaim = (nodeName: string, claimName: string) => ({ nodeName, volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] })
 
 t.test('a node has only the verbs that a kubelet needs on each resource and subresource', async (t) => {
-  const { change, allowedVerbs } = world()
+  const { change, allowedVerbs } = harness()
   change('ADDED', 'pods/ns/p', { ...podWithClaim('n1', 'c'), serviceAccountName: 'sa', imagePullSecrets: [{ name: 's' }] })
   for (const path of ['volumeattachments//a', 'resourceslices//s']) change('ADDED', path, { nodeName: 'n1' })
   const expected = {
@@ -75,7 +75,7 @@ t.test('a node has only the verbs that a kubelet needs on each resource and subr
 })
 
 t.test("a node can create tokens only for its Pods' ServiceAccounts", async (t) => {
-  const { change, check } = world()
+  const { change, check } = harness()
   change('ADDED', 'pods/ns/mine', { nodeName: 'n1', serviceAccountName: 'mine' })
   change('ADDED', 'pods/ns/theirs', { nodeName: 'n2', serviceAccountName: 'theirs' })
   t.equal(check('create', 'serviceaccounts/ns/mine/token'), true)
@@ -87,7 +87,7 @@ t.test("a node can create tokens only for its Pods' ServiceAccounts", async (t) 
 })
 
 t.test('a node can create PodCertificateRequests and read its own, but cannot issue them', async (t) => {
-  const { change, check, allowedVerbs } = world()
+  const { change, check, allowedVerbs } = harness()
   const requests = 'podcertificaterequests/ns'
   change('ADDED', `${requests}/mine`, { nodeName: 'n1' })
   change('ADDED', `${requests}/theirs`, { nodeName: 'n2' })
@@ -100,7 +100,7 @@ t.test('a node can create PodCertificateRequests and read its own, but cannot is
 })
 
 t.test("a node can read a volume's Secret only while the volume is bound to a claim of one of its Pods", async (t) => {
-  const { change, check } = world()
+  const { change, check } = harness()
   const volume = (claim: string, secret: string) => ({
     claimRef: { namespace: 'ns', name: claim },
     csi: { nodeStageSecretRef: { namespace: 'storage', name: secret } },
@@ -120,7 +120,7 @@ t.test("a node can read a volume's Secret only while the volume is bound to a cl
 })
 
 t.test('a node can read only the generated ResourceClaims that its Pod names', async (t) => {
-  const { change, check } = world()
+  const { change, check } = harness()
   const resourceClaimStatuses = ['unused', 'used'].map((name) => ({ name, resourceClaimName: name }))
   change(
     'ADDED',

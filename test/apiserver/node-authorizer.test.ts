@@ -5,12 +5,12 @@ import type { GroupResource } from '../../src/api/meta/status.js'
 import type { PolicyRule } from '../../src/apiserver/authz/authorizer.js'
 import { createNodeAuthorizer } from '../../src/apiserver/authz/node-authorizer.js'
 import type { Change, Lookup } from '../../src/apiserver/watch-cache/lookup.js'
-import { adminToken, createFrontWorld } from '../support/front-world.js'
+import { adminToken, createServerHarness } from '../support/server-harness.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: objects are put together field by field
 type Loose = any
 
-function world() {
+function harness() {
   const objects = new Map<string, KubeObject>()
   const listeners = new Map<string, (change: Change) => void>()
   const keyOf = ({ group, resource }: GroupResource, namespace: string, name: string) => `${group}/${resource}/${namespace}/${name}`
@@ -42,7 +42,7 @@ function world() {
 const unrelated = "no relationship found between node 'n1' and this object"
 
 t.test('a node can read the objects that its Pod references, while the Pod exists', async (t) => {
-  const { change, ask: check } = world()
+  const { change, ask: check } = harness()
   const spec = {
     nodeName: 'n1',
     serviceAccountName: 'sa',
@@ -89,7 +89,7 @@ t.test('a node can read the objects that its Pod references, while the Pod exist
 })
 
 t.test("access follows the references of all the node's Pods as they change", async (t) => {
-  const { change, ask: check } = world()
+  const { change, ask: check } = harness()
   const spec = { nodeName: 'n1', containers: [], imagePullSecrets: [{ name: 's' }] }
   change('ADDED', 'pods', 'ns', 'a', { spec })
   change('ADDED', 'pods', 'ns', 'b', { spec })
@@ -114,7 +114,7 @@ t.test("access follows the references of all the node's Pods as they change", as
 })
 
 t.test("a claim gives access to its volume and the volume's node Secrets", async (t) => {
-  const { change, ask: check } = world()
+  const { change, ask: check } = harness()
   const csi = {
     nodeStageSecretRef: { name: 'stage', namespace: 'storage' },
     controllerPublishSecretRef: { name: 'controller', namespace: 'storage' },
@@ -135,7 +135,7 @@ t.test("a claim gives access to its volume and the volume's node Secrets", async
 })
 
 t.test('a node can access only its own Node, Pods, Lease, CSINode and ResourceSlices', async (t) => {
-  const { change, ask: check } = world()
+  const { change, ask: check } = harness()
   t.equal(check('get', 'nodes//n1'), 'yes')
   t.equal(check('watch', 'nodes//n1'), 'yes')
   t.equal(check('list', 'nodes'), "node 'n1' cannot read all nodes, only its own Node object")
@@ -170,12 +170,12 @@ t.test('a node can access only its own Node, Pods, Lease, CSINode and ResourceSl
 })
 
 t.test('the Node authorizer applies to HTTPS requests and access reviews', async (t) => {
-  const world = await createFrontWorld({
+  const harness = await createServerHarness({
     staticTokens: [{ token: 'kubelet', user: { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] } }],
   })
-  t.teardown(() => world.close())
+  t.teardown(() => harness.close())
   const check = (method: string, path: string, token: string, body?: object) =>
-    world.request(method, path, {
+    harness.request(method, path, {
       as: 'nobody',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       ...(body ? { body: JSON.stringify(body) } : {}),

@@ -3,28 +3,28 @@ import t from 'tap'
 import { CertificateRequestError, certificateSubjectOf } from '../../src/api/meta/certificate-request.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
 import { createRequest } from '../support/certificate-request.js'
-import { createResourceWorld, type Loose, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, type ResourceHarness } from '../support/resource-harness.js'
 
 const pods = '/api/v1/namespaces/default/pods'
 const csrs = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
 const kubelet: User = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] }
 const mirror = { annotations: { 'kubernetes.io/config.mirror': 'x' } }
 
-interface Kubelet extends ResourceWorld {
+interface Kubelet extends ResourceHarness {
   /** Sends a request as n1's kubelet. Returns the error message, or '' if it is admitted. */
   refused(method: string, path: string, body?: unknown): Promise<string>
   readonly nodeUid: string
 }
 
-async function worldOfKubelet(): Promise<Kubelet> {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
-  const { body } = await world.ask('POST', '/api/v1/nodes', { metadata: { name: 'n1' } }, { user: kubelet })
+async function harnessOfKubelet(): Promise<Kubelet> {
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  const { body } = await harness.ask('POST', '/api/v1/nodes', { metadata: { name: 'n1' } }, { user: kubelet })
   return {
-    ...world,
+    ...harness,
     nodeUid: body.metadata.uid,
     async refused(method, path, sent) {
-      const response = await world.ask(method, path, sent, { user: kubelet })
+      const response = await harness.ask(method, path, sent, { user: kubelet })
       return response.code < 300 ? '' : response.body.message
     },
   }
@@ -36,12 +36,12 @@ const podOf = (name: string, spec: object = {}, metadata: object = {}) => ({
 })
 
 t.test('a kubelet can create only mirror Pods that reference no API objects', async (t) => {
-  const world = await worldOfKubelet()
-  const owner = { apiVersion: 'v1', kind: 'Node', name: 'n1', uid: world.nodeUid, controller: true }
+  const harness = await harnessOfKubelet()
+  const owner = { apiVersion: 'v1', kind: 'Node', name: 'n1', uid: harness.nodeUid, controller: true }
   const create = (spec: object, owners: readonly object[] = [owner]): Promise<string> =>
-    world.refused('POST', pods, podOf('p', spec, { ...mirror, ownerReferences: owners }))
+    harness.refused('POST', pods, podOf('p', spec, { ...mirror, ownerReferences: owners }))
   t.match(
-    await world.refused('POST', pods, podOf('p')),
+    await harness.refused('POST', pods, podOf('p')),
     /pod does not have "kubernetes\.io\/config\.mirror" annotation, node "n1" can only create mirror pods$/,
   )
   t.match(await create({ nodeName: 'n2' }), /node "n1" can only create pods with spec\.nodeName set to itself$/)
@@ -68,11 +68,11 @@ t.test('a kubelet can create only mirror Pods that reference no API objects', as
 })
 
 t.test('a kubelet can make only limited changes to its own Pods and Node', async (t) => {
-  const world = await worldOfKubelet()
-  for (const nodeName of ['n1', 'n2']) await world.must(201, 'POST', pods, podOf(`on-${nodeName}`, { nodeName }))
-  const { refused } = world
+  const harness = await harnessOfKubelet()
+  for (const nodeName of ['n1', 'n2']) await harness.must(201, 'POST', pods, podOf(`on-${nodeName}`, { nodeName }))
+  const { refused } = harness
   const status = async (name: string, change: (pod: Loose) => void): Promise<string> => {
-    const pod = structuredClone(await world.must(200, 'GET', `${pods}/${name}`))
+    const pod = structuredClone(await harness.must(200, 'GET', `${pods}/${name}`))
     change(pod)
     return refused('PUT', `${pods}/${name}/status`, pod)
   }
@@ -103,7 +103,7 @@ t.test('a kubelet can make only limited changes to its own Pods and Node', async
     /node n1 can only evict pods with spec\.nodeName set to itself$/,
   )
   const node = async (change: (node: Loose) => void): Promise<string> => {
-    const object = structuredClone(await world.must(200, 'GET', '/api/v1/nodes/n1'))
+    const object = structuredClone(await harness.must(200, 'GET', '/api/v1/nodes/n1'))
     change(object)
     return refused('PUT', '/api/v1/nodes/n1', object)
   }
@@ -128,13 +128,13 @@ t.test('a kubelet can make only limited changes to its own Pods and Node', async
 })
 
 t.test('a kubelet can request tokens only for its Pods and their audiences', async (t) => {
-  const world = await createResourceWorld({ signToken: async () => ({ token: 'x', expirationMs: 0 }), authorize: () => false })
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  const harness = await createResourceHarness({ signToken: async () => ({ token: 'x', expirationMs: 0 }), authorize: () => false })
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const projected = { sources: [{ serviceAccountToken: { path: 't', audience: 'vault' } }] }
-  const pod = await world.must(201, 'POST', pods, podOf('p', { volumes: [{ name: 'v', projected }] }))
+  const pod = await harness.must(201, 'POST', pods, podOf('p', { volumes: [{ name: 'v', projected }] }))
   const requestToken = async (spec: Loose): Promise<string> => {
     const path = '/api/v1/namespaces/default/serviceaccounts/default/token'
-    const { code, body } = await world.ask('POST', path, { spec: { audiences: [], ...spec } }, { user: kubelet })
+    const { code, body } = await harness.ask('POST', path, { spec: { audiences: [], ...spec } }, { user: kubelet })
     return code === 201 ? '' : body.message
   }
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: pod.metadata.uid }
@@ -157,7 +157,7 @@ t.test('a kubelet can request tokens only for its Pods and their audiences', asy
 const requestFor = async (name: string): Promise<string> => (await createRequest(name)).request
 
 t.test('CSR subjects are restricted', async (t) => {
-  const world = await worldOfKubelet()
+  const harness = await harnessOfKubelet()
   const spec = (request: string, signerName: string) => ({
     metadata: { name: 'c' },
     spec: { request, signerName, usages: ['client auth'] },
@@ -165,19 +165,19 @@ t.test('CSR subjects are restricted', async (t) => {
   const client = 'kubernetes.io/kube-apiserver-client'
   const masters = await requestFor('CN=me, O=system:masters')
   t.equal(
-    (await world.must(403, 'POST', csrs, spec(masters, client))).message,
+    (await harness.must(403, 'POST', csrs, spec(masters, client))).message,
     `certificatesigningrequests.certificates.k8s.io "c" is forbidden: use of ${client} signer with system:masters group is not allowed`,
   )
-  await world.must(201, 'POST', `${csrs}?dryRun=All`, spec(masters, 'example.com/signer'))
-  await world.must(201, 'POST', `${csrs}?dryRun=All`, spec(await requestFor('CN=me, O=friends'), client))
+  await harness.must(201, 'POST', `${csrs}?dryRun=All`, spec(masters, 'example.com/signer'))
+  await harness.must(201, 'POST', `${csrs}?dryRun=All`, spec(await requestFor('CN=me, O=friends'), client))
   const own = 'kubernetes.io/kube-apiserver-client-kubelet'
   t.match(
-    await world.refused('POST', csrs, spec(await requestFor('CN=system:node:n2, O=system:nodes'), own)),
+    await harness.refused('POST', csrs, spec(await requestFor('CN=system:node:n2, O=system:nodes'), own)),
     /can only create a node CSR with CN=system:node:n1$/,
   )
-  t.equal(await world.refused('POST', csrs, spec(await requestFor('CN=system:node:n1, O=system:nodes'), own)), '')
+  t.equal(await harness.refused('POST', csrs, spec(await requestFor('CN=system:node:n1, O=system:nodes'), own)), '')
   t.match(
-    await world.refused('POST', csrs, spec(btoa('nonsense'), own)),
+    await harness.refused('POST', csrs, spec(btoa('nonsense'), own)),
     /unable to parse csr: PEM block type must be CERTIFICATE REQUEST$/,
   )
 })
@@ -194,13 +194,13 @@ t.test('the subject of a certificate request is parsed', async (t) => {
 })
 
 t.test("a bound Pod gets its node's zone and region labels", async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const labels = { 'topology.kubernetes.io/zone': 'z', 'topology.kubernetes.io/region': 'r', other: 'o' }
-  await world.must(201, 'POST', '/api/v1/nodes', { metadata: { name: 'n1', labels } })
-  await world.must(201, 'POST', pods, podOf('p', { nodeName: undefined }, { labels: { 'topology.kubernetes.io/zone': 'mine' } }))
-  await world.must(201, 'POST', `${pods}/p/binding`, { metadata: { name: 'p' }, target: { kind: 'Node', name: 'n1' } })
+  await harness.must(201, 'POST', '/api/v1/nodes', { metadata: { name: 'n1', labels } })
+  await harness.must(201, 'POST', pods, podOf('p', { nodeName: undefined }, { labels: { 'topology.kubernetes.io/zone': 'mine' } }))
+  await harness.must(201, 'POST', `${pods}/p/binding`, { metadata: { name: 'p' }, target: { kind: 'Node', name: 'n1' } })
   const { other: _other, ...wanted } = labels
-  t.strictSame((await world.must(200, 'GET', `${pods}/p`)).metadata.labels, wanted)
-  t.strictSame((await world.must(201, 'POST', pods, podOf('q'))).metadata.labels, wanted)
+  t.strictSame((await harness.must(200, 'GET', `${pods}/p`)).metadata.labels, wanted)
+  t.strictSame((await harness.must(201, 'POST', pods, podOf('q'))).metadata.labels, wanted)
 })

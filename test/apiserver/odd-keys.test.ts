@@ -3,20 +3,20 @@ import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
 import { define, objectOf, widget } from '../support/definitions.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 t.setTimeout(120_000)
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const oddKeys = ['constructor', 'toString', 'valueOf', 'hasOwnProperty', 'toJSON', '__proto__']
-const world = await createResourceWorld()
-t.teardown(world.stop)
+const harness = await createResourceHarness()
+t.teardown(harness.stop)
 const text = { type: 'string' }
 const spec = objectOf({
   map: { type: 'object', additionalProperties: text },
   any: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
   fixed: objectOf(Object.fromEntries(oddKeys.flatMap((key) => [key, `${key}QQ`]).map((key) => [key, text]))),
 })
-const { spec: defined } = await define(world, { schema: objectOf({ spec }) })
+const { spec: defined } = await define(harness, { schema: objectOf({ spec }) })
 
 const kinds = {
   ConfigMap: { path: '/api/v1/namespaces/default/configmaps', at: '/data', of: (data) => ({ apiVersion: 'v1', kind: 'ConfigMap', data }) },
@@ -40,7 +40,7 @@ let runs = 0
 async function run({ path, at, of }, steps, suffix: string) {
   const name = `run-${runs++}`
   const seen: unknown[] = []
-  let last = await world.must(201, 'POST', path, { ...of({ plain: 'x' }), metadata: { name } })
+  let last = await harness.must(201, 'POST', path, { ...of({ plain: 'x' }), metadata: { name } })
   for (const { type, manager, force, entries } of steps) {
     const given = entries.filter(([, value]) => value || (type !== 'apply' && type !== 'put')).map(([key, value]) => [key + suffix, value])
     const labels = Object.fromEntries(given.filter(([key]) => !key.startsWith('_')))
@@ -48,9 +48,9 @@ async function run({ path, at, of }, steps, suffix: string) {
     const object = { ...of(Object.fromEntries(given)), metadata: { name, resourceVersion, labels, annotations: labels } }
     const body = type === 'json' ? given.map(([key, value]) => ({ op: value ? 'add' : 'remove', path: `${at}/${key}`, value })) : object
     const url = `${path}/${name}?fieldManager=${manager}${suffix}${type === 'apply' ? `&force=${force}` : ''}`
-    const { code } = await (type === 'put' ? world.ask('PUT', url, body) : world.ask('PATCH', url, body, patchHeaders(type)))
-    last = await world.must(200, 'GET', `${path}/${name}`)
-    const selected = await world.must(200, 'GET', `${path}?fieldSelector=metadata.name=${name}&labelSelector=toString${suffix}`)
+    const { code } = await (type === 'put' ? harness.ask('PUT', url, body) : harness.ask('PATCH', url, body, patchHeaders(type)))
+    last = await harness.must(200, 'GET', `${path}/${name}`)
+    const selected = await harness.must(200, 'GET', `${path}?fieldSelector=metadata.name=${name}&labelSelector=toString${suffix}`)
     seen.push(code, selected.items.length, { ...last, metadata: { ...last.metadata, name: '', uid: '', resourceVersion: '' } })
   }
   return JSON.parse(JSON.stringify(seen).replaceAll('QQ', ''))

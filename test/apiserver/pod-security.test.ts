@@ -4,16 +4,16 @@ import { privilegedPolicy } from '../../src/api/pod-security/policy.js'
 import type { Attributes } from '../../src/apiserver/admission/attributes.js'
 import type { AdmissionContext } from '../../src/apiserver/admission/plugin.js'
 import { createPodSecurity } from '../../src/apiserver/admission/pod-security.js'
-import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const label = (name: string): string => `pod-security.kubernetes.io/${name}`
 const labels = (given: Record<string, string>) => Object.fromEntries(Object.entries(given).map(([name, value]) => [label(name), value]))
 
-async function worldWith(given: Record<string, string>): Promise<ResourceWorld> {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n', labels: labels(given) } })
-  await world.must(201, 'POST', '/api/v1/namespaces/n/serviceaccounts', { metadata: { name: 'default' } })
-  return world
+async function harnessWith(given: Record<string, string>): Promise<ResourceHarness> {
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n', labels: labels(given) } })
+  await harness.must(201, 'POST', '/api/v1/namespaces/n/serviceaccounts', { metadata: { name: 'default' } })
+  return harness
 }
 
 const pods = '/api/v1/namespaces/n/pods'
@@ -23,47 +23,47 @@ const pod = (name: string, spec: object = {}, container: object = {}) => ({
 })
 
 t.test('the enforce level rejects a Pod, and the warn level only warns', async (t) => {
-  const world = await worldWith({ enforce: 'baseline', 'enforce-version': 'v1.30', warn: 'restricted' })
-  const refused = await world.must(403, 'POST', pods, pod('p', { hostPID: true }))
+  const harness = await harnessWith({ enforce: 'baseline', 'enforce-version': 'v1.30', warn: 'restricted' })
+  const refused = await harness.must(403, 'POST', pods, pod('p', { hostPID: true }))
   t.equal(refused.message, 'pods "p" is forbidden: violates PodSecurity "baseline:v1.30": host namespaces (hostPID=true)')
   t.match(refused, { reason: 'Forbidden', details: { name: 'p', kind: 'pods' } })
-  const { code, warnings } = await world.ask('POST', pods, pod('p'))
+  const { code, warnings } = await harness.ask('POST', pods, pod('p'))
   t.equal(code, 201)
   t.strictSame(warnings, [
     'would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false (container "c" must set securityContext.allowPrivilegeEscalation=false), unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"]), runAsNonRoot != true (pod or container "c" must set securityContext.runAsNonRoot=true), seccompProfile (pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost")',
   ])
   t.strictSame(
-    (await world.ask('PATCH', `${pods}/p`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))).warnings,
+    (await harness.ask('PATCH', `${pods}/p`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))).warnings,
     [],
     'an update without a new image is not checked',
   )
   const debug = { spec: { ephemeralContainers: [{ name: 'd', image: 'i', securityContext: { privileged: true } }] } }
   t.match(
-    (await world.must(403, 'PATCH', `${pods}/p/ephemeralcontainers`, debug, patchHeaders('strategic'))).message,
+    (await harness.must(403, 'PATCH', `${pods}/p/ephemeralcontainers`, debug, patchHeaders('strategic'))).message,
     /violates PodSecurity "baseline:v1\.30": privileged \(container "d"/,
   )
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
-  await world.must(201, 'POST', '/api/v1/namespaces/default/pods', pod('p', { hostPID: true }))
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/pods', pod('p', { hostPID: true }))
 })
 
 t.test('Pod templates get warnings and are never rejected', async (t) => {
-  const world = await worldWith({ enforce: 'baseline' })
+  const harness = await harnessWith({ enforce: 'baseline' })
   const template = { metadata: { labels: { a: 'b' } }, spec: pod('', { hostNetwork: true }).spec }
   const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } }
-  const { code, warnings } = await world.ask('POST', '/apis/apps/v1/namespaces/n/deployments', deployment)
+  const { code, warnings } = await harness.ask('POST', '/apis/apps/v1/namespaces/n/deployments', deployment)
   t.equal(code, 201)
   t.strictSame(warnings, ['would violate PodSecurity "baseline:latest": host namespaces (hostNetwork=true)'])
   const job = { spec: { template: { spec: { ...template.spec, restartPolicy: 'Never' } } } }
   const cron = { metadata: { name: 'c' }, spec: { schedule: '* * * * *', jobTemplate: job } }
-  t.match((await world.ask('POST', '/apis/batch/v1/namespaces/n/cronjobs', cron)).warnings, [/hostNetwork=true/])
+  t.match((await harness.ask('POST', '/apis/batch/v1/namespaces/n/cronjobs', cron)).warnings, [/hostNetwork=true/])
 })
 
 t.test('invalid labels are rejected, and a stricter level warns about existing Pods', async (t) => {
-  const world = await worldWith({})
-  for (const name of ['b', 'a']) await world.must(201, 'POST', pods, pod(name, { hostPID: true }))
-  await world.must(201, 'POST', pods, pod('c', {}, { ports: [{ containerPort: 80, hostPort: 80 }] }))
+  const harness = await harnessWith({})
+  for (const name of ['b', 'a']) await harness.must(201, 'POST', pods, pod(name, { hostPID: true }))
+  await harness.must(201, 'POST', pods, pod('c', {}, { ports: [{ containerPort: 80, hostPort: 80 }] }))
   const label = (code: number, given: Record<string, string>): Promise<Loose> =>
-    world.ask('PATCH', '/api/v1/namespaces/n', { metadata: { labels: labels(given) } }, patchHeaders('merge')).then((response) => {
+    harness.ask('PATCH', '/api/v1/namespaces/n', { metadata: { labels: labels(given) } }, patchHeaders('merge')).then((response) => {
       t.equal(response.code, code)
       return response
     })
@@ -83,13 +83,13 @@ t.test('namespaces, users and runtime classes can be exempt', async (t) => {
   const defaults = { ...privilegedPolicy, enforce: { level: 'baseline', version: 'latest' } as const }
   const exemptions = { namespaces: ['free'], usernames: ['root'], runtimeClasses: ['sandbox'] }
   const plugin = createPodSecurity({ defaults, exemptions })
-  const world = { gates: {}, lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionContext
+  const harness = { gates: {}, lookup: { get: () => ({ metadata: {} }), refresh: async () => {} } } as unknown as AdmissionContext
   const admit = async (namespace: string, user: string, spec: object = {}): Promise<string> => {
     const object = { ...pod('p', { hostIPC: true, ...spec }), apiVersion: 'v1', kind: 'Pod' }
     const kind = { group: '', plural: 'pods', kind: 'Pod' }
     const attributes = { operation: 'CREATE', kind, subresource: '', namespace, name: 'p', object, user: { name: user }, warn() {} }
     try {
-      await plugin.validate?.(attributes as unknown as Attributes, world)
+      await plugin.validate?.(attributes as unknown as Attributes, harness)
       return 'let in'
     } catch (error) {
       return (error as Error).message
@@ -135,9 +135,12 @@ t.test('the configured defaults apply to unlabeled namespaces', async (t) => {
     defaults: { enforce: restricted, audit: restricted, warn: restricted },
     exemptions: { namespaces: ['kube-system'] },
   }
-  const world = await createResourceWorld({ settings: { podSecurity } })
+  const harness = await createResourceHarness({ settings: { podSecurity } })
   for (const namespace of ['default', 'kube-system'])
-    await world.must(201, 'POST', `/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' } })
-  t.match((await world.must(403, 'POST', '/api/v1/namespaces/default/pods', pod('p'))).message, /violates PodSecurity "restricted:latest"/)
-  await world.must(201, 'POST', '/api/v1/namespaces/kube-system/pods', pod('p', { hostNetwork: true }))
+    await harness.must(201, 'POST', `/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' } })
+  t.match(
+    (await harness.must(403, 'POST', '/api/v1/namespaces/default/pods', pod('p'))).message,
+    /violates PodSecurity "restricted:latest"/,
+  )
+  await harness.must(201, 'POST', '/api/v1/namespaces/kube-system/pods', pod('p', { hostNetwork: true }))
 })

@@ -1,31 +1,31 @@
 /** pods/ephemeralcontainers, pods/binding, pods/resize and certificatesigningrequests/approval: what each changes and rejects. */
 import t from 'tap'
 import { validateCertificateSigningRequestStatusUpdate } from '../../src/api/validation/certificates/certificate-signing-request.js'
-import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const pods = '/api/v1/namespaces/default/pods'
 const resources = (cpu: string, memory = '64Mi') => ({ requests: { cpu, memory }, limits: { cpu: '2', memory: '128Mi' } })
 
-async function worldWithPod(spec: object = {}): Promise<ResourceWorld> {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
-  await world.must(201, 'POST', pods, {
+async function harnessWithPod(spec: object = {}): Promise<ResourceHarness> {
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  await harness.must(201, 'POST', pods, {
     metadata: { name: 'p' },
     spec: { containers: ['a', 'b'].map((name) => ({ name, image: 'i', resources: resources('1') })), ...spec },
   })
-  return world
+  return harness
 }
 
 t.test('ephemeral containers are validated, and cannot be changed or removed', async (t) => {
-  const world = await worldWithPod()
+  const harness = await harnessWithPod()
   const add = (code: number, container: object): Promise<Loose> =>
-    world.must(code, 'PATCH', `${pods}/p/ephemeralcontainers`, { spec: { ephemeralContainers: [container] } }, patchHeaders('strategic'))
+    harness.must(code, 'PATCH', `${pods}/p/ephemeralcontainers`, { spec: { ephemeralContainers: [container] } }, patchHeaders('strategic'))
   const refused = await add(422, { name: 'debug', image: 'i', ports: [{ containerPort: 80 }] })
   t.match(refused.message, /spec\.ephemeralContainers\[0\]\.ports: Forbidden: cannot be set for an Ephemeral Container/)
   const added = await add(200, { name: 'debug', image: 'i' })
   t.match(added.spec.ephemeralContainers, [{ name: 'debug', imagePullPolicy: 'Always' }])
   const labelled = { ...added, metadata: { ...added.metadata, labels: { a: 'b' } } }
-  t.equal((await world.must(200, 'PUT', `${pods}/p/ephemeralcontainers?dryRun=All`, labelled)).metadata.labels, undefined)
+  t.equal((await harness.must(200, 'PUT', `${pods}/p/ephemeralcontainers?dryRun=All`, labelled)).metadata.labels, undefined)
   const changed = await add(422, { name: 'debug', image: 'j' })
   t.equal(
     changed.message,
@@ -33,13 +33,13 @@ t.test('ephemeral containers are validated, and cannot be changed or removed', a
       '@@ -1,6 +1,6 @@\n {\n  "Name": "debug",\n- "Image": "i",\n+ "Image": "j",\n  "Command": null,\n  "Args": null,\n  "WorkingDir": "",\n',
   )
   const gone = { ...added, spec: { ...added.spec, ephemeralContainers: [] } }
-  t.match((await world.must(422, 'PUT', `${pods}/p/ephemeralcontainers`, gone)).message, /"debug" may not be removed/)
+  t.match((await harness.must(422, 'PUT', `${pods}/p/ephemeralcontainers`, gone)).message, /"debug" may not be removed/)
 })
 
 t.test('a binding checks its name and preconditions', async (t) => {
-  const world = await worldWithPod()
-  const { uid } = (await world.must(200, 'GET', `${pods}/p`)).metadata
-  const bind = (metadata: object) => world.ask('POST', `${pods}/p/binding`, { metadata, target: { name: 'n' } })
+  const harness = await harnessWithPod()
+  const { uid } = (await harness.must(200, 'GET', `${pods}/p`)).metadata
+  const bind = (metadata: object) => harness.ask('POST', `${pods}/p/binding`, { metadata, target: { name: 'n' } })
   t.match(await bind({}), { code: 400, body: { message: 'name in URL does not match name in Binding object' } })
   const other = { uid: '00000000-0000-0000-0000-000000000000' }
   for (const meant of [other, { resourceVersion: '1' }])
@@ -47,24 +47,24 @@ t.test('a binding checks its name and preconditions', async (t) => {
       code: 409,
       body: { message: /^Operation cannot be fulfilled on pods "p": StorageError: .*Precondition failed/ },
     })
-  await world.must(200, 'PATCH', `${pods}/p/status`, { status: { nominatedNodeName: 'm' } }, patchHeaders('merge'))
+  await harness.must(200, 'PATCH', `${pods}/p/status`, { status: { nominatedNodeName: 'm' } }, patchHeaders('merge'))
   t.match(await bind({ name: 'p', uid }), { code: 201 })
-  const bound = await world.must(200, 'GET', `${pods}/p`)
+  const bound = await harness.must(200, 'GET', `${pods}/p`)
   t.match([bound.spec.nodeName, bound.status.nominatedNodeName], ['n', undefined], 'binding clears nominatedNodeName')
-  t.match(await world.ask('POST', '/api/v1/namespaces/default/bindings', { metadata: {}, target: { name: 'n' } }), { code: 400 })
+  t.match(await harness.ask('POST', '/api/v1/namespaces/default/bindings', { metadata: {}, target: { name: 'n' } }), { code: 400 })
 })
 
 t.test("a resize must fit the Pod's node", async (t) => {
-  const world = await worldWithPod({ nodeName: 'n' })
+  const harness = await harnessWithPod({ nodeName: 'n' })
   const grow = (cpu: string) =>
-    world.ask(
+    harness.ask(
       'PATCH',
       `${pods}/p/resize`,
       { spec: { containers: [{ name: 'a', resources: { requests: { cpu } } }] } },
       patchHeaders('strategic'),
     )
   t.match(await grow('1500m'), { code: 403, body: { message: 'pods "p" is forbidden: node "n" not found' } })
-  await world.must(201, 'POST', '/api/v1/nodes', { metadata: { name: 'n' }, status: { allocatable: { cpu: '2500m', memory: '1Gi' } } })
+  await harness.must(201, 'POST', '/api/v1/nodes', { metadata: { name: 'n' }, status: { allocatable: { cpu: '2500m', memory: '1Gi' } } })
   t.match(await grow('2'), {
     code: 403,
     body: {
@@ -76,11 +76,11 @@ t.test("a resize must fit the Pod's node", async (t) => {
 })
 
 t.test('resize changes only resources, within the validation rules', async (t) => {
-  const world = await worldWithPod()
+  const harness = await harnessWithPod()
   const resize = (code: number, change: (pod: Loose) => void): Promise<Loose> =>
-    world.must(200, 'GET', `${pods}/p`).then((pod) => {
+    harness.must(200, 'GET', `${pods}/p`).then((pod) => {
       change(pod)
-      return world.must(code, 'PUT', `${pods}/p/resize`, pod)
+      return harness.must(code, 'PUT', `${pods}/p/resize`, pod)
     })
   const resized = await resize(200, ({ spec }) => {
     spec.containers[0].resources = resources('1500m')
@@ -125,13 +125,16 @@ t.test('resize changes only resources, within the validation rules', async (t) =
 })
 
 t.test('an approval cannot be removed or combined with a denial', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const csrs = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
   const request = btoa('-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n')
-  await world.must(201, 'POST', csrs, { metadata: { name: 'c' }, spec: { request, signerName: 'example.com/a', usages: ['client auth'] } })
+  await harness.must(201, 'POST', csrs, {
+    metadata: { name: 'c' },
+    spec: { request, signerName: 'example.com/a', usages: ['client auth'] },
+  })
   const approve = async (code: number, ...conditions: object[]): Promise<Loose> => {
-    const csr = await world.must(200, 'GET', `${csrs}/c`)
-    return world.must(code, 'PUT', `${csrs}/c/approval`, { ...csr, status: { conditions } })
+    const csr = await harness.must(200, 'GET', `${csrs}/c`)
+    return harness.must(code, 'PUT', `${csrs}/c/approval`, { ...csr, status: { conditions } })
   }
   const condition = { type: 'Approved', status: 'True', reason: 'r' }
   const approved = await approve(200, condition)
@@ -142,7 +145,7 @@ t.test('an approval cannot be removed or combined with a denial', async (t) => {
     /Approved and Denied conditions are mutually exclusive/,
   )
   t.match((await approve(422, { ...condition, status: 'False' })).message, /Unsupported value: "False": supported values: "True"/)
-  const csr = await world.must(200, 'GET', `${csrs}/c`)
+  const csr = await harness.must(200, 'GET', `${csrs}/c`)
   const [verdict] = csr.status.conditions
   const changed = { ...csr, status: { conditions: [{ ...verdict, reason: 'other' }] } }
   const [refused] = validateCertificateSigningRequestStatusUpdate(changed, csr)
@@ -150,6 +153,6 @@ t.test('an approval cannot be removed or combined with a denial', async (t) => {
     refused?.detail,
     /^Forbidden: updates may not modify a condition of type "Approved"\n@@ -2,7 \+2,7 @@\n[^+]*- {2}"Reason": "r",\n\+ {2}"Reason": "other",\n/,
   )
-  const kept = await world.must(200, 'PUT', `${csrs}/c/status`, changed)
+  const kept = await harness.must(200, 'PUT', `${csrs}/c/status`, changed)
   t.equal(kept.status.conditions[0].reason, 'r', '/status cannot change the approval condition')
 })

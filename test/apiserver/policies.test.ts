@@ -1,8 +1,8 @@
 /** Admission policies: their inputs, their effects and their failure handling, with kube-apiserver's messages. */
 import t from 'tap'
 import { define, widget } from '../support/definitions.js'
-import { configMapsPath, enact, policiesPath, policyWorld, rulesFor } from '../support/policies.js'
-import type { Loose, ResourceWorld } from '../support/resource-world.js'
+import { configMapsPath, enact, policiesPath, policyHarness, rulesFor } from '../support/policies.js'
+import type { Loose, ResourceHarness } from '../support/resource-harness.js'
 
 const matchConstraints = rulesFor('', 'configmaps', ['*'])
 const configMap = (name: string, data: object = { a: '1' }, labels: object = {}) => ({ metadata: { name, labels }, data })
@@ -11,9 +11,9 @@ const patching = (expression: string) => ({ patchType: 'JSONPatch', jsonPatch: {
 
 /** Installs one policy and creates a ConfigMap. Returns the status code, the message or the data, and any warnings. */
 async function outcome(kind: 'validating' | 'mutating', spec: object, binding: object = {}): Promise<readonly unknown[]> {
-  const world = await policyWorld()
-  await enact(world, kind, 'p', { matchConstraints, ...spec }, binding)
-  const { code, body, warnings } = await world.ask('POST', configMapsPath, configMap('one'))
+  const harness = await policyHarness()
+  await enact(harness, kind, 'p', { matchConstraints, ...spec }, binding)
+  const { code, body, warnings } = await harness.ask('POST', configMapsPath, configMap('one'))
   return [code, body.message ?? body.data, ...warnings]
 }
 const who = "ValidatingAdmissionPolicy 'p' with binding 'p'"
@@ -49,22 +49,28 @@ t.test('an evaluation error follows the failurePolicy', async (t) => {
   t.same(await outcome('validating', { validations, matchConditions }), [201, { a: '1' }], 'a false match condition skips the policy')
 })
 
-async function withParams(world: ResourceWorld, paramRef: object): Promise<void> {
+async function withParams(harness: ResourceHarness, paramRef: object): Promise<void> {
   const validations = [{ expression: 'object.data.a in params.data', messageExpression: '"not in " + params.metadata.name' }]
-  await enact(world, 'validating', 'p', { matchConstraints, paramKind: { apiVersion: 'v1', kind: 'ConfigMap' }, validations }, { paramRef })
+  await enact(
+    harness,
+    'validating',
+    'p',
+    { matchConstraints, paramKind: { apiVersion: 'v1', kind: 'ConfigMap' }, validations },
+    { paramRef },
+  )
 }
 
 t.test('parameters are looked up by name or label', async (t) => {
-  const world = await policyWorld()
+  const harness = await policyHarness()
   const elsewhere = '/api/v1/namespaces/default/configmaps'
-  await world.must(201, 'POST', elsewhere, configMap('x', { 1: '' }, { params: 'yes' }))
-  await world.must(201, 'POST', elsewhere, configMap('y', { 1: '', 2: '' }, { params: 'yes' }))
-  await withParams(world, { namespace: 'default', selector: { matchLabels: { params: 'yes' } }, parameterNotFoundAction: 'Deny' })
-  await world.must(201, 'POST', configMapsPath, configMap('one'))
-  t.match((await world.must(422, 'POST', configMapsPath, configMap('two', { a: '2' }))).message, 'denied request: not in x')
-  await world.must(200, 'DELETE', `${elsewhere}?labelSelector=params%3Dyes`)
+  await harness.must(201, 'POST', elsewhere, configMap('x', { 1: '' }, { params: 'yes' }))
+  await harness.must(201, 'POST', elsewhere, configMap('y', { 1: '', 2: '' }, { params: 'yes' }))
+  await withParams(harness, { namespace: 'default', selector: { matchLabels: { params: 'yes' } }, parameterNotFoundAction: 'Deny' })
+  await harness.must(201, 'POST', configMapsPath, configMap('one'))
+  t.match((await harness.must(422, 'POST', configMapsPath, configMap('two', { a: '2' }))).message, 'denied request: not in x')
+  await harness.must(200, 'DELETE', `${elsewhere}?labelSelector=params%3Dyes`)
   t.match(
-    (await world.must(422, 'POST', configMapsPath, configMap('three'))).message,
+    (await harness.must(422, 'POST', configMapsPath, configMap('three'))).message,
     'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
   )
 })
@@ -112,57 +118,57 @@ t.test('a failed mutation rejects the request, or is skipped under Ignore', asyn
 })
 
 t.test('reinvocationPolicy IfNeeded runs a policy again after a later change', async (t) => {
-  const world = await policyWorld()
+  const harness = await policyHarness()
   const counting = (name: string, reinvocationPolicy: string) =>
-    enact(world, 'mutating', name, {
+    enact(harness, 'mutating', name, {
       matchConstraints,
       reinvocationPolicy,
       mutations: [applying(`Object{data: {"${name}": string(size(object.data))}}`)],
     })
   await counting('p1', 'IfNeeded')
   await counting('p2', 'Never')
-  t.same((await world.must(201, 'POST', configMapsPath, configMap('one'))).data, { a: '1', p1: '3', p2: '2' })
+  t.same((await harness.must(201, 'POST', configMapsPath, configMap('one'))).data, { a: '1', p1: '3', p2: '2' })
 })
 
 t.test('policies are exempt from policies, and are compiled on creation', async (t) => {
-  const world = await policyWorld()
+  const harness = await policyHarness()
   const everything = rulesFor('*', '*', ['*'])
   await enact(
-    world,
+    harness,
     'validating',
     'never',
     { matchConstraints: everything, validations: [{ expression: 'false' }] },
     { matchResources: {} },
   )
-  await world.must(422, 'POST', configMapsPath, configMap('one'))
-  await world.must(200, 'DELETE', `${policiesPath}/validatingadmissionpolicybindings/never`)
-  await world.must(201, 'POST', configMapsPath, configMap('one'))
+  await harness.must(422, 'POST', configMapsPath, configMap('one'))
+  await harness.must(200, 'DELETE', `${policiesPath}/validatingadmissionpolicybindings/never`)
+  await harness.must(201, 'POST', configMapsPath, configMap('one'))
   const wrong: Loose = { metadata: { name: 'wrong' }, spec: { matchConstraints, validations: [{ expression: 'object.' }] } }
-  t.match((await world.must(422, 'POST', `${policiesPath}/validatingadmissionpolicies`, wrong)).message, 'compilation failed')
+  t.match((await harness.must(422, 'POST', `${policiesPath}/validatingadmissionpolicies`, wrong)).message, 'compilation failed')
 })
 
 t.test('custom resources are merged by their schema, and can be policy parameters', async (t) => {
-  const world = await policyWorld()
+  const harness = await policyHarness()
   const text = { type: 'string' }
   const items = { type: 'object', required: ['k'], properties: { k: text, v: { type: 'integer', default: 9 } } }
   const spec = {
     set: { type: 'array', 'x-kubernetes-list-type': 'set', items: text },
     map: { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['k'], items },
   }
-  await define(world, { spec })
-  await define(world, { plural: 'limits', kind: 'Limit', spec: { max: { type: 'integer' } } })
-  await world.must(201, 'POST', '/apis/example.com/v1/limits', { ...widget('few', { max: 3 }), kind: 'Limit' })
+  await define(harness, { spec })
+  await define(harness, { plural: 'limits', kind: 'Limit', spec: { max: { type: 'integer' } } })
+  await harness.must(201, 'POST', '/apis/example.com/v1/limits', { ...widget('few', { max: 3 }), kind: 'Limit' })
   const onWidgets = { matchConstraints: rulesFor('example.com', 'widgets') }
   const everywhere = { matchResources: {} }
   const merging = applying('Object{spec: Object.spec{set: ["z", "x"], map: [Object.spec.map{k: "b"}, Object.spec.map{k: "a", v: 7}]}}')
-  await enact(world, 'mutating', 'merge', { ...onWidgets, mutations: [merging] }, everywhere)
+  await enact(harness, 'mutating', 'merge', { ...onWidgets, mutations: [merging] }, everywhere)
   const limited = {
     ...onWidgets,
     paramKind: { apiVersion: 'example.com/v1', kind: 'Limit' },
     validations: [{ expression: 'size(object.spec.set) <= params.spec.max', messageExpression: '"at most " + string(params.spec.max)' }],
   }
-  await enact(world, 'validating', 'limit', limited, { ...everywhere, paramRef: { name: 'few', parameterNotFoundAction: 'Deny' } })
-  const made = await world.must(201, 'POST', '/apis/example.com/v1/widgets', widget('w', { set: ['x', 'y'], map: [{ k: 'a', v: 1 }] }))
+  await enact(harness, 'validating', 'limit', limited, { ...everywhere, paramRef: { name: 'few', parameterNotFoundAction: 'Deny' } })
+  const made = await harness.must(201, 'POST', '/apis/example.com/v1/widgets', widget('w', { set: ['x', 'y'], map: [{ k: 'a', v: 1 }] }))
   t.same(made.spec, {
     set: ['z', 'x', 'y'],
     map: [
@@ -170,6 +176,6 @@ t.test('custom resources are merged by their schema, and can be policy parameter
       { k: 'a', v: 7 },
     ],
   })
-  const { message } = await world.must(422, 'POST', '/apis/example.com/v1/widgets', widget('v', { set: ['x', 'y', 'u'] }))
+  const { message } = await harness.must(422, 'POST', '/apis/example.com/v1/widgets', widget('v', { set: ['x', 'y', 'u'] }))
   t.match(message, 'at most 3')
 })

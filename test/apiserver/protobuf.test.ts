@@ -8,7 +8,7 @@ import { builtinRegistry } from '../../src/api/registry.js'
 import { createProtobufEncoder } from '../../src/apiserver/response/protobuf-encoding.js'
 import { serve } from '../../src/apiserver/watch-cache/stored-item.js'
 import { partialObjectMetadata, secretList, status, watchEvent } from '../api/codec/protobuf-cases.js'
-import { createFrontWorld } from '../support/front-world.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 const registry = builtinRegistry()
 const encoder = createProtobufEncoder(registry)
@@ -37,13 +37,13 @@ t.test('unframed() splits a chunk into its frames', async (t) => {
 })
 
 t.test('a protobuf-only client can use every verb on a built-in kind', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const path = '/api/v1/namespaces/default/secrets'
   const schema = secrets?.schema
   if (!schema) throw new Error('Secrets have no schema')
   const send = async (method: string, at: string, body?: Uint8Array) => {
-    const response = await world.request(method, at, {
+    const response = await harness.request(method, at, {
       headers: { accept, ...(body ? { 'content-type': accept } : {}) },
       ...(body ? { body } : {}),
     })
@@ -62,7 +62,7 @@ t.test('a protobuf-only client can use every verb on a built-in kind', async (t)
   t.match(await send('GET', path), { kind: 'SecretList', object: { items: [{ metadata: { name: 's' }, data: { a: 'AAAA' } }] } })
   t.match(await send('GET', `${path}/none`), { status: 404, kind: 'Status', object: { reason: 'NotFound', code: 404 } })
   t.match(await send('GET', '/api/v1'), { kind: 'APIResourceList', object: { groupVersion: 'v1' } })
-  const watch = await world.request('GET', `${path}?watch=1&timeoutSeconds=1&resourceVersion=0`, { headers: { accept } })
+  const watch = await harness.request('GET', `${path}?watch=1&timeoutSeconds=1&resourceVersion=0`, { headers: { accept } })
   t.equal(watch.headers['content-type'], `${accept};stream=watch`)
   t.equal([...unframed(watch.body)].length, 1)
   const options = registry.schemaOf({ group: '', version: 'v1', kind: 'DeleteOptions' })
@@ -73,8 +73,8 @@ t.test('a protobuf-only client can use every verb on a built-in kind', async (t)
 })
 
 t.test('a kind without protobuf falls back to the next accepted type, or gets 406', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const definition = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -88,14 +88,14 @@ t.test('a kind without protobuf falls back to the next accepted type, or gets 40
   }
   const json = { 'content-type': 'application/json' }
   const things = '/apis/case.example/v1/things'
-  await world.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  await harness.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     headers: json,
     body: JSON.stringify(definition),
   })
   const created = { apiVersion: 'case.example/v1', kind: 'Thing', metadata: { name: 'one' } }
-  let made = await world.request('POST', things, { headers: json, body: JSON.stringify(created) })
-  while (made.status === 404) made = await world.request('POST', things, { headers: json, body: JSON.stringify(created) })
-  const get = (at: string, how: string) => world.request('GET', at, { headers: { accept: how } })
+  let made = await harness.request('POST', things, { headers: json, body: JSON.stringify(created) })
+  while (made.status === 404) made = await harness.request('POST', things, { headers: json, body: JSON.stringify(created) })
+  const get = (at: string, how: string) => harness.request('GET', at, { headers: { accept: how } })
   t.equal((await get(things, accept)).status, 406)
   const list = await get(things, `${accept},application/json`)
   t.match(
@@ -105,15 +105,15 @@ t.test('a kind without protobuf falls back to the next accepted type, or gets 40
   )
   const partial = await get(things, `${accept};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1`)
   t.equal(decodeProtobuf.envelope(partial.body).kind, 'PartialObjectMetadataList', 'their metadata has a protobuf form')
-  t.equal((await world.request('POST', things, { headers: { 'content-type': accept }, body: 'k8s\0' })).status, 415)
+  t.equal((await harness.request('POST', things, { headers: { 'content-type': accept }, body: 'k8s\0' })).status, 415)
   t.equal((await get('/api/v1/pods', `${accept};as=Table;g=meta.k8s.io;v=v1`)).status, 406, 'a Table has no protobuf form')
 })
 
 t.test('discovery and OpenAPI are available as protobuf', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const get = (at: string, how: string, more: Record<string, string> = {}) =>
-    world.request('GET', at, { headers: { accept: how, ...more } })
+    harness.request('GET', at, { headers: { accept: how, ...more } })
   const aggregated = 'g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
   for (const path of ['/api', '/apis']) {
     const json = await get(path, `application/json;${aggregated}`)

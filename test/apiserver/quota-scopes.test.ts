@@ -1,19 +1,19 @@
 import t from 'tap'
 import { isInScopes, quotaUsage } from '../../src/api/quota/usage.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 const space = '/api/v1/namespaces/default'
-const world = await createResourceWorld()
-t.teardown(world.stop)
-await world.ask('POST', `${space}/serviceaccounts`, { metadata: { name: 'default' } })
+const harness = await createResourceHarness()
+t.teardown(harness.stop)
+await harness.ask('POST', `${space}/serviceaccounts`, { metadata: { name: 'default' } })
 const pod = (name: string, spec = {}) => ({ metadata: { name }, spec: { containers: [{ name: 'c', image: 'x' }], ...spec } })
-const merge = (path: string, patch: object) => world.ask('PATCH', space + path, patch, patchHeaders('merge'))
+const merge = (path: string, patch: object) => harness.ask('PATCH', space + path, patch, patchHeaders('merge'))
 
 t.test('a Pod that an update moves into a scope is charged in full', async (t) => {
   const hard = { pods: '1' }
-  await world.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard, scopes: ['Terminating'] } })
+  await harness.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard, scopes: ['Terminating'] } })
   await merge('/resourcequotas/q/status', { status: { hard, used: { pods: '0' } } })
-  for (const name of ['a', 'b']) await world.must(201, 'POST', `${space}/pods`, pod(name))
+  for (const name of ['a', 'b']) await harness.must(201, 'POST', `${space}/pods`, pod(name))
   t.equal((await merge('/pods/a', { spec: { activeDeadlineSeconds: 9 } })).code, 200)
   t.equal((await merge('/pods/a', { spec: { activeDeadlineSeconds: 8 } })).code, 200, 'only once')
   t.match(await merge('/pods/b', { spec: { activeDeadlineSeconds: 9 } }), { code: 403, body: { message: /exceeded quota/ } })
@@ -30,18 +30,18 @@ t.test('a claim is in the scope of its desired and its current attributes class'
 
 t.test("a Pod's negative grace period becomes 1", async (t) => {
   const spec = { terminationGracePeriodSeconds: -1 }
-  t.equal((await world.must(201, 'POST', `${space}/pods`, pod('negative', spec))).spec.terminationGracePeriodSeconds, 1)
+  t.equal((await harness.must(201, 'POST', `${space}/pods`, pod('negative', spec))).spec.terminationGracePeriodSeconds, 1)
   t.equal((await merge('/pods/negative', { spec })).body.spec.terminationGracePeriodSeconds, 1)
 })
 
 t.test("a claim's allocated storage is charged, even beyond the limit", async (t) => {
   const hard = { 'requests.storage': '2Gi' }
   const claim = (name) => ({ metadata: { name }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } })
-  await world.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name: 'disk' }, spec: { hard } })
+  await harness.must(201, 'POST', `${space}/resourcequotas`, { metadata: { name: 'disk' }, spec: { hard } })
   await merge('/resourcequotas/disk/status', { status: { hard, used: { 'requests.storage': '0' } } })
-  await world.must(201, 'POST', `${space}/persistentvolumeclaims`, claim('a'))
+  await harness.must(201, 'POST', `${space}/persistentvolumeclaims`, claim('a'))
   t.equal((await merge('/persistentvolumeclaims/a/status', { status: { allocatedResources: { storage: '3Gi' } } })).code, 200)
-  t.match(await world.ask('POST', `${space}/persistentvolumeclaims`, claim('b')), { body: { message: /used: requests.storage=3Gi/ } })
+  t.match(await harness.ask('POST', `${space}/persistentvolumeclaims`, claim('b')), { body: { message: /used: requests.storage=3Gi/ } })
 })
 
 t.test('usage follows what an object holds', async (t) => {

@@ -46,7 +46,7 @@ const binding = (id: string, kind: string, name: string, subject: object = bob) 
 const bobHolds = (...rules: PolicyRule[]) => [role('held', rules), binding('held', 'ClusterRole', 'held')]
 const pluralOf = ({ kind }: KubeObject) => `${kind.toLowerCase()}s`
 
-function world(objects: KubeObject[]) {
+function harness(objects: KubeObject[]) {
   const list = ({ resource }: GroupResource) => objects.filter((one) => pluralOf(one) === resource)
   const lookup = {
     list,
@@ -107,7 +107,7 @@ t.test('a rule covers only rules that grant no more than it does', async (t) => 
 })
 
 t.test('a ClusterRole needs its permissions cluster-wide', async (t) => {
-  const { write } = world([...bobHolds(getPods), role('n/secrets', [getSecrets]), binding('n/secrets', 'Role', 'secrets')])
+  const { write } = harness([...bobHolds(getPods), role('n/secrets', [getSecrets]), binding('n/secrets', 'Role', 'secrets')])
   t.equal(write(role('new', [getPods])), 'ok')
   t.equal(write(role('n/new', [getSecrets])), 'ok')
   t.match(write(role('other/new', [getSecrets])), notHeld)
@@ -124,7 +124,7 @@ t.test('a ClusterRole needs its permissions cluster-wide', async (t) => {
 })
 
 t.test('changed rules are checked in full, but an update of only finalizers passes', async (t) => {
-  const { write } = world(bobHolds(getPods))
+  const { write } = harness(bobHolds(getPods))
   const old = role('r', [getSecrets])
   t.equal(write(role('r', [getSecrets]), { old }), 'ok')
   t.equal(write(role('r', [getSecrets], { finalizers: ['orphan'] }), { old }), 'ok')
@@ -134,20 +134,20 @@ t.test('changed rules are checked in full, but an update of only finalizers pass
 
 t.test('only a cluster administrator can set, change or remove an aggregationRule', async (t) => {
   const refused = `403 clusterroles.${rbac} "r" is forbidden: must have cluster-admin privileges to use the aggregationRule`
-  const { write } = world(bobHolds(getPods, url('*', '*')))
+  const { write } = harness(bobHolds(getPods, url('*', '*')))
   const old = aggregate('r', ['a'])
   t.equal(write(old), refused)
   t.equal(write(old, { old: role('r', []) }), refused)
   t.equal(write(aggregate('r', ['b']), { old }), refused)
   t.equal(write(role('r', []), { old }), refused)
   t.equal(write(aggregate('r', ['a']), { old }), 'ok', 'an unchanged update')
-  t.equal(world(bobHolds(allResources, url('*', '*'))).write(old), 'ok')
+  t.equal(harness(bobHolds(allResources, url('*', '*'))).write(old), 'ok')
 })
 
 t.test('only finalizers and owner references can be changed without holding the permissions', async (t) => {
   const powerful = role('powerful', [allResources])
   const bound = binding('bound', 'ClusterRole', 'powerful', { kind: 'User', name: 'alice' })
-  const { write } = world([powerful, bound, ...bobHolds(getPods)])
+  const { write } = harness([powerful, bound, ...bobHolds(getPods)])
   const withMetadata = (old: KubeObject, metadata: object) => write({ ...old, metadata: { ...old.metadata, ...metadata } }, { old })
   for (const old of [powerful, bound]) {
     t.equal(withMetadata(old, { finalizers: ['orphan'], ownerReferences: [{ name: 'owner' }] }), 'ok', old.kind)
@@ -160,7 +160,7 @@ t.test('only finalizers and owner references can be changed without holding the 
 t.test('escalate and bind apply only to the kind and name that they are granted for', async (t) => {
   const roles = [role('r', [getSecrets]), role('n/r', [getSecrets]), role('other', [getSecrets]), role('n/other', [getSecrets])]
   const writerWith = (verb: string, resource: string) =>
-    world([...roles, ...bobHolds(rule(verb, resource, { apiGroups: [rbac], resourceNames: ['r'] }))]).write
+    harness([...roles, ...bobHolds(rule(verb, resource, { apiGroups: [rbac], resourceNames: ['r'] }))]).write
   for (const [resource, kind, otherKind, prefix, otherPrefix] of [
     ['clusterroles', 'ClusterRole', 'Role', '', 'n/'],
     ['roles', 'Role', 'ClusterRole', 'n/', ''],
@@ -179,7 +179,7 @@ t.test('escalate and bind apply only to the kind and name that they are granted 
 })
 
 t.test("a binding needs its role's permissions in the binding's scope", async (t) => {
-  const { write } = world([role('secrets', [getSecrets]), binding('n/held', 'ClusterRole', 'secrets'), role('m/local', [getSecrets])])
+  const { write } = harness([role('secrets', [getSecrets]), binding('n/held', 'ClusterRole', 'secrets'), role('m/local', [getSecrets])])
   t.equal(write(binding('n/b', 'ClusterRole', 'secrets')), 'ok')
   t.match(write(binding('m/b', 'Role', 'local')), notHeld)
   t.match(write(binding('b', 'ClusterRole', 'secrets')), `403 clusterrolebindings.${rbac} "b" is forbidden`)
@@ -188,7 +188,7 @@ t.test("a binding needs its role's permissions in the binding's scope", async (t
 })
 
 t.test('a RoleBinding grants the Role of its own namespace, in that namespace only', async (t) => {
-  const { rulesOf } = world([
+  const { rulesOf } = harness([
     role('r', [allResources]),
     role('a/r', [getPods]),
     role('b/r', [getSecrets]),
@@ -209,7 +209,7 @@ t.test('a RoleBinding grants the Role of its own namespace, in that namespace on
 
 t.test('an aggregated ClusterRole has the rules of the roles that match any selector, also in a cycle', async (t) => {
   const labelled = (label: string) => ({ labels: { [label]: 'true' } })
-  const { rulesOf } = world([
+  const { rulesOf } = harness([
     role('pods', [getPods], labelled('a')),
     role('secrets', [getSecrets], labelled('b')),
     role('unselected', [allResources], labelled('c')),

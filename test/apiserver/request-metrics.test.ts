@@ -4,7 +4,7 @@ import { createRequestMetrics } from '../../src/apiserver/metrics/requests.js'
 import { requestInfo } from '../../src/apiserver/pipeline/router.js'
 import { createMetrics } from '../../src/base/metrics.js'
 import { until } from '../support/cluster.js'
-import { createFrontWorld } from '../support/front-world.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 const info = requestInfo('POST', '/api/v1/namespaces/default/pods', new URLSearchParams())
 
@@ -26,11 +26,11 @@ t.test('the SLI latency excludes queue and webhook waits', async (t) => {
 })
 
 t.test('the metrics that common dashboards and alerts use are exported', async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const headers = { 'content-type': 'application/json' }
   const send = (method: string, path: string, body?: object) =>
-    world.request(method, path, { headers, ...(body ? { body: JSON.stringify(body) } : {}) })
+    harness.request(method, path, { headers, ...(body ? { body: JSON.stringify(body) } : {}) })
   const configMaps = '/api/v1/namespaces/default/configmaps'
   t.equal((await send('POST', configMaps, { metadata: { name: 'a' } })).status, 201)
   t.equal((await send('POST', configMaps, { metadata: { name: 'b', namespace: 'other' } })).status, 400)

@@ -10,13 +10,13 @@ import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'
 import { createResources } from '../../src/apiserver/resource/resources.js'
 import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
-import type { Loose } from '../support/resource-world.js'
-import { type StoreWorld, storeWorld } from '../support/store-world.js'
+import type { Loose } from '../support/resource-harness.js'
+import { type StoreHarness, withStore } from '../support/store-harness.js'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const registry = builtinRegistry()
 
-function client({ context, client: store }: StoreWorld) {
+function client({ context, client: store }: StoreHarness) {
   const resources = createResources({ context, store, registry, settings: { freeze: true } })
   const call = (method: string, url: string, body?: unknown, signal = new AbortController().signal): ApiCall => {
     const [path = '', text = ''] = url.split('?')
@@ -47,8 +47,8 @@ function client({ context, client: store }: StoreWorld) {
 
 for (const seed of [1, 2, 3])
   t.test(`writers lose nothing while replicas die (seed ${seed})`, async (t) => {
-    const { result } = await storeWorld({ seed, virtualMs: 1_200_000 }, async (world) => {
-      const { resources, ask, open } = client(world)
+    const { result } = await withStore({ seed, virtualMs: 1_200_000 }, async (harness) => {
+      const { resources, ask, open } = client(harness)
       await resources.start()
       const made = await ask('POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
       const watched: [string, string][] = []
@@ -62,19 +62,19 @@ for (const seed of [1, 2, 3])
       const chaos = (async () => {
         const random = createRandom(`chaos/${seed}`)
         while (running) {
-          await sleep(world.clock, random.between(100, 1000))
-          const victim = random.pick(world.names)
-          if (!world.running().includes(victim)) continue
-          world.kill(victim, random.chance(0.5))
-          await sleep(world.clock, random.between(100, 800))
-          await world.start(victim)
+          await sleep(harness.clock, random.between(100, 1000))
+          const victim = random.pick(harness.names)
+          if (!harness.running().includes(victim)) continue
+          harness.kill(victim, random.chance(0.5))
+          await sleep(harness.clock, random.between(100, 800))
+          await harness.start(victim)
         }
       })()
       const counts = { done: 0, unknown: 0 }
       const work = async (worker: number): Promise<void> => {
         const random = createRandom(`worker/${seed}/${worker}`)
         for (let i = 0; i < 25; i++) {
-          await sleep(world.clock, random.between(0, 400))
+          await sleep(harness.clock, random.between(0, 400))
           const created = await ask('POST', configMaps, { metadata: { name: `w${worker}-${i}` } })
           if (created.code !== 201) counts.unknown++
           for (;;) {
@@ -93,13 +93,13 @@ for (const seed of [1, 2, 3])
       await chaos
       const counter = await ask('GET', `${configMaps}/counter`)
       const list = await ask('GET', configMaps)
-      await sleep(world.clock, 1000)
+      await sleep(harness.clock, 1000)
       return {
         counts,
         n: Number(counter.body.data.n),
         names: list.body.map((item: Loose) => item.metadata.name),
         watched,
-        kills: world.exits.length,
+        kills: harness.exits.length,
       }
     })
     const { counts, n, names, watched, kills } = result
@@ -118,8 +118,8 @@ for (const seed of [1, 2, 3])
   })
 
 t.test('two API servers on one store see each other’s writes at once and never allocate a value twice', async (t) => {
-  await storeWorld({ seed: 4, virtualMs: 120_000 }, async (world) => {
-    const servers = [client(world), client(world)] as const
+  await withStore({ seed: 4, virtualMs: 120_000 }, async (harness) => {
+    const servers = [client(harness), client(harness)] as const
     await Promise.all(servers.map(({ resources }) => resources.start()))
     const [first, second] = servers
     for (let i = 0; i < 5; i++) {

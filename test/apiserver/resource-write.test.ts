@@ -2,24 +2,24 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { TxnParams } from '../../src/store/protocol.js'
-import { createResourceWorld, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const services = '/api/v1/namespaces/default/services'
 const puts = (params: TxnParams, prefix: string): boolean => params.success.some((one) => one.type === 'put' && one.key.startsWith(prefix))
 
 t.test('an object with finalizers waits for them', async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', configMaps, { metadata: { name: 'a', finalizers: ['example.com/hold'] } })
-  const waiting = await world.must(200, 'DELETE', `${configMaps}/a`)
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', configMaps, { metadata: { name: 'a', finalizers: ['example.com/hold'] } })
+  const waiting = await harness.must(200, 'DELETE', `${configMaps}/a`)
   t.match(waiting, {
     kind: 'ConfigMap',
     metadata: { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: 0, finalizers: ['example.com/hold'] },
   })
-  const again = await world.must(200, 'DELETE', `${configMaps}/a`)
+  const again = await harness.must(200, 'DELETE', `${configMaps}/a`)
   t.equal(again.metadata.resourceVersion, waiting.metadata.resourceVersion, 'a second delete changes nothing')
   t.match(
-    await world.must(
+    await harness.must(
       422,
       'PATCH',
       `${configMaps}/a`,
@@ -28,27 +28,27 @@ t.test('an object with finalizers waits for them', async (t) => {
     ),
     { message: /no new finalizers can be added if the object is being deleted/ },
   )
-  t.match(await world.must(409, 'POST', configMaps, { metadata: { name: 'a' } }), {
+  t.match(await harness.must(409, 'POST', configMaps, { metadata: { name: 'a' } }), {
     message: 'object is being deleted: configmaps "a" already exists',
   })
-  await world.must(200, 'PATCH', `${configMaps}/a`, { metadata: { finalizers: null } }, patchHeaders('merge'))
-  t.equal((await world.ask('GET', `${configMaps}/a`)).code, 404)
+  await harness.must(200, 'PATCH', `${configMaps}/a`, { metadata: { finalizers: null } }, patchHeaders('merge'))
+  t.equal((await harness.ask('GET', `${configMaps}/a`)).code, 404)
 })
 
 t.test('a scheduled pod is deleted gracefully, and its grace period can only be shortened', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const pods = '/api/v1/namespaces/default/pods'
-  await world.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const spec = { nodeName: 'n1', terminationGracePeriodSeconds: 30, containers: [{ name: 'c', image: 'i' }] }
-  await world.must(201, 'POST', pods, { metadata: { name: 'p' }, spec })
-  const going = await world.must(200, 'DELETE', `${pods}/p`)
+  await harness.must(201, 'POST', pods, { metadata: { name: 'p' }, spec })
+  const going = await harness.must(200, 'DELETE', `${pods}/p`)
   t.match(going.metadata, { deletionTimestamp: '2026-01-01T00:00:30Z', deletionGracePeriodSeconds: 30 })
-  const longer = await world.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=60`)
+  const longer = await harness.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=60`)
   t.equal(longer.metadata.resourceVersion, going.metadata.resourceVersion)
-  const shorter = await world.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=5`)
+  const shorter = await harness.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=5`)
   t.match(shorter.metadata, { deletionTimestamp: '2026-01-01T00:00:05Z', deletionGracePeriodSeconds: 5 })
-  const watcher = await world.watch(`${pods}?watch=1&resourceVersion=${shorter.metadata.resourceVersion}`)
-  await world.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=0`)
+  const watcher = await harness.watch(`${pods}?watch=1&resourceVersion=${shorter.metadata.resourceVersion}`)
+  await harness.must(200, 'DELETE', `${pods}/p?gracePeriodSeconds=0`)
   t.same(
     (await watcher.next(2)).map(({ type, object }) => [type, object.metadata.deletionGracePeriodSeconds]),
     [
@@ -60,100 +60,103 @@ t.test('a scheduled pod is deleted gracefully, and its grace period can only be 
 })
 
 t.test('warnings about unknown fields in a patch are sorted by key', async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', configMaps, { metadata: { name: 'a' } })
-  const { warnings } = await world.ask('PATCH', `${configMaps}/a`, { metadata: { y: 1 }, foo: 1 }, patchHeaders('merge'))
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', configMaps, { metadata: { name: 'a' } })
+  const { warnings } = await harness.ask('PATCH', `${configMaps}/a`, { metadata: { y: 1 }, foo: 1 }, patchHeaders('merge'))
   t.same(warnings, ['unknown field "foo"', 'unknown field "metadata.y"'])
 })
 
 t.test('propagation policies become finalizers', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   for (const [policy, finalizer] of [
     ['Foreground', 'foregroundDeletion'],
     ['Orphan', 'orphan'],
   ] as const) {
-    await world.must(201, 'POST', configMaps, { metadata: { name: policy.toLowerCase() } })
-    const waiting = await world.must(200, 'DELETE', `${configMaps}/${policy.toLowerCase()}`, { propagationPolicy: policy })
+    await harness.must(201, 'POST', configMaps, { metadata: { name: policy.toLowerCase() } })
+    const waiting = await harness.must(200, 'DELETE', `${configMaps}/${policy.toLowerCase()}`, { propagationPolicy: policy })
     t.same(waiting.metadata.finalizers, [finalizer])
   }
-  await world.must(201, 'POST', configMaps, { metadata: { name: 'b' } })
-  t.equal((await world.must(200, 'DELETE', `${configMaps}/b?propagationPolicy=Background`)).status, 'Success')
-  t.match(await world.must(422, 'DELETE', `${configMaps}/b`, { propagationPolicy: 'Sideways' }), {
+  await harness.must(201, 'POST', configMaps, { metadata: { name: 'b' } })
+  t.equal((await harness.must(200, 'DELETE', `${configMaps}/b?propagationPolicy=Background`)).status, 'Success')
+  t.match(await harness.must(422, 'DELETE', `${configMaps}/b`, { propagationPolicy: 'Sideways' }), {
     message: /^DeleteOptions.meta.k8s.io "" is invalid: propagationPolicy: Unsupported value: "Sideways"/,
   })
 })
 
 t.test('a terminating namespace rejects new objects and is removed with its last finalizer', async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' }, spec: { finalizers: ['kubernetes'] } })
-  await world.must(201, 'POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'a' } })
-  t.match(await world.must(200, 'DELETE', '/api/v1/namespaces/n'), { kind: 'Namespace', status: { phase: 'Terminating' } })
-  t.match(await world.must(403, 'POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'b' } }), {
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' }, spec: { finalizers: ['kubernetes'] } })
+  await harness.must(201, 'POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'a' } })
+  t.match(await harness.must(200, 'DELETE', '/api/v1/namespaces/n'), { kind: 'Namespace', status: { phase: 'Terminating' } })
+  t.match(await harness.must(403, 'POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'b' } }), {
     message: 'configmaps "b" is forbidden: unable to create new content in namespace n because it is being terminated',
     details: { causes: [{ reason: 'NamespaceTerminating', message: 'namespace n is being terminated', field: 'metadata.namespace' }] },
   })
-  await world.must(200, 'DELETE', '/api/v1/namespaces/n/configmaps')
-  t.same((await world.must(200, 'GET', '/api/v1/namespaces/n/configmaps')).items, [])
-  const wrong = await world.must(422, 'PUT', '/api/v1/namespaces/n/finalize', { metadata: { name: 'n' }, spec: { finalizers: ['x'] } })
+  await harness.must(200, 'DELETE', '/api/v1/namespaces/n/configmaps')
+  t.same((await harness.must(200, 'GET', '/api/v1/namespaces/n/configmaps')).items, [])
+  const wrong = await harness.must(422, 'PUT', '/api/v1/namespaces/n/finalize', { metadata: { name: 'n' }, spec: { finalizers: ['x'] } })
   t.match(wrong.message, /spec\.finalizers\[0\]: Invalid value: "x": name is neither a standard finalizer name/)
-  await world.must(200, 'PUT', '/api/v1/namespaces/n/finalize', { metadata: { name: 'n' }, spec: {} })
-  t.equal((await world.ask('GET', '/api/v1/namespaces/n')).code, 404)
+  await harness.must(200, 'PUT', '/api/v1/namespaces/n/finalize', { metadata: { name: 'n' }, spec: {} })
+  t.equal((await harness.ask('GET', '/api/v1/namespaces/n')).code, 404)
 })
 
 t.test('a create that races with the deletion of its namespace fails', async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' } })
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'n' } })
   let once = false
-  world.store.faults.onTxn = (params) => {
+  harness.store.faults.onTxn = (params) => {
     if (!once && puts(params, '/registry/configmaps/n/')) {
       once = true
-      void world.store.txn({ compare: [], success: [{ type: 'delete', key: '/registry/namespaces/n' }], failure: [] })
+      void harness.store.txn({ compare: [], success: [{ type: 'delete', key: '/registry/namespaces/n' }], failure: [] })
     }
     return undefined
   }
-  t.equal((await world.ask('POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'a' } })).code, 404)
-  t.same((await world.store.range({ key: '/registry/configmaps/n/a' })).items, [])
+  t.equal((await harness.ask('POST', '/api/v1/namespaces/n/configmaps', { metadata: { name: 'a' } })).code, 404)
+  t.same((await harness.store.range({ key: '/registry/configmaps/n/a' })).items, [])
 })
 
 for (const fault of ['lost-before', 'lost-after'] as const)
   t.test(`a write whose outcome is unknown is applied once (${fault})`, async (t) => {
-    const world = await createResourceWorld()
+    const harness = await createResourceHarness()
     let faults = 0
-    world.store.faults.onTxn = (params) => (params.compare.length > 0 && faults++ % 2 === 0 ? fault : undefined)
-    const made = await world.must(201, 'POST', configMaps, { metadata: { name: 'a' }, data: { n: '0' } })
-    const changed = await world.must(200, 'PUT', `${configMaps}/a`, { ...made, data: { n: '1' } })
-    t.equal((await world.must(200, 'GET', `${configMaps}/a`)).metadata.resourceVersion, changed.metadata.resourceVersion)
-    const { items } = await world.store.range({ key: '/registry/configmaps/default/a' })
+    harness.store.faults.onTxn = (params) => (params.compare.length > 0 && faults++ % 2 === 0 ? fault : undefined)
+    const made = await harness.must(201, 'POST', configMaps, { metadata: { name: 'a' }, data: { n: '0' } })
+    const changed = await harness.must(200, 'PUT', `${configMaps}/a`, { ...made, data: { n: '1' } })
+    t.equal((await harness.must(200, 'GET', `${configMaps}/a`)).metadata.resourceVersion, changed.metadata.resourceVersion)
+    const { items } = await harness.store.range({ key: '/registry/configmaps/default/a' })
     t.equal(items[0]?.version, 2, 'one write for the create, one for the update')
-    t.equal((await world.must(200, 'DELETE', `${configMaps}/a`)).status, 'Success')
-    t.equal((await world.ask('GET', `${configMaps}/a`)).code, 404)
+    t.equal((await harness.must(200, 'DELETE', `${configMaps}/a`)).status, 'Success')
+    t.equal((await harness.ask('GET', `${configMaps}/a`)).code, 404)
     t.ok(faults >= 3)
   })
 
 t.test('a write whose outcome cannot be determined returns 504 Timeout', async (t) => {
-  const world = await createResourceWorld()
-  world.store.faults.onTxn = (params) => (puts(params, '/registry/configmaps/') ? 'lost-before' : undefined)
-  const response = await world.ask('POST', configMaps, { metadata: { name: 'a' } })
+  const harness = await createResourceHarness()
+  harness.store.faults.onTxn = (params) => (puts(params, '/registry/configmaps/') ? 'lost-before' : undefined)
+  const response = await harness.ask('POST', configMaps, { metadata: { name: 'a' } })
   t.match(response, { code: 504, body: { reason: 'Timeout' } })
 })
 
 t.test('cluster IPs and node ports stay unique across concurrent creates and restarts', async (t) => {
   const seed = 5
-  const world = await createResourceWorld({ seed, settings: { serviceCidrs: ['10.0.0.0/27'], nodePorts: { first: 30000, last: 30015 } } })
-  const kubernetes = await world.must(200, 'GET', `${services}/kubernetes`)
+  const harness = await createResourceHarness({
+    seed,
+    settings: { serviceCidrs: ['10.0.0.0/27'], nodePorts: { first: 30000, last: 30015 } },
+  })
+  const kubernetes = await harness.must(200, 'GET', `${services}/kubernetes`)
   t.match(kubernetes.spec, { clusterIP: '10.0.0.1', ports: [{ port: 443 }] })
-  const create = (w: ResourceWorld, i: number) =>
+  const create = (w: ResourceHarness, i: number) =>
     w.ask('POST', services, { metadata: { name: `s${i}` }, spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] } })
-  const made = await Promise.all(Array.from({ length: 12 }, (_, i) => create(world, i)))
+  const made = await Promise.all(Array.from({ length: 12 }, (_, i) => create(harness, i)))
   t.same(
     made.map(({ code }) => code),
     Array(12).fill(201),
     `seed ${seed}`,
   )
-  world.stop()
-  const restarted = await createResourceWorld({
+  harness.stop()
+  const restarted = await createResourceHarness({
     seed: seed + 1,
-    memory: world.store,
+    memory: harness.store,
     settings: { serviceCidrs: ['10.0.0.0/27'], nodePorts: { first: 30000, last: 30015 } },
   })
   made.push(...(await Promise.all(Array.from({ length: 4 }, (_, i) => create(restarted, 12 + i)))))
@@ -216,15 +219,15 @@ t.test('cluster IPs and node ports stay unique across concurrent creates and res
 })
 
 t.test('the scale subresource reads and writes spec.replicas', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const spec = {
     replicas: 2,
     selector: { matchLabels: { app: 'a' } },
     template: { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image: 'i' }] } },
   }
-  const made = await world.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec })
-  const scale = await world.must(200, 'GET', `${deployments}/d/scale`)
+  const made = await harness.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec })
+  const scale = await harness.must(200, 'GET', `${deployments}/d/scale`)
   t.match(scale, {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
@@ -232,28 +235,28 @@ t.test('the scale subresource reads and writes spec.replicas', async (t) => {
     spec: { replicas: 2 },
     status: { selector: 'app=a' },
   })
-  t.match(await world.must(200, 'PATCH', `${deployments}/d/scale`, { spec: { replicas: 5 } }, patchHeaders('merge')), {
+  t.match(await harness.must(200, 'PATCH', `${deployments}/d/scale`, { spec: { replicas: 5 } }, patchHeaders('merge')), {
     kind: 'Scale',
     spec: { replicas: 5 },
   })
-  t.equal((await world.must(200, 'GET', `${deployments}/d`)).spec.replicas, 5)
+  t.equal((await harness.must(200, 'GET', `${deployments}/d`)).spec.replicas, 5)
   t.equal(
-    (await world.must(422, 'PUT', `${deployments}/d/scale`, { metadata: { name: 'd' }, spec: { replicas: -1 } })).message,
+    (await harness.must(422, 'PUT', `${deployments}/d/scale`, { metadata: { name: 'd' }, spec: { replicas: -1 } })).message,
     'Scale.autoscaling "d" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0',
   )
-  t.equal((await world.must(409, 'PUT', `${deployments}/d/scale`, scale)).reason, 'Conflict')
+  t.equal((await harness.must(409, 'PUT', `${deployments}/d/scale`, scale)).reason, 'Conflict')
 })
 
 t.test('both API versions of an Event or a HorizontalPodAutoscaler serve the same object', async (t) => {
-  const world = await createResourceWorld()
-  await world.must(201, 'POST', '/api/v1/namespaces/default/events', {
+  const harness = await createResourceHarness()
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/events', {
     metadata: { name: 'e' },
     involvedObject: { kind: 'Pod', name: 'p', namespace: 'default' },
     reason: 'r',
     message: 'm',
     type: 'Normal',
   })
-  t.match(await world.must(200, 'GET', '/apis/events.k8s.io/v1/namespaces/default/events/e'), {
+  t.match(await harness.must(200, 'GET', '/apis/events.k8s.io/v1/namespaces/default/events/e'), {
     apiVersion: 'events.k8s.io/v1',
     regarding: { kind: 'Pod', name: 'p' },
     note: 'm',
@@ -261,58 +264,62 @@ t.test('both API versions of an Event or a HorizontalPodAutoscaler serve the sam
   })
   const scalers = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
   const target = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' }
-  await world.must(201, 'POST', scalers('v1'), {
+  await harness.must(201, 'POST', scalers('v1'), {
     metadata: { name: 'h' },
     spec: { scaleTargetRef: target, maxReplicas: 3, targetCPUUtilizationPercentage: 70 },
   })
-  const second = await world.must(200, 'GET', `${scalers('v2')}/h`)
+  const second = await harness.must(200, 'GET', `${scalers('v2')}/h`)
   t.match(second.spec.metrics, [{ type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 70 } } }])
   second.spec.metrics.push({ type: 'Pods', pods: { metric: { name: 'q' }, target: { type: 'AverageValue', averageValue: '5' } } })
-  await world.must(200, 'PUT', `${scalers('v2')}/h`, second)
-  const first = await world.must(200, 'GET', `${scalers('v1')}/h`)
+  await harness.must(200, 'PUT', `${scalers('v2')}/h`, second)
+  const first = await harness.must(200, 'GET', `${scalers('v1')}/h`)
   t.equal(first.spec.targetCPUUtilizationPercentage, 70)
   t.match(first.metadata.annotations['autoscaling.alpha.kubernetes.io/metrics'], /"metricName":"q"/)
-  await world.must(200, 'PUT', `${scalers('v1')}/h`, first)
-  t.same((await world.must(200, 'GET', `${scalers('v2')}/h`)).spec.metrics, second.spec.metrics, 'the round trip through v1 loses nothing')
+  await harness.must(200, 'PUT', `${scalers('v1')}/h`, first)
+  t.same(
+    (await harness.must(200, 'GET', `${scalers('v2')}/h`)).spec.metrics,
+    second.spec.metrics,
+    'the round trip through v1 loses nothing',
+  )
 })
 
 t.test('concurrent writers lose no update', async (t) => {
   const seed = 3
-  const world = await createResourceWorld({ seed })
-  await world.must(201, 'POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
+  const harness = await createResourceHarness({ seed })
+  await harness.must(201, 'POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
   let lost = 0
-  world.store.faults.onTxn = (
+  harness.store.faults.onTxn = (
     (random) => () =>
       random.chance(0.1) ? (random.chance(0.5) ? 'lost-before' : 'lost-after') : undefined
   )(createRandom(seed))
   const work = async (): Promise<void> => {
     for (let done = 0; done < 10; ) {
-      const read = await world.must(200, 'GET', `${configMaps}/counter`)
-      const { code } = await world.ask('PUT', `${configMaps}/counter`, { ...read, data: { n: String(Number(read.data.n) + 1) } })
+      const read = await harness.must(200, 'GET', `${configMaps}/counter`)
+      const { code } = await harness.ask('PUT', `${configMaps}/counter`, { ...read, data: { n: String(Number(read.data.n) + 1) } })
       if (code === 200) done++
       else if (code !== 409) lost++
     }
   }
   await Promise.all(Array.from({ length: 5 }, work))
-  t.equal((await world.must(200, 'GET', `${configMaps}/counter`)).data.n, '50', `seed ${seed}`)
+  t.equal((await harness.must(200, 'GET', `${configMaps}/counter`)).data.n, '50', `seed ${seed}`)
   t.equal(lost, 0)
 })
 
 t.test('empty lists and maps cause no change and get no field manager', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const containers = [{ name: 'c', image: 'i' }]
   const object = (empty: object, none: object) => ({
     metadata: { name: 'd', ...none },
     spec: { selector: { matchLabels: { a: 'b' } }, template: { metadata: { labels: { a: 'b' } }, spec: { containers, ...empty } } },
   })
-  const made = await world.must(201, 'POST', deployments, object({}, {}))
+  const made = await harness.must(201, 'POST', deployments, object({}, {}))
   const bare = object({ volumes: [], nodeSelector: {}, tolerations: [] }, { annotations: {}, finalizers: [] })
-  const { metadata } = await world.must(200, 'PUT', `${deployments}/d`, bare)
+  const { metadata } = await harness.must(200, 'PUT', `${deployments}/d`, bare)
   t.strictSame(metadata, made.metadata, 'the resourceVersion is unchanged too')
-  const changed = await world.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, labels: { c: 'd' } } })
+  const changed = await harness.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, labels: { c: 'd' } } })
   t.equal(changed.metadata.generation, 1, 'a label change does not increment the generation')
   t.notMatch(JSON.stringify(changed.metadata.managedFields), /volumes|nodeSelector|finalizers/)
-  const reset = await world.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, managedFields: [] } })
+  const reset = await harness.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, managedFields: [] } })
   t.equal(reset.metadata.managedFields, undefined, 'an empty managedFields list clears the field')
 })

@@ -1,6 +1,6 @@
 /** Reads, writes and watches through the resource handlers, without the handler chain. */
 import t from 'tap'
-import { createResourceWorld, type Loose, patchHeaders } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders } from '../support/resource-harness.js'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const configMap = (name: string, data: Record<string, string> = {}, metadata: object = {}) => ({
@@ -11,36 +11,36 @@ const configMap = (name: string, data: Record<string, string> = {}, metadata: ob
 })
 
 t.test('an object is created, read, listed, changed and deleted', async (t) => {
-  const world = await createResourceWorld()
-  const made = await world.must(201, 'POST', configMaps, configMap('a', { k: 'v' }))
+  const harness = await createResourceHarness()
+  const made = await harness.must(201, 'POST', configMaps, configMap('a', { k: 'v' }))
   t.match(made, {
     kind: 'ConfigMap',
     apiVersion: 'v1',
     metadata: { name: 'a', namespace: 'default', uid: /^[0-9a-f-]{36}$/, creationTimestamp: '2026-01-01T00:00:00Z' },
     data: { k: 'v' },
   })
-  t.same(await world.must(200, 'GET', `${configMaps}/a`), made)
-  const list = await world.must(200, 'GET', configMaps)
+  t.same(await harness.must(200, 'GET', `${configMaps}/a`), made)
+  const list = await harness.must(200, 'GET', configMaps)
   t.same(
     list.items.map((item: Loose) => item.metadata.name),
     ['a'],
   )
-  const changed = await world.must(200, 'PUT', `${configMaps}/a`, { ...made, data: { k: 'w' } })
+  const changed = await harness.must(200, 'PUT', `${configMaps}/a`, { ...made, data: { k: 'w' } })
   t.ok(Number(changed.metadata.resourceVersion) > Number(made.metadata.resourceVersion))
-  const status = await world.must(200, 'DELETE', `${configMaps}/a`)
+  const status = await harness.must(200, 'DELETE', `${configMaps}/a`)
   t.match(status, { kind: 'Status', status: 'Success', details: { name: 'a', kind: 'configmaps', uid: made.metadata.uid } })
-  t.match(await world.ask('GET', `${configMaps}/a`), {
+  t.match(await harness.ask('GET', `${configMaps}/a`), {
     code: 404,
     body: { message: 'configmaps "a" not found', reason: 'NotFound', details: { name: 'a', kind: 'configmaps' } },
   })
-  t.same(world.crashes, [])
+  t.same(harness.crashes, [])
 })
 
 t.test('invalid writes fail with upstream’s status codes and messages', async (t) => {
-  const world = await createResourceWorld()
-  const made = await world.must(201, 'POST', configMaps, configMap('cm', { k: 'v' }))
+  const harness = await createResourceHarness()
+  const made = await harness.must(201, 'POST', configMaps, configMap('cm', { k: 'v' }))
   const message = async (code: number, method: string, path: string, body?: unknown, options?: Loose) =>
-    (await world.must(code, method, path, body, options)).message
+    (await harness.must(code, method, path, body, options)).message
   t.equal(await message(409, 'POST', configMaps, configMap('cm')), 'configmaps "cm" already exists')
   t.equal(await message(404, 'POST', '/api/v1/namespaces/nonamespace/configmaps', configMap('x')), 'namespaces "nonamespace" not found')
   t.equal(
@@ -88,7 +88,7 @@ t.test('invalid writes fail with upstream’s status codes and messages', async 
     await message(403, 'DELETE', '/api/v1/namespaces/kube-system'),
     'namespaces "kube-system" is forbidden: this namespace may not be deleted',
   )
-  const same = await world.must(200, 'PUT', `${configMaps}/cm`, {
+  const same = await harness.must(200, 'PUT', `${configMaps}/cm`, {
     data: { k: 'v' },
     metadata: { name: 'cm' },
     kind: 'ConfigMap',
@@ -98,48 +98,48 @@ t.test('invalid writes fail with upstream’s status codes and messages', async 
 })
 
 t.test('a dry run stores nothing', async (t) => {
-  const world = await createResourceWorld()
-  const { revision } = world.store
-  const dry = await world.must(201, 'POST', `${configMaps}?dryRun=All`, configMap('a', { k: 'v' }))
+  const harness = await createResourceHarness()
+  const { revision } = harness.store
+  const dry = await harness.must(201, 'POST', `${configMaps}?dryRun=All`, configMap('a', { k: 'v' }))
   t.match(dry, { metadata: { name: 'a', uid: /./ }, data: { k: 'v' } })
   t.notOk(dry.metadata.resourceVersion)
-  const service = await world.must(201, 'POST', '/api/v1/namespaces/default/services?dryRun=All', {
+  const service = await harness.must(201, 'POST', '/api/v1/namespaces/default/services?dryRun=All', {
     metadata: { name: 's' },
     spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] },
   })
   t.match(service.spec, { clusterIP: /^10\.96\./, ports: [{ nodePort: Number }] })
-  t.equal(world.store.revision, revision)
-  await world.must(201, 'POST', configMaps, configMap('a'))
-  const before = world.store.revision
-  t.same((await world.must(200, 'PATCH', `${configMaps}/a?dryRun=All`, { data: { x: 'y' } }, patchHeaders('merge'))).data, { x: 'y' })
-  t.equal((await world.must(200, 'DELETE', `${configMaps}/a`, { dryRun: ['All'] })).status, 'Success')
-  t.equal(world.store.revision, before)
+  t.equal(harness.store.revision, revision)
+  await harness.must(201, 'POST', configMaps, configMap('a'))
+  const before = harness.store.revision
+  t.same((await harness.must(200, 'PATCH', `${configMaps}/a?dryRun=All`, { data: { x: 'y' } }, patchHeaders('merge'))).data, { x: 'y' })
+  t.equal((await harness.must(200, 'DELETE', `${configMaps}/a`, { dryRun: ['All'] })).status, 'Success')
+  t.equal(harness.store.revision, before)
 })
 
 t.test('generateName retries when the generated name is taken', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   let taken = 0
-  world.store.faults.onTxn = (params) => {
+  harness.store.faults.onTxn = (params) => {
     const put = params.success.find(
       (operation) => operation.type === 'put' && operation.key.startsWith('/registry/configmaps/default/gen-'),
     )
-    if (put && taken++ === 0) void world.store.txn({ compare: [], success: [put], failure: [] })
+    if (put && taken++ === 0) void harness.store.txn({ compare: [], success: [put], failure: [] })
     return undefined
   }
-  const made = await world.must(201, 'POST', configMaps, { metadata: { generateName: 'gen-' } })
+  const made = await harness.must(201, 'POST', configMaps, { metadata: { generateName: 'gen-' } })
   t.match(made.metadata, { name: /^gen-[bcdfghjklmnpqrstvwxz2456789]{5}$/, generateName: 'gen-' })
 })
 
 t.test('all four patch types are applied', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const spec = {
     replicas: 1,
     selector: { matchLabels: { app: 'a' } },
     template: { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   }
-  await world.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec })
-  const strategic = await world.must(
+  await harness.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec })
+  const strategic = await harness.must(
     200,
     'PATCH',
     `${deployments}/d`,
@@ -147,9 +147,9 @@ t.test('all four patch types are applied', async (t) => {
     patchHeaders('strategic'),
   )
   t.same(strategic.spec.template.spec.containers.map((one: Loose) => one.name).sort(), ['c', 'x'])
-  const merged = await world.must(200, 'PATCH', `${deployments}/d`, { spec: { replicas: 3 } }, patchHeaders('merge'))
+  const merged = await harness.must(200, 'PATCH', `${deployments}/d`, { spec: { replicas: 3 } }, patchHeaders('merge'))
   t.equal(merged.spec.replicas, 3)
-  const json = await world.must(
+  const json = await harness.must(
     200,
     'PATCH',
     `${deployments}/d`,
@@ -159,7 +159,7 @@ t.test('all four patch types are applied', async (t) => {
   t.equal(json.spec.replicas, 4)
   t.equal(
     (
-      await world.must(
+      await harness.must(
         409,
         'PATCH',
         `${deployments}/d`,
@@ -169,8 +169,8 @@ t.test('all four patch types are applied', async (t) => {
     ).reason,
     'Conflict',
   )
-  t.equal((await world.must(404, 'PATCH', `${deployments}/none`, {}, patchHeaders('merge'))).reason, 'NotFound')
-  const applied = await world.must(
+  t.equal((await harness.must(404, 'PATCH', `${deployments}/none`, {}, patchHeaders('merge'))).reason, 'NotFound')
+  const applied = await harness.must(
     201,
     'PATCH',
     `${deployments}/s?fieldManager=one`,
@@ -178,7 +178,7 @@ t.test('all four patch types are applied', async (t) => {
     patchHeaders('apply'),
   )
   t.match(applied.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
-  const conflict = await world.must(
+  const conflict = await harness.must(
     409,
     'PATCH',
     `${deployments}/s?fieldManager=two`,
@@ -186,7 +186,7 @@ t.test('all four patch types are applied', async (t) => {
     patchHeaders('apply'),
   )
   t.equal(conflict.message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas')
-  const forced = await world.must(
+  const forced = await harness.must(
     200,
     'PATCH',
     `${deployments}/s?fieldManager=two&force=true`,
@@ -196,54 +196,54 @@ t.test('all four patch types are applied', async (t) => {
   t.equal(forced.spec.replicas, 5)
   await Promise.all(
     Array.from({ length: 8 }, (_, i) =>
-      world.must(200, 'PATCH', `${deployments}/d`, { metadata: { labels: { [`l${i}`]: 'x' } } }, patchHeaders('merge')),
+      harness.must(200, 'PATCH', `${deployments}/d`, { metadata: { labels: { [`l${i}`]: 'x' } } }, patchHeaders('merge')),
     ),
   )
-  const all = await world.must(200, 'GET', `${deployments}/d`)
+  const all = await harness.must(200, 'GET', `${deployments}/d`)
   t.equal(Object.keys(all.metadata.labels).length, 8, 'concurrent patches without a resourceVersion all succeed')
 })
 
 t.test('spec and status are each writable only through their own endpoint', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const jobs = '/apis/batch/v1/namespaces/default/poddisruptionbudgets'.replace('batch', 'policy')
-  const made = await world.must(201, 'POST', jobs, {
+  const made = await harness.must(201, 'POST', jobs, {
     metadata: { name: 'p' },
     spec: { minAvailable: 1, selector: { matchLabels: { a: 'b' } } },
     status: { currentHealthy: 7 },
   })
   t.notOk(made.status?.currentHealthy)
-  const status = await world.must(200, 'PUT', `${jobs}/p/status`, {
+  const status = await harness.must(200, 'PUT', `${jobs}/p/status`, {
     ...made,
     spec: { minAvailable: 9 },
     status: { ...made.status, currentHealthy: 2, desiredHealthy: 1, disruptionsAllowed: 1, expectedPods: 2 },
   })
   t.match(status, { spec: { minAvailable: 1 }, status: { currentHealthy: 2 } })
-  const main = await world.must(200, 'PATCH', `${jobs}/p`, { status: { currentHealthy: 5 } }, patchHeaders('merge'))
+  const main = await harness.must(200, 'PATCH', `${jobs}/p`, { status: { currentHealthy: 5 } }, patchHeaders('merge'))
   t.equal(main.status.currentHealthy, 2)
 })
 
 t.test('Events expire after an hour, other objects stay, and old revisions are compacted', async (t) => {
-  const world = await createResourceWorld()
+  const harness = await createResourceHarness()
   const events = '/api/v1/namespaces/default/events'
   const about = { involvedObject: { kind: 'Pod', name: 'p', namespace: 'default' }, reason: 'r', message: 'm', type: 'Normal' }
-  await world.must(201, 'POST', events, { metadata: { name: 'old' }, ...about })
-  await world.must(201, 'POST', events, { metadata: { name: 'repeated' }, ...about, lastTimestamp: '2999-01-01T00:00:00Z' })
-  await world.must(201, 'POST', configMaps, configMap('a'))
-  await world.must(201, 'POST', configMaps, configMap('b'))
-  const page = await world.must(200, 'GET', `${configMaps}?limit=1`)
-  const more = () => world.ask('GET', `${configMaps}?limit=1&continue=${page.metadata.continue}`)
+  await harness.must(201, 'POST', events, { metadata: { name: 'old' }, ...about })
+  await harness.must(201, 'POST', events, { metadata: { name: 'repeated' }, ...about, lastTimestamp: '2999-01-01T00:00:00Z' })
+  await harness.must(201, 'POST', configMaps, configMap('a'))
+  await harness.must(201, 'POST', configMaps, configMap('b'))
+  const page = await harness.must(200, 'GET', `${configMaps}?limit=1`)
+  const more = () => harness.ask('GET', `${configMaps}?limit=1&continue=${page.metadata.continue}`)
   t.equal((await more()).code, 200)
-  await world.pass(1_800_000)
-  await world.must(201, 'POST', events, { metadata: { name: 'young' }, ...about })
-  await world.pass(1_870_000)
+  await harness.pass(1_800_000)
+  await harness.must(201, 'POST', events, { metadata: { name: 'young' }, ...about })
+  await harness.pass(1_870_000)
   t.same(
-    (await world.must(200, 'GET', events)).items.map((item: Loose) => item.metadata.name),
+    (await harness.must(200, 'GET', events)).items.map((item: Loose) => item.metadata.name),
     ['repeated', 'young'],
   )
-  t.equal((await world.ask('GET', `${configMaps}/a`)).code, 200)
+  t.equal((await harness.ask('GET', `${configMaps}/a`)).code, 200)
   t.match(await more(), { code: 410, body: { reason: 'Expired' } }, 'the continue token expires although the list is unchanged')
-  await t.rejects(world.store.range({ key: 'x', revision: 1 }), { code: 'Compacted' })
-  t.same(world.crashes, [])
+  await t.rejects(harness.store.range({ key: 'x', revision: 1 }), { code: 'Compacted' })
+  t.same(harness.crashes, [])
 })
 
 t.test('at startup the server creates missing bootstrap objects and reconciles existing ones', async (t) => {
@@ -254,20 +254,20 @@ t.test('at startup the server creates missing bootstrap objects and reconciles e
     metadata: { name: 'r', annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'true' } },
     rules: [{ verbs, apiGroups: [''], resources: ['pods'] }],
   })
-  const first = await createResourceWorld({ settings: { bootstrapObjects: [role(['get'])], advertise: { ip: '10.1.1.1', port: 6443 } } })
+  const first = await createResourceHarness({ settings: { bootstrapObjects: [role(['get'])], advertise: { ip: '10.1.1.1', port: 6443 } } })
   for (const name of ['default', 'kube-system', 'kube-public', 'kube-node-lease'])
     t.equal((await first.ask('GET', `/api/v1/namespaces/${name}`)).code, 200)
   t.equal((await first.must(200, 'GET', '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical')).value, 2000001000)
   const service = await first.must(200, 'GET', '/api/v1/namespaces/default/services/kubernetes')
   const written = first.store.revision
   first.stop()
-  const same = await createResourceWorld({
+  const same = await createResourceHarness({
     memory: first.store,
     settings: { bootstrapObjects: [role(['get'])], advertise: { ip: '10.1.1.1', port: 6443 } },
   })
   t.equal(same.store.revision, written, 'a second start writes nothing')
   same.stop()
-  const moved = await createResourceWorld({
+  const moved = await createResourceHarness({
     memory: first.store,
     settings: { bootstrapObjects: [role(['list'])], advertise: { ip: '10.2.2.2', port: 443 } },
   })
@@ -289,16 +289,16 @@ t.test('at startup the server creates missing bootstrap objects and reconciles e
 })
 
 t.test('deleted system objects are recreated while the server runs', async (t) => {
-  const world = await createResourceWorld({ settings: { advertise: { ip: '10.1.1.1', port: 6443 } } })
+  const harness = await createResourceHarness({ settings: { advertise: { ip: '10.1.1.1', port: 6443 } } })
   const path = '/api/v1/namespaces/default/services/kubernetes'
-  const { spec } = await world.must(200, 'GET', path)
-  await world.must(200, 'DELETE', path)
-  await world.must(200, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
-  t.equal((await world.ask('GET', path)).code, 404)
-  await world.pass(11_000)
-  t.same((await world.must(200, 'GET', path)).spec.clusterIP, spec.clusterIP, 'the Service keeps its cluster IP')
-  t.equal((await world.ask('GET', '/api/v1/namespaces/default/endpoints/kubernetes')).code, 200)
-  t.same(world.crashes, [])
+  const { spec } = await harness.must(200, 'GET', path)
+  await harness.must(200, 'DELETE', path)
+  await harness.must(200, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
+  t.equal((await harness.ask('GET', path)).code, 404)
+  await harness.pass(11_000)
+  t.same((await harness.must(200, 'GET', path)).spec.clusterIP, spec.clusterIP, 'the Service keeps its cluster IP')
+  t.equal((await harness.ask('GET', '/api/v1/namespaces/default/endpoints/kubernetes')).code, 200)
+  t.same(harness.crashes, [])
 })
 
 t.test('ComponentStatuses are computed on each request', async (t) => {
@@ -306,9 +306,9 @@ t.test('ComponentStatuses are computed on each request', async (t) => {
     { role: 'controller', name: 'job-controller', incarnation: 1 },
     { role: 'store-replica', name: 'store-2', incarnation: 1 },
   ]
-  const world = await createResourceWorld({ storeNames: ['store-1', 'store-2'], running })
+  const harness = await createResourceHarness({ storeNames: ['store-1', 'store-2'], running })
   const names = ['scheduler', 'controller-manager', 'etcd-0', 'etcd-1']
-  const { items } = await world.must(200, 'GET', '/api/v1/componentstatuses')
+  const { items } = await harness.must(200, 'GET', '/api/v1/componentstatuses')
   t.same(
     items.map((item: Loose) => item.metadata),
     names.map((name) => ({ name })),
@@ -318,7 +318,7 @@ t.test('ComponentStatuses are computed on each request', async (t) => {
     items.map((item: Loose) => item.conditions[0].status),
     ['False', 'True', 'False', 'True'],
   )
-  t.equal((await world.must(200, 'GET', '/api/v1/componentstatuses/etcd-1')).metadata.name, 'etcd-1')
-  t.equal((await world.must(200, 'GET', '/api/v1/componentstatuses?fieldSelector=metadata.name%3Detcd-1')).items.length, 1)
-  t.equal((await world.ask('GET', '/api/v1/componentstatuses/nobody')).code, 404)
+  t.equal((await harness.must(200, 'GET', '/api/v1/componentstatuses/etcd-1')).metadata.name, 'etcd-1')
+  t.equal((await harness.must(200, 'GET', '/api/v1/componentstatuses?fieldSelector=metadata.name%3Detcd-1')).items.length, 1)
+  t.equal((await harness.ask('GET', '/api/v1/componentstatuses/nobody')).code, 404)
 })

@@ -1,11 +1,11 @@
 /** Admission policies also apply to requests that store nothing, even when no webhook is registered. */
 import t from 'tap'
-import { createApiStage, until } from '../support/api-stage.js'
+import { createExtensionFixture, until } from '../support/extension-fixture.js'
 
 t.test('a policy can deny CONNECT requests and access reviews', async (t) => {
-  const stage = await createApiStage()
-  t.teardown(() => stage.close())
-  const { must, ask } = stage
+  const fixture = await createExtensionFixture()
+  t.teardown(() => fixture.close())
+  const { must, ask } = fixture
   const registration = '/apis/admissionregistration.k8s.io/v1'
   const rule = (operation: string, group: string, resource: string) => ({
     operations: [operation],

@@ -5,7 +5,7 @@ import { ResourceCache } from '../../src/apiserver/watch-cache/resource-cache.js
 import { StoredItem } from '../../src/apiserver/watch-cache/stored-item.js'
 import { withoutManagedFields } from '../../src/apiserver/watch-cache/stored-text.js'
 import { CodedError } from '../../src/base/errors.js'
-import { createResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness } from '../support/resource-harness.js'
 
 t.setTimeout(120_000)
 const plain = { schema: undefined, freeze: true }
@@ -44,17 +44,17 @@ t.test("an event is offered only to the watchers of the Pod's old and new node",
 })
 
 t.test('history is bounded in bytes, at the expense of the busy resource only', async (t) => {
-  const world = await createResourceWorld()
-  t.teardown(world.stop)
-  const { metadata } = await world.must(201, 'POST', maps, { metadata: { name: 'a' } })
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'quiet' } })
+  const harness = await createResourceHarness()
+  t.teardown(harness.stop)
+  const { metadata } = await harness.must(201, 'POST', maps, { metadata: { name: 'a' } })
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'quiet' } })
   const value = Buffer.from(JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { a: 'x'.repeat(1e6) } }))
   for (let i = 0; i < 70; i++)
-    await world.store.txn({ compare: [], success: [{ type: 'put', key: '/registry/configmaps/default/a', value }], failure: [] })
-  await world.must(200, 'GET', maps)
+    await harness.store.txn({ compare: [], success: [{ type: 'put', key: '/registry/configmaps/default/a', value }], failure: [] })
+  await harness.must(200, 'GET', maps)
   const from = `?watch=1&timeoutSeconds=1&resourceVersion=${metadata.resourceVersion}`
-  t.equal((await (await world.watch(maps + from)).rest()).error?.code, 410)
-  t.match(await (await world.watch(`/api/v1/namespaces${from}`)).next(), [{ object: { metadata: { name: 'quiet' } } }])
+  t.equal((await (await harness.watch(maps + from)).rest()).error?.code, 410)
+  t.match(await (await harness.watch(`/api/v1/namespaces${from}`)).next(), [{ object: { metadata: { name: 'quiet' } } }])
 })
 
 t.test("only the object's own managedFields are omitted", async (t) => {
@@ -66,16 +66,16 @@ t.test("only the object's own managedFields are omitted", async (t) => {
 })
 
 t.test('a server starts on a full store, refuses writes with the cause, and still reads and deletes', async (t) => {
-  const before = await createResourceWorld()
+  const before = await createResourceHarness()
   await before.must(201, 'POST', maps, { metadata: { name: 'a' } })
   before.stop()
   before.store.faults.onTxn = ({ success }) => {
     if (success.some(({ type }) => type === 'put')) throw new CodedError('NoSpace', 'full')
   }
-  const world = await createResourceWorld({ memory: before.store, settings: { advertise: { ip: '127.0.0.1', port: 1234 } } })
-  t.teardown(world.stop)
-  t.match(await world.must(500, 'POST', maps, { metadata: { name: 'b' } }), { message: 'etcdserver: mvcc: database space exceeded' })
-  await world.must(200, 'DELETE', `${maps}/a`)
-  t.strictSame((await world.must(200, 'GET', maps)).items, [])
-  t.strictSame(world.crashes, [])
+  const harness = await createResourceHarness({ memory: before.store, settings: { advertise: { ip: '127.0.0.1', port: 1234 } } })
+  t.teardown(harness.stop)
+  t.match(await harness.must(500, 'POST', maps, { metadata: { name: 'b' } }), { message: 'etcdserver: mvcc: database space exceeded' })
+  await harness.must(200, 'DELETE', `${maps}/a`)
+  t.strictSame((await harness.must(200, 'GET', maps)).items, [])
+  t.strictSame(harness.crashes, [])
 })

@@ -4,7 +4,7 @@ import type { RemoteEndpoint } from '../../src/apiserver/authn/protocol.js'
 import type { Outbound, OutboundRequest } from '../../src/apiserver/ports/outbound.js'
 import { sleep } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
-import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const registration = '/apis/admissionregistration.k8s.io/v1'
 const configMaps = '/api/v1/namespaces/default/configmaps'
@@ -18,7 +18,7 @@ interface WebhookRequest {
 }
 
 /** Creates a server whose webhooks are the given functions, keyed by URL path. Any other path allows every request. */
-async function worldWith(handlers: Readonly<Record<string, (request: Loose) => Loose>> = {}) {
+async function harnessWith(handlers: Readonly<Record<string, (request: Loose) => Loose>> = {}) {
   const calls: WebhookRequest[] = []
   const outbound: Outbound = {
     async request(endpoint, sent) {
@@ -27,14 +27,14 @@ async function worldWith(handlers: Readonly<Record<string, (request: Loose) => L
       calls.push({ path, endpoint, sent, request })
       if (path === '/down') throw new CodedError('OutboundFailed', 'Cannot reach it', { details: { reason: 'EOF' } })
       const { patch, afterMs, ...rest } = handlers[path]?.(request) ?? { allowed: true }
-      if (afterMs) await sleep(world.context.clock, afterMs)
+      if (afterMs) await sleep(harness.context.clock, afterMs)
       const patched = patch ? { patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) } : {}
       return { status: 200, body: JSON.stringify({ apiVersion, kind, response: { uid: request.uid, ...rest, ...patched } }) }
     },
   }
-  const world = await createResourceWorld({ outbound })
+  const harness = await createResourceHarness({ outbound })
   const paths = (): string[] => calls.splice(0).map(({ path }) => path)
-  return { world, asked: calls, paths }
+  return { harness, asked: calls, paths }
 }
 
 const hook = (path: string, more: object = {}): Loose => ({
@@ -46,20 +46,20 @@ const hook = (path: string, more: object = {}): Loose => ({
   ...more,
 })
 
-function register(world: ResourceWorld, kind: 'mutating' | 'validating', name: string, webhooks: Loose[]): Promise<Loose> {
-  return world.must(201, 'POST', `${registration}/${kind}webhookconfigurations`, { metadata: { name }, webhooks })
+function register(harness: ResourceHarness, kind: 'mutating' | 'validating', name: string, webhooks: Loose[]): Promise<Loose> {
+  return harness.must(201, 'POST', `${registration}/${kind}webhookconfigurations`, { metadata: { name }, webhooks })
 }
 
 const configMap = (name: string, more: object = {}) => ({ metadata: { name, ...more }, data: { a: '1' } })
 
 t.test('an AdmissionReview carries the operation, the user and the options', async (t) => {
-  const { world, asked: calls } = await worldWith()
-  await register(world, 'validating', 'a', [hook('/all')])
+  const { harness, asked: calls } = await harnessWith()
+  await register(harness, 'validating', 'a', [hook('/all')])
   const user = { name: 'jane', uid: 'u1', groups: ['dev'], extra: { scopes: ['x'] } }
-  await world.ask('POST', `${configMaps}?fieldManager=me&dryRun=All`, { metadata: { generateName: 'gen-' } }, { user })
-  await world.must(201, 'POST', configMaps, configMap('c'))
-  await world.must(200, 'PATCH', `${configMaps}/c`, { data: { b: '2' } }, patchHeaders('merge'))
-  await world.must(200, 'DELETE', `${configMaps}/c`, { gracePeriodSeconds: 3 })
+  await harness.ask('POST', `${configMaps}?fieldManager=me&dryRun=All`, { metadata: { generateName: 'gen-' } }, { user })
+  await harness.must(201, 'POST', configMaps, configMap('c'))
+  await harness.must(200, 'PATCH', `${configMaps}/c`, { data: { b: '2' } }, patchHeaders('merge'))
+  await harness.must(200, 'DELETE', `${configMaps}/c`, { gracePeriodSeconds: 3 })
   const [create, , patch, remove] = calls.map(({ request }) => request)
   t.equal(calls.length, 4, 'one call per request')
   t.match(create, {
@@ -92,19 +92,19 @@ t.test('an AdmissionReview carries the operation, the user and the options', asy
 })
 
 t.test('an AdmissionReview preserves integers beyond 2^53', async (t) => {
-  const { world, asked: calls } = await worldWith()
-  await register(world, 'validating', 'a', [hook('/templates', { rules: [{ ...onConfigMaps, resources: ['podtemplates'] }] })])
+  const { harness, asked: calls } = await harnessWith()
+  await register(harness, 'validating', 'a', [hook('/templates', { rules: [{ ...onConfigMaps, resources: ['podtemplates'] }] })])
   const spec = { containers: [{ name: 'c', image: 'i' }], terminationGracePeriodSeconds: 2 ** 62 }
-  await world.must(201, 'POST', '/api/v1/namespaces/default/podtemplates', { metadata: { name: 'p' }, template: { spec } })
+  await harness.must(201, 'POST', '/api/v1/namespaces/default/podtemplates', { metadata: { name: 'p' }, template: { spec } })
   t.match(calls[0]?.sent.body, `"terminationGracePeriodSeconds":${2 ** 62},`)
 })
 
 t.test('rules, scope, versions and selectors decide which webhooks are called', async (t) => {
-  const { world, paths, asked: calls } = await worldWith()
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'special', labels: { is: 'special' } } })
+  const { harness, paths, asked: calls } = await harnessWith()
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'special', labels: { is: 'special' } } })
   const everything = { operations: ['CREATE'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }
   const isSpecial = { matchLabels: { is: 'special' } }
-  await register(world, 'validating', 'a', [
+  await register(harness, 'validating', 'a', [
     hook('/namespaced', { rules: [{ ...everything, scope: 'Namespaced' }] }),
     hook('/cluster', { rules: [{ ...everything, scope: 'Cluster' }] }),
     hook('/in-special', { rules: [everything], namespaceSelector: isSpecial }),
@@ -118,15 +118,15 @@ t.test('rules, scope, versions and selectors decide which webhooks are called', 
       matchPolicy: 'Exact',
     }),
   ])
-  await world.must(201, 'POST', configMaps, configMap('c'))
+  await harness.must(201, 'POST', configMaps, configMap('c'))
   t.same(paths(), ['/namespaced'])
-  await world.must(201, 'POST', '/api/v1/namespaces/special/configmaps', configMap('c', { labels: { is: 'special' } }))
+  await harness.must(201, 'POST', '/api/v1/namespaces/special/configmaps', configMap('c', { labels: { is: 'special' } }))
   t.same(paths(), ['/namespaced', '/in-special', '/special'])
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'new', labels: { is: 'special' } } })
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'new', labels: { is: 'special' } } })
   t.same(paths(), ['/cluster', '/in-special', '/special'], 'namespaceSelector matches a Namespace by its own new labels')
-  await world.must(201, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'p' }, value: 1 })
+  await harness.must(201, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'p' }, value: 1 })
   t.same(paths(), ['/cluster', '/in-special'], 'namespaceSelector does not exclude a cluster-scoped object')
-  await world.must(201, 'POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
+  await harness.must(201, 'POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
     metadata: { name: 'h' },
     spec: {
       maxReplicas: 2,
@@ -147,7 +147,7 @@ t.test('mutating webhooks run in order, across versions and subresources, and ar
     const seen = Number(request.object.data[key] ?? 0)
     return { allowed: true, patch: [{ op: 'add', path: `/data/${key}`, value: String(seen + 1) }] }
   }
-  const { world, paths } = await worldWith({
+  const { harness, paths } = await harnessWith({
     '/first': count('first'),
     '/second': ({ object }) => ({
       allowed: true,
@@ -158,23 +158,23 @@ t.test('mutating webhooks run in order, across versions and subresources, and ar
   })
   const scalers = { ...onConfigMaps, apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'] }
   // Configurations run in order of name, not of creation.
-  await register(world, 'mutating', 'b', [hook('/second')])
-  await register(world, 'mutating', 'a', [
+  await register(harness, 'mutating', 'b', [hook('/second')])
+  await register(harness, 'mutating', 'a', [
     hook('/first', { reinvocationPolicy: 'IfNeeded' }),
     hook('/scale', { rules: [{ ...onConfigMaps, apiGroups: ['apps'], resources: ['deployments/scale'] }] }),
     hook('/v1', { rules: [scalers] }),
   ])
-  const { data } = await world.must(201, 'POST', configMaps, configMap('c'))
+  const { data } = await harness.must(201, 'POST', configMaps, configMap('c'))
   t.same(data, { a: '1', first: '2', second: '1' })
   t.same(paths(), ['/first', '/second', '/first'])
 
   const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } }
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
-  await world.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } })
-  await world.must(200, 'PATCH', `${deployments}/d/scale`, { spec: { replicas: 3 } }, patchHeaders('merge'))
-  t.equal((await world.must(200, 'GET', `${deployments}/d`)).spec.replicas, 7)
+  await harness.must(201, 'POST', deployments, { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } })
+  await harness.must(200, 'PATCH', `${deployments}/d/scale`, { spec: { replicas: 3 } }, patchHeaders('merge'))
+  t.equal((await harness.must(200, 'GET', `${deployments}/d`)).spec.replicas, 7)
 
-  const scaler = await world.must(201, 'POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
+  const scaler = await harness.must(201, 'POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
     metadata: { name: 'h' },
     spec: {
       maxReplicas: 2,
@@ -186,7 +186,7 @@ t.test('mutating webhooks run in order, across versions and subresources, and ar
 })
 
 t.test('denials, warnings and invalid webhook responses are reported as upstream reports them', async (t) => {
-  const { world } = await worldWith({
+  const { harness } = await harnessWith({
     '/teapot': () => ({ allowed: false, status: { code: 418, reason: 'Teapot', message: 'short and stout' } }),
     '/silent': () => ({ allowed: false }),
     '/warn': () => ({ allowed: true, warnings: ['mind the gap'] }),
@@ -195,12 +195,12 @@ t.test('denials, warnings and invalid webhook responses are reported as upstream
     '/other': () => ({ allowed: true, uid: 'other' }),
   })
   const outcome = async (kind: 'mutating' | 'validating', path: string, more: object = {}, query = '') => {
-    await register(world, kind, 'one', [hook(path, more)])
-    const { code, body, warnings } = await world.ask('POST', `${configMaps}${query}`, {
+    await register(harness, kind, 'one', [hook(path, more)])
+    const { code, body, warnings } = await harness.ask('POST', `${configMaps}${query}`, {
       metadata: { generateName: 'c-' },
       data: { b: '1' },
     })
-    await world.must(200, 'DELETE', `${registration}/${kind}webhookconfigurations/one`)
+    await harness.must(200, 'DELETE', `${registration}/${kind}webhookconfigurations/one`)
     return [code, body.message ?? '', ...warnings]
   }
   const failed = (path: string, why: string) => [500, `Internal error occurred: failed calling webhook "${path}.example.com": ${why}`]
@@ -234,29 +234,29 @@ t.test('denials, warnings and invalid webhook responses are reported as upstream
 })
 
 t.test('an update that a webhook denies is not retried', async (t) => {
-  const { world, asked: calls } = await worldWith({ '/deny': () => ({ allowed: false }) })
-  await world.must(201, 'POST', configMaps, configMap('c'))
-  await register(world, 'validating', 'a', [hook('/deny')])
-  const { code } = await world.ask('PUT', `${configMaps}/c`, configMap('c', { labels: { a: 'b' } }))
+  const { harness, asked: calls } = await harnessWith({ '/deny': () => ({ allowed: false }) })
+  await harness.must(201, 'POST', configMaps, configMap('c'))
+  await register(harness, 'validating', 'a', [hook('/deny')])
+  const { code } = await harness.ask('PUT', `${configMaps}/c`, configMap('c', { labels: { a: 'b' } }))
   t.equal(code, 400)
   t.equal(calls.length, 1, 'the webhook is called once')
 })
 
 t.test('matchConditions select the requests that a webhook receives', async (t) => {
-  const { world, paths } = await worldWith()
+  const { harness, paths } = await harnessWith()
   const condition = (expression: string): Loose => ({ matchConditions: [{ name: 'c', expression }] })
-  await register(world, 'validating', 'a', [
+  await register(harness, 'validating', 'a', [
     hook('/mine', condition('request.userInfo.username == "jane" && object.data.a == "1"')),
     hook('/others', condition('request.userInfo.username != "jane"')),
     hook('/broken', { ...condition('object.nope == 1'), failurePolicy: 'Ignore' }),
   ])
   const user = { name: 'jane', groups: ['dev'] }
-  await world.ask('POST', configMaps, configMap('c'), { user })
+  await harness.ask('POST', configMaps, configMap('c'), { user })
   t.strictSame(paths(), ['/mine'])
-  await register(world, 'validating', 'b', [hook('/strict', condition('object.nope == 1'))])
-  const { body } = await world.ask('POST', configMaps, configMap('d'), { user })
+  await register(harness, 'validating', 'b', [hook('/strict', condition('object.nope == 1'))])
+  const { body } = await harness.ask('POST', configMaps, configMap('d'), { user })
   t.match(body.message, /forbidden: expression 'object.nope == 1' resulted in error: no such key: nope$/)
-  const wrong = await world.ask('POST', `${registration}/validatingwebhookconfigurations`, {
+  const wrong = await harness.ask('POST', `${registration}/validatingwebhookconfigurations`, {
     metadata: { name: 'c' },
     webhooks: [hook('/x', condition('object.x =='))],
   })
@@ -265,22 +265,22 @@ t.test('matchConditions select the requests that a webhook receives', async (t) 
 
 t.test('metrics record the count and duration of webhook calls', async (t) => {
   const slowly = (afterMs: number, more: object = {}) => ({ allowed: true, afterMs, ...more })
-  const { world } = await worldWith({
+  const { harness } = await harnessWith({
     '/a': () => slowly(100, { patch: [{ op: 'add', path: '/data/b', value: '2' }] }),
     '/b': () => slowly(200),
     '/c': () => slowly(700),
     '/d': () => slowly(20),
     '/no': () => ({ allowed: false, status: { code: 999, message: 'never' } }),
   })
-  await register(world, 'mutating', 'm', [hook('/a'), hook('/b'), hook('/down', { failurePolicy: 'Ignore' })])
-  await register(world, 'validating', 'v', [hook('/c'), hook('/d')])
-  const call = world.call('POST', configMaps, configMap('c'))
-  await world.until(world.resources.handler(call))
+  await register(harness, 'mutating', 'm', [hook('/a'), hook('/b'), hook('/down', { failurePolicy: 'Ignore' })])
+  await register(harness, 'validating', 'v', [hook('/c'), hook('/d')])
+  const call = harness.call('POST', configMaps, configMap('c'))
+  await harness.until(harness.resources.handler(call))
   t.same(call.waits, { queue: 0, mutating: 300, validating: 700 }, 'validating webhooks run in parallel')
-  await register(world, 'validating', 'w', [hook('/no'), hook('/down')])
-  await world.must(999, 'POST', configMaps, configMap('d'))
+  await register(harness, 'validating', 'w', [hook('/no'), hook('/down')])
+  await harness.must(999, 'POST', configMaps, configMap('d'))
 
-  const counted = world.context.metrics.text().split('\n')
+  const counted = harness.context.metrics.text().split('\n')
   const lines = (name: string): string[] =>
     counted.filter((line) => line.startsWith(`apiserver_admission_webhook_${name}{`)).map((line) => line.slice(line.indexOf('{')))
   const [no, down] = ['name="no.example.com",operation="CREATE"', 'name="down.example.com",operation="CREATE"']

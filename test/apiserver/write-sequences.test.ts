@@ -2,11 +2,11 @@
 import t from 'tap'
 import { withEdit } from '../oracle/seeded/edits.js'
 import { collectionOf, samplesOf } from '../oracle/seeded/samples.js'
-import type { Loose } from '../support/resource-world.js'
-import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
+import type { Loose } from '../support/resource-harness.js'
+import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
-const world = await createResourceWorld()
-t.teardown(() => world.stop())
+const harness = await createResourceHarness()
+t.teardown(() => harness.stop())
 const samples = samplesOf('1.36')
 let count = 0
 
@@ -18,9 +18,9 @@ function subject(title: string, ownName = `case-${++count}`) {
   const base = JSON.parse(JSON.stringify({ ...object, metadata: { name }, status: undefined }).replaceAll('NAME', 'oracle'))
   const pathOf = (dotted: string) => dotted.split('.').map((key) => (/^\d+$/.test(key) ? Number(key) : key))
   const bodyOf = (changes: object) => Object.entries(changes).reduce((all, [at, value]) => withEdit(all, { path: pathOf(at), value }), base)
-  const ask = async (...request: Parameters<typeof world.ask>): Promise<Loose> => {
-    await world.pass(2_000)
-    return (await world.ask(...request)).body
+  const ask = async (...request: Parameters<typeof harness.ask>): Promise<Loose> => {
+    await harness.pass(2_000)
+    return (await harness.ask(...request)).body
   }
   const patch = (type: Parameters<typeof patchHeaders>[0], body: object, subresource = '', manager = 'patcher') =>
     ask('PATCH', `${collection}/${name}${subresource}?fieldManager=${manager}`, body, patchHeaders(type))
@@ -33,7 +33,7 @@ function subject(title: string, ownName = `case-${++count}`) {
 
 const managersOf = ({ metadata }: Loose): string[] => metadata.managedFields.map(({ manager }) => manager)
 
-await world.ask('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+await harness.ask('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
 
 t.test('repeating an apply with an empty list writes nothing, and a change still does', async (t) => {
   for (const [title, path] of Object.entries({
@@ -145,7 +145,7 @@ t.test('duplicate owners are removed before admission in a create or an update, 
     ['', 'PUT', `${path}/owned`, body],
     [' after mutating admission happens', 'PATCH', `${path}/owned`, body, patchHeaders('merge')],
   ]) {
-    const { warnings, body: stored } = await world.ask(...request)
+    const { warnings, body: stored } = await harness.ask(...request)
     t.strictSame(stored.metadata.ownerReferences, [b, a])
     t.match(warnings[0], new RegExp(`duplicate entries${when};.*observed: b, a, b$`))
   }

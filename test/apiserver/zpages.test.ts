@@ -1,13 +1,13 @@
 /** /flagz and /statusz, as text and as objects of config.k8s.io. */
 import t from 'tap'
-import { createFrontWorld } from '../support/front-world.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 t.test('/flagz reports the flags and /statusz reports the server’s status', async (t) => {
-  const world = await createFrontWorld({
+  const harness = await createServerHarness({
     api: { flags: { 'event-ttl': '5m', 'api-audiences': 'one,two', 'runtime-config': { 'api/beta': true } } },
   })
-  t.teardown(() => world.close())
-  const get = (path: string, accept?: string) => world.request('GET', path, { headers: accept === undefined ? {} : { accept } })
+  t.teardown(() => harness.close())
+  const get = (path: string, accept?: string) => harness.request('GET', path, { headers: accept === undefined ? {} : { accept } })
   const as = (kind: string, version = 'v1beta1') => `application/json;v=${version};g=config.k8s.io;as=${kind}`
 
   const flags = (await get('/flagz', as('Flagz'))).json
@@ -48,5 +48,5 @@ t.test('/flagz reports the flags and /statusz reports the server’s status', as
       status: 406,
       json: { message: /^only the following media types are accepted: application\/json, application\/yaml, text\/plain$/ },
     })
-  t.equal((await world.request('GET', '/flagz', { as: 'nobody' })).status, 403)
+  t.equal((await harness.request('GET', '/flagz', { as: 'nobody' })).status, 403)
 })

@@ -7,7 +7,7 @@ import { createEventRecorder } from '../../src/client/events.js'
 import { createInformer } from '../../src/client/informer.js'
 import { compareResourceVersions, keyOf, pathOf, pods } from '../../src/client/resources.js'
 import { decodeWatch } from '../../src/client/watch-stream.js'
-import { createWorld, type World } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
 
 const pod = (name: string, labels: Record<string, string> = {}): Pod => ({
   apiVersion: 'v1',
@@ -16,8 +16,8 @@ const pod = (name: string, labels: Record<string, string> = {}): Pod => ({
   spec: { containers: [] },
 })
 
-function startInformer(world: World) {
-  const { context, client } = world.actor('watcher')
+function startInformer(harness: ControllerHarness) {
+  const { context, client } = harness.actor('watcher')
   const informer = createInformer(context, client, pods, { indexes: { app: ({ metadata }) => [metadata.labels?.app ?? ''] } })
   const handled: string[] = []
   informer.addHandler({
@@ -29,7 +29,7 @@ function startInformer(world: World) {
   return { informer, told: handled, client, context }
 }
 /** Whether the cache and the API hold the same objects at the same versions. */
-const agrees = ({ api }: World, cache: { list(): Pod[] }) => {
+const agrees = ({ api }: ControllerHarness, cache: { list(): Pod[] }) => {
   const view = (list: Pod[]) =>
     list
       .map((one) => `${keyOf(one)}@${one.metadata.resourceVersion}`)
@@ -39,85 +39,85 @@ const agrees = ({ api }: World, cache: { list(): Pod[] }) => {
 }
 
 t.test('an informer reports existing objects, then changes, and indexes them', async (t) => {
-  const world = createWorld(1)
-  world.api.put('pods', pod('a', { app: 'web' }))
-  const { informer, told: handled } = startInformer(world)
-  await world.until('synced', () => informer.hasSynced())
-  world.api.put('pods', pod('b', { app: 'web' }))
-  world.api.put('pods', pod('a', { app: 'db' }))
-  world.api.remove('pods', 'default/b')
-  await world.run(100)
+  const harness = createControllerHarness(1)
+  harness.api.put('pods', pod('a', { app: 'web' }))
+  const { informer, told: handled } = startInformer(harness)
+  await harness.until('synced', () => informer.hasSynced())
+  harness.api.put('pods', pod('b', { app: 'web' }))
+  harness.api.put('pods', pod('a', { app: 'db' }))
+  harness.api.remove('pods', 'default/b')
+  await harness.run(100)
   t.strictSame(handled, ['+a', '+b', '~a', '-b'])
   t.strictSame(informer.cache.byIndex('app', 'db').map(keyOf), ['default/a'])
   t.strictSame(informer.cache.byIndex('app', 'web'), [])
-  world.stop()
+  harness.stop()
 })
 
 t.test('a broken watch resumes without losing or repeating events', async (t) => {
-  const world = createWorld(2)
-  const { informer, told: handled } = startInformer(world)
-  await world.until('synced', () => informer.hasSynced())
-  world.api.put('pods', pod('a'))
-  await world.run(50)
-  world.api.cutWatches()
-  world.api.put('pods', pod('b'))
-  world.api.put('pods', pod('b', { v: '2' }))
-  await world.until('caught up', () => agrees(world, informer.cache))
+  const harness = createControllerHarness(2)
+  const { informer, told: handled } = startInformer(harness)
+  await harness.until('synced', () => informer.hasSynced())
+  harness.api.put('pods', pod('a'))
+  await harness.run(50)
+  harness.api.cutWatches()
+  harness.api.put('pods', pod('b'))
+  harness.api.put('pods', pod('b', { v: '2' }))
+  await harness.until('caught up', () => agrees(harness, informer.cache))
   t.strictSame(handled, ['+a', '+b', '~b'])
   t.equal(informer.progress().listSeen, 1, 'no second list was needed')
-  world.stop()
+  harness.stop()
 })
 
 t.test('an expired watch relists, and reports deleted and recreated objects', async (t) => {
-  const world = createWorld(3)
-  const { informer, told: handled } = startInformer(world)
-  world.api.put('pods', pod('a'))
-  world.api.put('pods', pod('b'))
-  world.api.put('pods', pod('c'))
-  await world.until('synced', () => informer.hasSynced())
+  const harness = createControllerHarness(3)
+  const { informer, told: handled } = startInformer(harness)
+  harness.api.put('pods', pod('a'))
+  harness.api.put('pods', pod('b'))
+  harness.api.put('pods', pod('c'))
+  await harness.until('synced', () => informer.hasSynced())
   handled.length = 0
-  world.api.cutWatches()
-  world.api.remove('pods', 'default/a')
-  world.api.remove('pods', 'default/b')
-  world.api.put('pods', pod('b'))
-  world.api.compact()
-  await world.until('caught up', () => agrees(world, informer.cache))
+  harness.api.cutWatches()
+  harness.api.remove('pods', 'default/a')
+  harness.api.remove('pods', 'default/b')
+  harness.api.put('pods', pod('b'))
+  harness.api.compact()
+  await harness.until('caught up', () => agrees(harness, informer.cache))
   t.strictSame(handled, ['-a', '-b', '+b'])
   t.equal(informer.progress().listSeen, 2)
-  world.stop()
+  harness.stop()
 })
 
 t.test('a bookmark advances an idle watch, so that it survives compaction', async (t) => {
-  const world = createWorld(4)
-  const { informer } = startInformer(world)
-  await world.until('synced', () => informer.hasSynced())
-  world.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'noise', namespace: 'default' } })
-  world.api.bookmark()
-  await world.run(50)
-  world.api.compact()
-  world.api.cutWatches()
-  await world.run(5000)
+  const harness = createControllerHarness(4)
+  const { informer } = startInformer(harness)
+  await harness.until('synced', () => informer.hasSynced())
+  harness.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'noise', namespace: 'default' } })
+  harness.api.bookmark()
+  await harness.run(50)
+  harness.api.compact()
+  harness.api.cutWatches()
+  await harness.run(5000)
   t.equal(informer.progress().listSeen, 1)
-  t.equal(informer.progress().resourceVersion, String(world.api.revision()))
-  world.stop()
+  t.equal(informer.progress().resourceVersion, String(harness.api.revision()))
+  harness.stop()
 })
 
 t.test('caches converge under random disconnects and compactions', async (t) => {
   for (let seed = 0; seed < 40; seed++) {
-    const world = createWorld(`chaos ${seed}`, { watchDelayMs: () => 5 })
-    const { informer } = startInformer(world)
+    const harness = createControllerHarness(`chaos ${seed}`, { watchDelayMs: () => 5 })
+    const { informer } = startInformer(harness)
     for (let step = 0; step < 60; step++) {
-      const name = `p${world.random.below(6)}`
-      const roll = world.random.below(12)
-      if (roll < 7) world.api.put('pods', pod(name, { step: String(step) }))
-      else if (roll < 9) world.api.remove('pods', `default/${name}`)
-      else if (roll === 9) world.api.cutWatches()
-      else if (roll === 10) world.api.compact()
-      else world.api.bookmark()
-      await world.run(world.random.below(20))
+      const name = `p${harness.random.below(6)}`
+      const roll = harness.random.below(12)
+      if (roll < 7) harness.api.put('pods', pod(name, { step: String(step) }))
+      else if (roll < 9) harness.api.remove('pods', `default/${name}`)
+      else if (roll === 9) harness.api.cutWatches()
+      else if (roll === 10) harness.api.compact()
+      else harness.api.bookmark()
+      await harness.run(harness.random.below(20))
     }
-    await world.until(`caches agree under seed ${seed}`, () => agrees(world, informer.cache), 200_000)
-    world.stop()
+    await harness.until(`caches agree under seed ${seed}`, () => agrees(harness, informer.cache), 200_000)
+    harness.stop()
   }
   t.pass('40 seeds')
 })
@@ -125,34 +125,34 @@ t.test('caches converge under random disconnects and compactions', async (t) => 
 t.test('failed lists and watches are retried until they succeed', async (t) => {
   for (const fate of ['refuse', 'lose-request', 'lose-answer'] as const) {
     let failing = true
-    const world = createWorld(`refused ${fate}`, { fate: () => (failing ? fate : 'answer') })
-    const { informer, told: handled } = startInformer(world)
-    world.api.put('pods', pod('a'))
-    await world.run(3000)
+    const harness = createControllerHarness(`refused ${fate}`, { fate: () => (failing ? fate : 'answer') })
+    const { informer, told: handled } = startInformer(harness)
+    harness.api.put('pods', pod('a'))
+    await harness.run(3000)
     t.notOk(informer.hasSynced())
     t.strictSame(handled, [], 'no handler runs before the first list')
     failing = false
-    await world.until('synced', () => informer.hasSynced())
+    await harness.until('synced', () => informer.hasSynced())
     t.strictSame(handled, ['+a'])
     failing = true
-    world.api.cutWatches()
-    world.api.put('pods', pod('b'))
-    world.api.compact()
-    await world.run(3000)
+    harness.api.cutWatches()
+    harness.api.put('pods', pod('b'))
+    harness.api.compact()
+    await harness.run(3000)
     failing = false
-    await world.until(`caught up (${fate})`, () => agrees(world, informer.cache))
+    await harness.until(`caught up (${fate})`, () => agrees(harness, informer.cache))
     t.strictSame(handled, ['+a', '+b'])
-    world.stop()
+    harness.stop()
   }
 })
 
 t.test('a list longer than a page is complete', async (t) => {
-  const world = createWorld(5)
-  for (let i = 0; i < 1203; i++) world.api.put('pods', pod(`p${i}`))
-  const { informer } = startInformer(world)
-  await world.until('synced', () => informer.hasSynced())
+  const harness = createControllerHarness(5)
+  for (let i = 0; i < 1203; i++) harness.api.put('pods', pod(`p${i}`))
+  const { informer } = startInformer(harness)
+  await harness.until('synced', () => informer.hasSynced())
   t.equal(informer.cache.size, 1203)
-  world.stop()
+  harness.stop()
 })
 
 t.test('watch events are decoded wherever their chunks are split', async (t) => {
@@ -187,21 +187,21 @@ t.test('watch events are decoded wherever their chunks are split', async (t) => 
 
 t.test("a cache is fresh only once it has observed the controller's writes", async (t) => {
   let delay = 500
-  const world = createWorld(6, { watchDelayMs: () => delay })
-  const { informer, client } = startInformer(world)
+  const harness = createControllerHarness(6, { watchDelayMs: () => delay })
+  const { informer, client } = startInformer(harness)
   const writes = createReadYourWrites()
-  await world.until('synced', () => informer.hasSynced())
+  await harness.until('synced', () => informer.hasSynced())
   const act = async (work: () => Promise<unknown>) => {
     let done = false
     void work().then(() => {
       done = true
     })
-    await world.until('the write is answered', () => done)
+    await harness.until('the write is answered', () => done)
   }
   await act(async () => writes.wrote('x', informer, await client.create(pods, pod('a'))))
   t.notOk(writes.fresh('x'))
   t.ok(writes.fresh('y'), 'other keys are unaffected')
-  await world.until('the creation is seen', () => writes.fresh('x'), 600)
+  await harness.until('the creation is seen', () => writes.fresh('x'), 600)
   const [seen] = informer.cache.list()
   if (!seen) throw new Error('unreachable')
   await act(async () => {
@@ -209,27 +209,27 @@ t.test("a cache is fresh only once it has observed the controller's writes", asy
     writes.deleted('x', informer, seen)
   })
   t.notOk(writes.fresh('x'))
-  await world.until('the deletion is seen', () => writes.fresh('x'), 600)
+  await harness.until('the deletion is seen', () => writes.fresh('x'), 600)
   delay = 1e9
   writes.unknown('x', informer)
   t.notOk(writes.fresh('x'))
-  await world.until('a new list settles what is unknown', () => writes.fresh('x'), 1000)
-  world.stop()
+  await harness.until('a new list settles what is unknown', () => writes.fresh('x'), 1000)
+  harness.stop()
 })
 
 t.test('a client throws a Status as an ApiError, and honours Retry-After', async (t) => {
-  const world = createWorld(7)
-  const { client } = world.actor('tester')
+  const harness = createControllerHarness(7)
+  const { client } = harness.actor('tester')
   let error: unknown
   client.get(pods, 'nobody', { namespace: 'default' }).catch((e) => {
     error = e
   })
-  await world.until('answered', () => error !== undefined)
+  await harness.until('answered', () => error !== undefined)
   t.ok(error instanceof ApiError)
   t.equal((error as ApiError).message, 'pods "nobody" not found')
   let asked = 0
-  const busy = world.actor('busy', {
-    ...world.api.transport,
+  const busy = harness.actor('busy', {
+    ...harness.api.transport,
     request: async () => ({
       status: asked++ < 2 ? 429 : 200,
       headers: { 'retry-after': asked === 1 ? '1' : new Date(6000).toUTCString(), date: new Date(5000).toUTCString() },
@@ -240,28 +240,28 @@ t.test('a client throws a Status as an ApiError, and honours Retry-After', async
   busy.client.get(pods, 'x', { namespace: 'default' }).then(() => {
     done = true
   })
-  await world.run(1500)
+  await harness.run(1500)
   t.notOk(done)
-  await world.run(1000)
+  await harness.run(1000)
   t.ok(done)
-  const plain = world.actor('plain', {
-    ...world.api.transport,
+  const plain = harness.actor('plain', {
+    ...harness.api.transport,
     request: async () => ({ status: 200, headers: { 'content-type': 'text/plain' }, body: new TextEncoder().encode('ok') }),
   })
   t.equal(await plain.client.raw({ method: 'GET', path: '/readyz' }), 'ok')
   t.equal(pathOf(pods, 'a', 'b', 'status'), '/api/v1/namespaces/a/pods/b/status')
   t.ok(compareResourceVersions('9', '10') < 0)
-  world.stop()
+  harness.stop()
 })
 
 t.test('identical events are counted, similar ones are combined, and floods are rate limited', async (t) => {
-  const world = createWorld(8)
-  const { context, client } = world.actor('recorder')
+  const harness = createControllerHarness(8)
+  const { context, client } = harness.actor('recorder')
   const recorder = createEventRecorder({ context, client, component: 'tester' })
-  const subject = world.api.put('pods', pod('a'))
+  const subject = harness.api.put('pods', pod('a'))
   for (let i = 0; i < 3; i++) recorder.event(subject, 'Normal', 'Pulled', 'the same')
-  await world.run(1000)
-  const [one, ...others] = world.api.all('events')
+  await harness.run(1000)
+  const [one, ...others] = harness.api.all('events')
   t.equal(others.length, 0)
   t.match(one, {
     count: 3,
@@ -272,28 +272,28 @@ t.test('identical events are counted, similar ones are combined, and floods are 
   })
   t.match(one.metadata.name, /^a\.[0-9a-f]+$/)
   for (let i = 0; i < 14; i++) recorder.event(subject, 'Warning', 'Failed', `failure ${i}`)
-  await world.run(1000)
-  const failed = world.api.all('events').filter(({ reason }) => reason === 'Failed')
+  await harness.run(1000)
+  const failed = harness.api.all('events').filter(({ reason }) => reason === 'Failed')
   t.equal(failed.length, 10, 'nine separate events and one combined event')
   t.match(failed.at(-1), { count: 5, message: '(combined from similar events): failure 13' })
   for (let i = 0; i < 100; i++) recorder.event(subject, 'Normal', `Reason${i}`, 'x')
-  await world.run(1000)
-  t.equal(world.api.all('events').length, 11 + 25 - 17, 'the burst of 25 is used up')
-  world.stop()
+  await harness.run(1000)
+  t.equal(harness.api.all('events').length, 11 + 25 - 17, 'the burst of 25 is used up')
+  harness.stop()
 })
 
 t.test('an informer that keeps failing reports a problem until it recovers', async (t) => {
-  const world = createWorld(1)
-  const { context, client } = world.actor('watcher')
+  const harness = createControllerHarness(1)
+  const { context, client } = harness.actor('watcher')
   let problem: string | undefined
   const failing = { ...client, list: () => Promise.reject(new Error('forbidden')) }
   const informer = createInformer({ ...context, problem: (_key, message) => void (problem = message) }, failing, pods)
   context.spawn('informer', () => informer.run())
-  await world.run(5_000)
+  await harness.run(5_000)
   t.equal(problem, undefined, 'a short failure is not reported')
-  await world.run(40_000)
+  await harness.run(40_000)
   t.equal(problem, 'Cannot list and watch pods: forbidden')
   failing.list = client.list
-  await world.run(70_000)
+  await harness.run(70_000)
   t.equal(problem, undefined)
 })

@@ -1,22 +1,22 @@
 /** The work queue against a model, under many seeds. */
 import t from 'tap'
 import { createWorkQueue } from '../../src/client/workqueue.js'
-import { createWorld } from '../support/controller-world.js'
+import { createControllerHarness } from '../support/controller-harness.js'
 
 t.test('a key is queued once, has one worker at a time, and is never lost', async (t) => {
   for (let seed = 0; seed < 50; seed++) {
-    const world = createWorld(`queue ${seed}`)
-    const queue = createWorkQueue(world.clock)
+    const harness = createControllerHarness(`queue ${seed}`)
+    const queue = createWorkQueue(harness.clock)
     const version = new Map<string, number>()
     const seen = new Map<string, number>()
     const busy = new Set<string>()
-    const own = world.random.fork('work')
+    const own = harness.random.fork('work')
     const worker = async () => {
       for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
         if (busy.has(key)) throw new Error(`two workers have ${key} (seed ${seed})`)
         busy.add(key)
         seen.set(key, version.get(key) ?? 0)
-        await new Promise<void>((resolve) => world.clock.after(own.below(10), resolve))
+        await new Promise<void>((resolve) => harness.clock.after(own.below(10), resolve))
         busy.delete(key)
         if (own.chance(0.2)) queue.addRateLimited(key)
         else queue.forget(key)
@@ -25,32 +25,32 @@ t.test('a key is queued once, has one worker at a time, and is never lost', asyn
     }
     const workers = [worker(), worker(), worker()]
     for (let i = 0; i < 100; i++) {
-      const key = `k${world.random.below(8)}`
+      const key = `k${harness.random.below(8)}`
       version.set(key, i)
-      if (world.random.chance(0.3)) queue.addAfter(key, world.random.below(30))
+      if (harness.random.chance(0.3)) queue.addAfter(key, harness.random.below(30))
       else queue.add(key)
-      await world.run(world.random.below(4))
+      await harness.run(harness.random.below(4))
     }
-    await world.until(
+    await harness.until(
       `all is seen under seed ${seed}`,
       () => [...version].every(([key, v]) => seen.get(key) === v) && busy.size === 0 && queue.size === 0,
     )
     queue.shutDown()
-    await world.run(50)
+    await harness.run(50)
     await Promise.all(workers)
   }
   t.pass('50 seeds')
 })
 
 t.test('a failing key backs off 5, 10, 20, ... ms up to the maximum, until it is forgotten', async (t) => {
-  const world = createWorld('backoff')
-  const queue = createWorkQueue(world.clock, { itemDelayMsMax: 60, overallBurst: 1000 })
+  const harness = createControllerHarness('backoff')
+  const queue = createWorkQueue(harness.clock, { itemDelayMsMax: 60, overallBurst: 1000 })
   const waits: number[] = []
   for (let i = 0; i < 6; i++) {
-    const from = world.clock.monotonic()
+    const from = harness.clock.monotonic()
     queue.addRateLimited('k')
-    await world.until('due', () => queue.size === 1)
-    waits.push(world.clock.monotonic() - from)
+    await harness.until('due', () => queue.size === 1)
+    waits.push(harness.clock.monotonic() - from)
     queue.done((await queue.next()) ?? '')
   }
   t.strictSame(waits, [5, 10, 20, 40, 60, 60])
@@ -60,27 +60,27 @@ t.test('a failing key backs off 5, 10, 20, ... ms up to the maximum, until it is
 })
 
 t.test('failing keys share one rate limit', async (t) => {
-  const world = createWorld('rate')
-  const queue = createWorkQueue(world.clock, { overallBurst: 2, overallPerSecond: 10 })
+  const harness = createControllerHarness('rate')
+  const queue = createWorkQueue(harness.clock, { overallBurst: 2, overallPerSecond: 10 })
   for (const key of ['a', 'b', 'c', 'd']) queue.addRateLimited(key)
-  await world.run(50)
+  await harness.run(50)
   t.equal(queue.size, 2)
-  await world.run(51)
+  await harness.run(51)
   t.equal(queue.size, 3)
-  await world.run(100)
+  await harness.run(100)
   t.equal(queue.size, 4)
 })
 
 t.test('the shorter of two delays wins', async (t) => {
-  const world = createWorld('delays')
-  const queue = createWorkQueue(world.clock)
+  const harness = createControllerHarness('delays')
+  const queue = createWorkQueue(harness.clock)
   queue.addAfter('k', 100)
   queue.addAfter('k', 10)
   queue.addAfter('k', 50)
-  await world.run(11)
+  await harness.run(11)
   t.equal(queue.size, 1)
   queue.done((await queue.next()) ?? '')
-  await world.run(200)
+  await harness.run(200)
   t.equal(queue.size, 0)
 })
 
@@ -91,7 +91,7 @@ t.test('a long delay ends by the wall clock after a sleep, and is not extended b
     [3_600_000, 30_000],
     [-3_600_000, 100_000],
   ]) {
-    const { clock, run } = createWorld('sleep')
+    const { clock, run } = createControllerHarness('sleep')
     let offset = 0
     const queue = createWorkQueue({ ...clock, now: () => clock.now() + offset })
     queue.addAfter('cron', 100_000)

@@ -4,7 +4,7 @@ import t from 'tap'
 import { resolveOptions } from '../../src/cluster/config/options.js'
 import { sparesOf, withPlacement } from '../../src/cluster/topology/placement.js'
 import { topology } from '../../src/cluster/topology/topology.js'
-import { tree, worker } from '../kernel/stages.js'
+import { tree, worker } from '../kernel/harness.js'
 
 const actors = (...entries: string[]) => tree(entries.map((entry, i) => worker(`${entry}-${i}`, {}, { entry })))
 

@@ -15,7 +15,7 @@ import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
-import { readyPod, writePod } from '../support/controller-world.js'
+import { readyPod, writePod } from '../support/controller-harness.js'
 import { createMemoryApi, type Loose, type MemoryApi } from '../support/memory-api.js'
 
 /** The in-memory API as an actor. Its data survives a restart, as the store's would. */

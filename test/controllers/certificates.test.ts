@@ -19,7 +19,7 @@ import { certificateSigningController } from '../../src/controllers/certificates
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { podCertificateCleanerController } from '../../src/controllers/podcertificaterequest-cleaner/controller.js'
 import { createRequest } from '../support/certificate-request.js'
-import { createWorld } from '../support/controller-world.js'
+import { createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const collection = 'certificatesigningrequests.certificates.k8s.io'
@@ -36,13 +36,13 @@ const csr = (name: string, spec: Loose): Loose => ({
 })
 
 t.test('an approved request is signed only if it is valid for its signer', async (t) => {
-  const world = createWorld('signing')
-  world.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
+  const harness = createControllerHarness('signing')
+  harness.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
   const sign = async (name: string, spec: Loose): Promise<Loose> => {
-    world.api.put(collection, csr(name, spec))
-    world.api.putStatus(collection, { ...world.api.get(collection, name), status: approved })
-    const status = () => world.api.get(collection, name)?.status
-    await world.until(name, () => status().certificate || status().conditions.length > 1)
+    harness.api.put(collection, csr(name, spec))
+    harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved })
+    const status = () => harness.api.get(collection, name)?.status
+    await harness.until(name, () => status().certificate || status().conditions.length > 1)
     return status()
   }
   const usages = ['client auth', 'digital signature', 'key encipherment']
@@ -91,25 +91,25 @@ t.test('an approved request is signed only if it is valid for its signer', async
     ['forged', { ...spec, request: forged }],
     ['foreign', { ...spec, signerName: 'example.com/x' }],
   ] as const) {
-    world.api.put(collection, csr(name, one))
-    world.api.putStatus(collection, { ...world.api.get(collection, name), status: approved })
-    await world.run(1000)
-    t.same(world.api.get(collection, name)?.status, approved, `${name}: unchanged`)
+    harness.api.put(collection, csr(name, one))
+    harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved })
+    await harness.run(1000)
+    t.same(harness.api.get(collection, name)?.status, approved, `${name}: unchanged`)
   }
-  world.stop()
+  harness.stop()
 })
 
 t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
-  const world = createWorld('approving')
+  const harness = createControllerHarness('approving')
   const reviewed: string[] = []
-  world.api.extra.set('POST /apis/authorization.k8s.io/v1/subjectaccessreviews', ({ body }) => {
+  harness.api.extra.set('POST /apis/authorization.k8s.io/v1/subjectaccessreviews', ({ body }) => {
     const { user, resourceAttributes } = JSON.parse(new TextDecoder().decode(body)).spec
     reviewed.push(`${user} ${resourceAttributes.subresource}`)
     return {
       status: { allowed: user === 'system:node:n1' ? resourceAttributes.subresource === 'selfnodeclient' : user === 'bootstrapper' },
     }
   })
-  world.start(certificateApprovingController)
+  harness.start(certificateApprovingController)
   const { request } = await createRequest(nodeName)
   const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client-kubelet', usages: ['client auth', 'digital signature'] }
   for (const [name, username] of [
@@ -117,57 +117,57 @@ t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
     ['first', 'bootstrapper'],
     ['other', 'eve'],
   ] as const)
-    world.api.put(collection, csr(name, { ...spec, username }))
-  await world.run(1000)
-  const condition = (name: string) => world.api.get(collection, name)?.status?.conditions?.[0]
+    harness.api.put(collection, csr(name, { ...spec, username }))
+  await harness.run(1000)
+  const condition = (name: string) => harness.api.get(collection, name)?.status?.conditions?.[0]
   t.match(condition('own'), { type: 'Approved', status: 'True', reason: 'AutoApproved', message: /^Auto approving self kubelet client/ })
   t.match(condition('first'), { type: 'Approved', message: /^Auto approving kubelet client/ })
   t.equal(condition('other'), undefined)
   t.same(reviewed.sort(), ['bootstrapper nodeclient', 'eve nodeclient', 'system:node:n1 selfnodeclient'])
-  world.stop()
+  harness.stop()
 })
 
 t.test('old requests are deleted', async (t) => {
-  const world = createWorld('cleaning')
-  world.start(certificateCleanerController)
+  const harness = createControllerHarness('cleaning')
+  harness.start(certificateCleanerController)
   const put = (name: string, status?: Loose) => {
-    world.api.put(collection, csr(name, { request: '', signerName: 'example.com/x' }))
-    if (status) world.api.putStatus(collection, { ...world.api.get(collection, name), status })
+    harness.api.put(collection, csr(name, { request: '', signerName: 'example.com/x' }))
+    if (status) harness.api.putStatus(collection, { ...harness.api.get(collection, name), status })
   }
   put('waiting')
   put('approved', approved)
   put('denied', { conditions: [{ ...approved.conditions[0], type: 'Denied' }] })
   put('signed', { ...approved, certificate: btoa(pki.adminCertificate) })
-  const left = () => world.api.all(collection).map(({ metadata }) => metadata.name)
-  await world.run(3_590_000)
+  const left = () => harness.api.all(collection).map(({ metadata }) => metadata.name)
+  await harness.run(3_590_000)
   t.same(left(), ['waiting', 'approved', 'denied', 'signed'])
-  await world.run(60_000)
+  await harness.run(60_000)
   t.same(left(), ['waiting', 'approved'], 'issued and denied requests expire after an hour')
-  await world.run(24 * 3_600_000)
+  await harness.run(24 * 3_600_000)
   t.same(left(), [], 'the others expire after a day')
-  world.stop()
+  harness.stop()
 })
 
 t.test('PodCertificateRequests are deleted after 15 minutes', async (t) => {
-  const world = createWorld('cleaning pods')
-  world.start(podCertificateCleanerController)
+  const harness = createControllerHarness('cleaning pods')
+  harness.start(podCertificateCleanerController)
   const requests = 'podcertificaterequests.certificates.k8s.io'
-  world.api.put(requests, { apiVersion: 'certificates.k8s.io/v1beta1', metadata: { name: 'r', namespace: 'default' }, spec: {} })
-  await world.run(14 * 60_000)
-  t.equal(world.api.all(requests).length, 1)
-  await world.run(61_000)
-  t.same(world.api.all(requests), [])
-  world.stop()
+  harness.api.put(requests, { apiVersion: 'certificates.k8s.io/v1beta1', metadata: { name: 'r', namespace: 'default' }, spec: {} })
+  await harness.run(14 * 60_000)
+  t.equal(harness.api.all(requests).length, 1)
+  await harness.run(61_000)
+  t.same(harness.api.all(requests), [])
+  harness.stop()
 })
 
 t.test('a custom condition does not expire a request', async (t) => {
-  const world = createWorld('custom condition')
-  world.start(certificateCleanerController)
-  const stored = world.api.put(collection, csr('held', { request: '', signerName: 'example.com/x' }))
-  world.api.putStatus(collection, { ...stored, status: { conditions: [{ ...approved.conditions[0], type: 'InReview' }] } })
-  await world.run(2 * 3_600_000)
-  t.ok(world.api.get(collection, 'held'))
-  world.stop()
+  const harness = createControllerHarness('custom condition')
+  harness.start(certificateCleanerController)
+  const stored = harness.api.put(collection, csr('held', { request: '', signerName: 'example.com/x' }))
+  harness.api.putStatus(collection, { ...stored, status: { conditions: [{ ...approved.conditions[0], type: 'InReview' }] } })
+  await harness.run(2 * 3_600_000)
+  t.ok(harness.api.get(collection, 'held'))
+  harness.stop()
 })
 
 t.test('an expired CA signs nothing', async (t) => {

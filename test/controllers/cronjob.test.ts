@@ -6,7 +6,7 @@ import { cronJobs, events, jobs } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import { mostRecentSchedule, nextStartMs } from '../../src/controllers/cronjob/schedule.js'
 import { zonedTime } from '../../src/controllers/cronjob/zoned-time.js'
-import { playWorkload } from '../support/workload-world.js'
+import { withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
 const at = (text: string) => Date.parse(text)
@@ -69,7 +69,7 @@ t.test('finds the most recent scheduled time', async (t) => {
 
 t.test('finished Jobs are kept up to the history limit, or until their TTL expires', async (t) => {
   const controllers = ['cronjob-controller', 'job-controller', 'ttl-after-finished-controller'] as const
-  await playWorkload({ controllers, fate: () => 'succeeded' }, async ({ client, until, pause }) => {
+  await withWorkload({ controllers, fate: () => 'succeeded' }, async ({ client, until, pause }) => {
     const spec = { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } } }
     await client.create(cronJobs, {
       apiVersion: 'batch/v1',

@@ -4,7 +4,7 @@ import type { DaemonSet } from '../../src/api/types/apps-v1.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { controllerRevisions, daemonSets, pods } from '../../src/client/resources.js'
 import { nodeShouldRunPod, podFor } from '../../src/controllers/daemonset/placement.js'
-import { playWorkload } from '../support/workload-world.js'
+import { withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
 const labels = { app: 'agent' }
@@ -56,7 +56,7 @@ t.test('taints and labels decide whether a daemon pod starts and stays on a node
 })
 
 t.test('with maxSurge, the new pod is ready before the old one is deleted', async (t) => {
-  await playWorkload({ controllers: ['daemonset-controller'], stepMs: 200 }, async ({ client, until }) => {
+  await withWorkload({ controllers: ['daemonset-controller'], stepMs: 200 }, async ({ client, until }) => {
     const rollingUpdate = { maxSurge: 1, maxUnavailable: 0 }
     await client.create(daemonSets, daemonSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }))
     const available = async () => (await client.get(daemonSets, 'agent', { namespace })).status?.numberAvailable ?? 0
@@ -77,7 +77,7 @@ t.test('with maxSurge, the new pod is ready before the old one is deleted', asyn
 })
 
 t.test('OnDelete waits for the user, and revisions beyond the limit are deleted', async (t) => {
-  await playWorkload({ controllers: ['daemonset-controller'], nodes: ['n1'] }, async ({ client, until, pause }) => {
+  await withWorkload({ controllers: ['daemonset-controller'], nodes: ['n1'] }, async ({ client, until, pause }) => {
     await client.create(daemonSets, daemonSet({ updateStrategy: { type: 'OnDelete' }, revisionHistoryLimit: 0 }))
     const image = async () => {
       const { items } = await client.list(pods, { namespace })

@@ -8,7 +8,7 @@ import { templateKey } from '../../src/controllers/deployment/revision.js'
 import { maxSurgeOf, maxUnavailableOf, newReplicasOf, scaleDownOld, scaleProportionally } from '../../src/controllers/deployment/rollout.js'
 import { templateHash } from '../../src/controllers/framework/template-hash.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
-import { createWorld, simulateNodes, type World } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const now = 1_767_225_600_000
@@ -251,17 +251,17 @@ t.test('the Progressing condition reports completion, progress and timeout', (t)
   t.end()
 })
 
-function start(seed: string): World {
-  const world = createWorld(seed)
-  simulateNodes(world)
-  world.start(deploymentController)
-  world.start(replicaSetController)
-  return world
+function start(seed: string): ControllerHarness {
+  const harness = createControllerHarness(seed)
+  simulateNodes(harness)
+  harness.start(deploymentController)
+  harness.start(replicaSetController)
+  return harness
 }
-const current = (world: World): Loose => world.api.get('deployments.apps', 'default/web')
-const complete = (world: World, image: string, replicas: number) => () => {
-  const { status, metadata } = current(world)
-  const pods = world.api.all('pods')
+const current = (harness: ControllerHarness): Loose => harness.api.get('deployments.apps', 'default/web')
+const complete = (harness: ControllerHarness, image: string, replicas: number) => () => {
+  const { status, metadata } = current(harness)
+  const pods = harness.api.all('pods')
   return (
     status?.updatedReplicas === replicas &&
     status.availableReplicas === replicas &&
@@ -271,88 +271,88 @@ const complete = (world: World, image: string, replicas: number) => () => {
     pods.every(({ spec }: Loose) => spec.containers[0].image === image)
   )
 }
-const change = (world: World, spec: Loose) =>
-  world.api.put('deployments.apps', { ...current(world), spec: { ...current(world).spec, ...spec } })
+const change = (harness: ControllerHarness, spec: Loose) =>
+  harness.api.put('deployments.apps', { ...current(harness), spec: { ...current(harness).spec, ...spec } })
 
 t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', async (t) => {
   for (let seed = 0; seed < 5; seed++) {
-    const world = start(`roll ${seed}`)
-    world.api.put('deployments.apps', deployment(8))
-    await world.until(`v1 is out (seed ${seed})`, complete(world, 'v1', 8))
+    const harness = start(`roll ${seed}`)
+    harness.api.put('deployments.apps', deployment(8))
+    await harness.until(`v1 is out (seed ${seed})`, complete(harness, 'v1', 8))
     let fewest = 8
     let most = 8
-    world.api.onChange(() => {
-      const live = world.api.all('pods').filter(({ metadata }: Loose) => !metadata.deletionTimestamp)
+    harness.api.onChange(() => {
+      const live = harness.api.all('pods').filter(({ metadata }: Loose) => !metadata.deletionTimestamp)
       most = Math.max(most, live.length)
       fewest = Math.min(fewest, live.filter(({ status }: Loose) => status.conditions?.length).length)
     })
-    change(world, { template: template('v2') })
-    await world.until(`v2 is out (seed ${seed})`, complete(world, 'v2', 8))
+    change(harness, { template: template('v2') })
+    await harness.until(`v2 is out (seed ${seed})`, complete(harness, 'v2', 8))
     t.ok(fewest >= 6, `at least 6 pods were available: ${fewest} (seed ${seed})`)
     t.ok(most <= 10, `at most 10 pods existed: ${most} (seed ${seed})`)
-    change(world, { template: template('v1') })
-    await world.until(`v1 is out again (seed ${seed})`, complete(world, 'v1', 8))
-    t.equal(current(world).metadata.annotations['deployment.kubernetes.io/revision'], '3')
-    const sets = world.api.all('replicasets.apps')
+    change(harness, { template: template('v1') })
+    await harness.until(`v1 is out again (seed ${seed})`, complete(harness, 'v1', 8))
+    t.equal(current(harness).metadata.annotations['deployment.kubernetes.io/revision'], '3')
+    const sets = harness.api.all('replicasets.apps')
     t.equal(sets.length, 2)
     t.match(sets.find(({ spec }: Loose) => spec.replicas === 8).metadata.annotations, {
       'deployment.kubernetes.io/revision': '3',
       'deployment.kubernetes.io/revision-history': '1',
     })
-    await world.run(2000)
-    t.match(current(world).status.conditions, [
+    await harness.run(2000)
+    t.match(current(harness).status.conditions, [
       { type: 'Available', status: 'True' },
       { type: 'Progressing', reason: 'NewReplicaSetAvailable' },
     ])
     t.match(
-      world.api.all('events').find(({ reason }: Loose) => reason === 'ScalingReplicaSet').message,
+      harness.api.all('events').find(({ reason }: Loose) => reason === 'ScalingReplicaSet').message,
       /^Scaled up replica set web-\w+ from 0 to 8$/,
     )
-    world.stop()
+    harness.stop()
   }
 })
 
 t.test('a rollout can be superseded and scaled while it is in progress', async (t) => {
-  const world = start('rollover')
-  world.api.put('deployments.apps', deployment(6))
-  await world.until('v1 is out', complete(world, 'v1', 6))
-  change(world, { template: template('v2') })
-  await world.run(60)
-  change(world, { template: template('v3') })
-  await world.run(30)
-  change(world, { replicas: 12 })
-  await world.until('v3 is out', complete(world, 'v3', 12))
-  change(world, { replicas: 0 })
-  await world.until('none is left', complete(world, 'v3', 0))
-  t.equal(world.api.all('replicasets.apps').length, 3)
-  world.stop()
+  const harness = start('rollover')
+  harness.api.put('deployments.apps', deployment(6))
+  await harness.until('v1 is out', complete(harness, 'v1', 6))
+  change(harness, { template: template('v2') })
+  await harness.run(60)
+  change(harness, { template: template('v3') })
+  await harness.run(30)
+  change(harness, { replicas: 12 })
+  await harness.until('v3 is out', complete(harness, 'v3', 12))
+  change(harness, { replicas: 0 })
+  await harness.until('none is left', complete(harness, 'v3', 0))
+  t.equal(harness.api.all('replicasets.apps').length, 3)
+  harness.stop()
 })
 
 t.test('Recreate never runs two revisions at once', async (t) => {
-  const world = start('recreate')
-  world.api.put('deployments.apps', deployment(4, { strategy: { type: 'Recreate' } }))
-  await world.until('v1 is out', complete(world, 'v1', 4))
+  const harness = start('recreate')
+  harness.api.put('deployments.apps', deployment(4, { strategy: { type: 'Recreate' } }))
+  await harness.until('v1 is out', complete(harness, 'v1', 4))
   let mixed = false
-  world.api.onChange(() => {
-    mixed ||= new Set(world.api.all('pods').map(({ spec }: Loose) => spec.containers[0].image)).size > 1
+  harness.api.onChange(() => {
+    mixed ||= new Set(harness.api.all('pods').map(({ spec }: Loose) => spec.containers[0].image)).size > 1
   })
-  change(world, { template: template('v2') })
-  await world.until('v2 is out', complete(world, 'v2', 4))
+  change(harness, { template: template('v2') })
+  await harness.until('v2 is out', complete(harness, 'v2', 4))
   t.notOk(mixed)
-  world.stop()
+  harness.stop()
 })
 
 t.test('a name collision with another ReplicaSet causes a new hash', async (t) => {
-  const world = start('collision')
+  const harness = start('collision')
   const name = `web-${templateHash(template('v1'), undefined)}`
-  world.api.put('replicasets.apps', {
+  harness.api.put('replicasets.apps', {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: { name, namespace: 'default' },
     spec: { replicas: 0, selector: { matchLabels: { other: 'x' } }, template: template('other') },
   })
-  world.api.put('deployments.apps', deployment(2))
-  await world.until('v1 is out', complete(world, 'v1', 2))
-  t.equal(current(world).status.collisionCount, 1)
-  world.stop()
+  harness.api.put('deployments.apps', deployment(2))
+  await harness.until('v1 is out', complete(harness, 'v1', 2))
+  t.equal(current(harness).status.collisionCount, 1)
+  harness.stop()
 })

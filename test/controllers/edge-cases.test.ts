@@ -2,7 +2,7 @@
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
-import { createWorld, simulateNodes } from '../support/controller-world.js'
+import { createControllerHarness, simulateNodes } from '../support/controller-harness.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
 
 const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }) => ({ ownerReferences: [{ apiVersion, kind, name, uid }] })
@@ -71,14 +71,14 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
 )
 
 t.test('a large ReplicaSet merges pod events into few status writes', async (t) => {
-  const world = createWorld('large')
-  t.teardown(world.stop)
-  simulateNodes(world, { startMs: 500 })
-  world.start(replicaSetController)
+  const harness = createControllerHarness('large')
+  t.teardown(harness.stop)
+  simulateNodes(harness, { startMs: 500 })
+  harness.start(replicaSetController)
   let writes = 0
-  world.api.onChange(({ collection }) => void (writes += Number(collection === 'replicasets.apps')))
+  harness.api.onChange(({ collection }) => void (writes += Number(collection === 'replicasets.apps')))
   const metadata = { name: 'web', namespace: 'default' }
-  world.api.put('replicasets.apps', { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: workload('web', { replicas: 400 }) })
-  await world.until('all ready', () => world.api.get('replicasets.apps', 'default/web').status?.readyReplicas === 400)
+  harness.api.put('replicasets.apps', { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: workload('web', { replicas: 400 }) })
+  await harness.until('all ready', () => harness.api.get('replicasets.apps', 'default/web').status?.readyReplicas === 400)
   t.ok(writes < 40, `${writes} writes`)
 })

@@ -7,9 +7,9 @@ import { Candidate } from '../../src/controllers/framework/election/candidate.js
 const { signal } = new AbortController()
 const otherTime = '2000-01-01T00:00:00.000000Z'
 
-/** The candidate 'a'. `world.spec` is the stored Lease, and `world.beforeWrite` can fail or delay a write. */
+/** The candidate 'a'. `harness.spec` is the stored Lease, and `harness.beforeWrite` can fail or delay a write. */
 function setUp(spec = undefined) {
-  const world = { spec, changes: [], beforeWrite() {} }
+  const harness = { spec, changes: [], beforeWrite() {} }
   const timers = new Set()
   let time = 0
   const clock = {
@@ -26,18 +26,18 @@ function setUp(spec = undefined) {
     for (const timer of timers) if (timer.at <= time && timers.delete(timer)) timer.run()
   }
   const write = async (_resource, lease) => {
-    world.beforeWrite()
-    world.spec = lease.spec
+    harness.beforeWrite()
+    harness.spec = lease.spec
   }
-  const get = async () => (world.spec ? { spec: world.spec } : Promise.reject(new ApiError(404, 'NotFound', 'no Lease')))
+  const get = async () => (harness.spec ? { spec: harness.spec } : Promise.reject(new ApiError(404, 'NotFound', 'no Lease')))
   const candidate = new Candidate({
     client: { get, create: write, update: write },
     clock,
     identity: 'a',
     election: defaultElection('test'),
-    onChange: (term) => world.changes.push(term ? 'began' : 'ended'),
+    onChange: (term) => harness.changes.push(term ? 'began' : 'ended'),
   })
-  return { world, candidate, advance }
+  return { harness, candidate, advance }
 }
 
 const failWith = (error) => () => {
@@ -45,17 +45,17 @@ const failWith = (error) => () => {
 }
 
 t.test('a renewal continues the term, and resign() frees the Lease', async (t) => {
-  const { world, candidate, advance } = setUp()
+  const { harness, candidate, advance } = setUp()
   await candidate.attempt(signal)
   const { term } = candidate
   advance(9000)
   await candidate.attempt(signal)
   advance(9000)
   t.equal(candidate.term, term)
-  t.same(world.changes, ['began'])
+  t.same(harness.changes, ['began'])
   await candidate.resign({ signal })
-  t.equal(world.spec.holderIdentity, '')
-  t.same(world.changes, ['began', 'ended'])
+  t.equal(harness.spec.holderIdentity, '')
+  t.same(harness.changes, ['began', 'ended'])
 })
 
 for (const [title, takeover] of [
@@ -67,35 +67,35 @@ for (const [title, takeover] of [
     ['resign', (candidate) => candidate.resign({ signal })],
   ])
     t.test(`${method}() ends the term and does not write the Lease of ${title}`, async (t) => {
-      const { world, candidate } = setUp()
+      const { harness, candidate } = setUp()
       await candidate.attempt(signal)
-      const taken = { ...world.spec, ...takeover }
-      world.spec = { ...taken }
+      const taken = { ...harness.spec, ...takeover }
+      harness.spec = { ...taken }
       await act(candidate)
       t.equal(candidate.term, undefined)
-      t.same(world.changes, ['began', 'ended'])
-      t.same(world.spec, taken)
+      t.same(harness.changes, ['began', 'ended'])
+      t.same(harness.spec, taken)
     })
 
 t.test('a standby takes the Lease only after seeing it unchanged for its whole duration', async (t) => {
-  const { world, candidate, advance } = setUp({ holderIdentity: 'b', acquireTime: otherTime, leaseDurationSeconds: 15 })
+  const { harness, candidate, advance } = setUp({ holderIdentity: 'b', acquireTime: otherTime, leaseDurationSeconds: 15 })
   await candidate.attempt(signal)
   advance(14_999)
   await candidate.attempt(signal)
-  t.same(world.changes, [])
+  t.same(harness.changes, [])
   advance(1)
   await candidate.attempt(signal)
-  t.same(world.changes, ['began'])
+  t.same(harness.changes, ['began'])
 })
 
 t.test('a renewal that succeeds after the term has ended does not revive it', async (t) => {
-  const { world, candidate, advance } = setUp()
+  const { harness, candidate, advance } = setUp()
   await candidate.attempt(signal)
   advance(9000)
-  world.beforeWrite = () => advance(2000)
+  harness.beforeWrite = () => advance(2000)
   await candidate.attempt(signal)
   t.equal(candidate.term, undefined)
-  t.same(world.changes, ['began', 'ended'])
+  t.same(harness.changes, ['began', 'ended'])
 })
 
 t.test('a write that loses a race begins no term, and any other failure is reported', async (t) => {
@@ -103,13 +103,13 @@ t.test('a write that loses a race begins no term, and any other failure is repor
     [undefined, 'AlreadyExists'],
     [{ holderIdentity: '' }, 'Conflict'],
   ]) {
-    const { world, candidate } = setUp(spec)
-    world.beforeWrite = failWith(new ApiError(409, reason, 'another host wrote first'))
+    const { harness, candidate } = setUp(spec)
+    harness.beforeWrite = failWith(new ApiError(409, reason, 'another host wrote first'))
     await t.resolves(candidate.attempt(signal), reason)
     for (const error of [new ApiError(403, 'Forbidden', 'not allowed'), new Error('connection reset')]) {
-      world.beforeWrite = failWith(error)
+      harness.beforeWrite = failWith(error)
       await t.rejects(candidate.attempt(signal), { message: error.message })
     }
-    t.same(world.changes, [])
+    t.same(harness.changes, [])
   }
 })

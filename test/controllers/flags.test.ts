@@ -9,55 +9,60 @@ import { endpointSliceController } from '../../src/controllers/endpointslice/con
 import { legacyTokenCleanerController } from '../../src/controllers/legacy-serviceaccount-token-cleaner/controller.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
 import { createRequest } from '../support/certificate-request.js'
-import { createWorld, readyPod, writePod, writeWithStatus } from '../support/controller-world.js'
+import { createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
-import { playWorkload } from '../support/workload-world.js'
+import { withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
 
 t.test('a signer uses its own CA and the configured duration', async (t) => {
   const collection = 'certificatesigningrequests.certificates.k8s.io'
   const { caCertificate: certificate, caKey: key = '' } = createPki({ clusterName: 'other', dnsNames: [], ipAddresses: [] })
-  const world = createWorld('signers')
+  const harness = createControllerHarness('signers')
   const signing = { bySigner: { 'kubernetes.io/kube-apiserver-client': { certificate, key } }, durationMs: 3_600_000 }
-  world.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
+  harness.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
   const { request } = await createRequest('CN=jane')
   const status = { conditions: [{ type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z' }] }
   for (const signer of ['kube-apiserver-client', 'legacy-unknown']) {
     const spec = { request, signerName: `kubernetes.io/${signer}`, usages: ['client auth'] }
-    world.api.put(collection, { apiVersion: 'certificates.k8s.io/v1', kind: 'CertificateSigningRequest', metadata: { name: signer }, spec })
-    world.api.putStatus(collection, { ...world.api.get(collection, signer), status })
+    harness.api.put(collection, {
+      apiVersion: 'certificates.k8s.io/v1',
+      kind: 'CertificateSigningRequest',
+      metadata: { name: signer },
+      spec,
+    })
+    harness.api.putStatus(collection, { ...harness.api.get(collection, signer), status })
   }
-  await world.until('one is signed', () => world.api.get(collection, 'kube-apiserver-client').status.certificate)
+  await harness.until('one is signed', () => harness.api.get(collection, 'kube-apiserver-client').status.certificate)
   const { X509Certificate } = await import('node:crypto')
-  const signed = new X509Certificate(atob(world.api.get(collection, 'kube-apiserver-client').status.certificate))
+  const signed = new X509Certificate(atob(harness.api.get(collection, 'kube-apiserver-client').status.certificate))
   t.ok(signed.verify(new X509Certificate(certificate).publicKey))
-  t.equal(Date.parse(signed.validTo) - world.clock.now() <= 3_600_000, true)
-  await world.run(1_000)
-  t.same(world.api.get(collection, 'legacy-unknown').status, status, 'a signer without a CA signs nothing')
-  world.stop()
+  t.equal(Date.parse(signed.validTo) - harness.clock.now() <= 3_600_000, true)
+  await harness.run(1_000)
+  t.same(harness.api.get(collection, 'legacy-unknown').status, status, 'a signer without a CA signs nothing')
+  harness.stop()
 })
 
 t.test('an EndpointSlice has at most the configured number of endpoints', async (t) => {
-  const world = createWorld('slices')
-  world.start(endpointSliceController, { settings: { endpointsPerSliceMax: 2 } })
+  const harness = createControllerHarness('slices')
+  harness.start(endpointSliceController, { settings: { endpointsPerSliceMax: 2 } })
   const labels = { app: 'web' }
   const spec = { selector: labels, ports: [{ port: 80 }], clusterIP: '10.0.0.1' }
-  world.api.put('services', { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace }, spec })
+  harness.api.put('services', { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace }, spec })
   for (const n of [1, 2, 3]) {
     const metadata = { name: `p${n}`, namespace, labels }
-    const made = world.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [] } })
-    const ready: Loose = readyPod(made, world.clock.now())
-    writePod(world.api, { ...ready, status: { ...ready.status, podIPs: [{ ip: `10.1.0.${n}` }] } })
+    const made = harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [] } })
+    const ready: Loose = readyPod(made, harness.clock.now())
+    writePod(harness.api, { ...ready, status: { ...ready.status, podIPs: [{ ip: `10.1.0.${n}` }] } })
   }
   const sizes = () =>
-    world.api
+    harness.api
       .all('endpointslices.discovery.k8s.io')
       .map(({ endpoints }: Loose) => endpoints.length)
       .sort()
-  await world.until('all are endpoints', () => sizes().reduce((sum: number, size: number) => sum + size, 0) === 3)
+  await harness.until('all are endpoints', () => sizes().reduce((sum: number, size: number) => sum + size, 0) === 3)
   t.same(sizes(), [1, 2])
-  world.stop()
+  harness.stop()
 })
 
 t.test('an eviction rate of 0 adds no NoExecute taint', async (t) => {
@@ -69,17 +74,17 @@ t.test('an eviction rate of 0 adds no NoExecute taint', async (t) => {
     status: { conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '2026-01-01T00:00:00Z' }] },
   })
   const effects = async (rate: number): Promise<string[]> => {
-    const world = createWorld('rate')
-    world.start(nodeLifecycleController, { settings: { eviction: { rate } } })
-    for (const name of ['silent', 'live']) writeWithStatus(world.api, 'nodes', node(name))
-    const beating = world.clock.every(10_000, () => {
-      const status = { conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: formatTime(world.clock.now()) }] }
-      world.api.putStatus('nodes', { ...world.api.get('nodes', 'live'), status })
+    const harness = createControllerHarness('rate')
+    harness.start(nodeLifecycleController, { settings: { eviction: { rate } } })
+    for (const name of ['silent', 'live']) writeWithStatus(harness.api, 'nodes', node(name))
+    const beating = harness.clock.every(10_000, () => {
+      const status = { conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: formatTime(harness.clock.now()) }] }
+      harness.api.putStatus('nodes', { ...harness.api.get('nodes', 'live'), status })
     })
-    await world.run(120_000)
+    await harness.run(120_000)
     beating.cancel()
-    world.stop()
-    return world.api
+    harness.stop()
+    return harness.api
       .get('nodes', 'silent')
       .spec.taints.map(({ effect }: Loose) => effect)
       .sort()
@@ -89,12 +94,12 @@ t.test('an eviction rate of 0 adds no NoExecute taint', async (t) => {
 })
 
 t.test('an unused auto-generated token is invalidated and then deleted', async (t) => {
-  const world = createWorld('tokens')
+  const harness = createControllerHarness('tokens')
   const dayMs = 24 * 3_600_000
-  world.start(legacyTokenCleanerController, { settings: { legacyTokenUnusedMs: dayMs } })
+  harness.start(legacyTokenCleanerController, { settings: { legacyTokenUnusedMs: dayMs } })
   const tracking = { name: 'kube-apiserver-legacy-service-account-token-tracking', namespace: 'kube-system' }
-  world.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: tracking, data: { since: '2025-12-01' } })
-  world.api.put('serviceaccounts', {
+  harness.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: tracking, data: { since: '2025-12-01' } })
+  harness.api.put('serviceaccounts', {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
     metadata: { name: 'a', namespace },
@@ -102,12 +107,12 @@ t.test('an unused auto-generated token is invalidated and then deleted', async (
   })
   const annotations = { 'kubernetes.io/service-account.name': 'a' }
   const type = 'kubernetes.io/service-account-token'
-  world.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', type, metadata: { name: 's', namespace, annotations } })
-  const secret = () => world.api.get('secrets', 'default/s')
-  await world.until('it is invalid', () => secret().metadata.labels?.['kubernetes.io/legacy-token-invalid-since'], 3 * dayMs)
-  await world.until('it is gone', () => !secret(), 4 * dayMs)
-  t.ok(world.clock.monotonic() < 8 * dayMs)
-  world.stop()
+  harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', type, metadata: { name: 's', namespace, annotations } })
+  const secret = () => harness.api.get('secrets', 'default/s')
+  await harness.until('it is invalid', () => secret().metadata.labels?.['kubernetes.io/legacy-token-invalid-since'], 3 * dayMs)
+  await harness.until('it is gone', () => !secret(), 4 * dayMs)
+  t.ok(harness.clock.monotonic() < 8 * dayMs)
+  harness.stop()
 })
 
 t.test('the autoscaler uses the configured period, window and tolerance', async (t) => {
@@ -121,7 +126,7 @@ t.test('the autoscaler uses the configured period, window and tolerance', async 
   }
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
   const settings = { autoscaling: { periodMs: 1_000, downscaleWindowMs: 5_000, tolerance: 0.5 } }
-  await playWorkload({ controllers, elsewhere, settings }, async ({ client, until, pause, context }) => {
+  await withWorkload({ controllers, elsewhere, settings }, async ({ client, until, pause, context }) => {
     const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '100m' } } }]
     await client.create(replicaSets, {
       apiVersion: 'apps/v1',

@@ -10,7 +10,7 @@ import { namespaceController } from '../../src/controllers/namespace/controller.
 import { rootCaCertificatePublisherController } from '../../src/controllers/root-ca-certificate-publisher/controller.js'
 import { serviceAccountController } from '../../src/controllers/serviceaccount/controller.js'
 import { serviceAccountTokenController } from '../../src/controllers/serviceaccount-token/controller.js'
-import { createWorld, type World } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const served = [
@@ -22,7 +22,7 @@ const served = [
   ['example.com/v1', 'widgets', 'Widget', true],
 ] as const
 type Served = readonly (readonly [string, string, string, boolean])[]
-function serveDiscovery({ api }: World, format: 'aggregated' | 'old' = 'aggregated', resources: Served = served): void {
+function serveDiscovery({ api }: ControllerHarness, format: 'aggregated' | 'old' = 'aggregated', resources: Served = served): void {
   const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
   const groups = new Map<string, Loose[]>()
   for (const [apiVersion, resource, kind, namespaced] of resources)
@@ -89,7 +89,7 @@ const object = (kind: string, name: string, owner?: Loose, more: Loose = {}): Lo
   },
   ...(kind === 'Pod' ? { spec: {} } : {}),
 })
-async function call(world: World, work: Promise<unknown>): Promise<void> {
+async function call(harness: ControllerHarness, work: Promise<unknown>): Promise<void> {
   let done: unknown
   work.then(
     () => {
@@ -99,7 +99,7 @@ async function call(world: World, work: Promise<unknown>): Promise<void> {
       done = error
     },
   )
-  await world.until('the request completes', () => done !== undefined)
+  await harness.until('the request completes', () => done !== undefined)
   if (done !== true) throw done
 }
 
@@ -174,128 +174,128 @@ t.test("the state of an object's owners decides whether it is deleted", (t) => {
   t.end()
 })
 
-async function family(seed: string, format?: 'old'): Promise<{ world: World; client: Loose }> {
-  const world = createWorld(seed)
-  serveDiscovery(world, format)
-  world.start(garbageCollectorController)
-  const deployment = world.api.put('deployments.apps', object('Deployment', 'web'))
-  const set = world.api.put('replicasets.apps', object('ReplicaSet', 'web-1', deployment))
-  for (const name of ['a', 'b', 'c']) world.api.put('pods', object('Pod', name, set))
-  await world.run(500)
-  return { world, client: world.actor('user').client }
+async function family(seed: string, format?: 'old'): Promise<{ harness: ControllerHarness; client: Loose }> {
+  const harness = createControllerHarness(seed)
+  serveDiscovery(harness, format)
+  harness.start(garbageCollectorController)
+  const deployment = harness.api.put('deployments.apps', object('Deployment', 'web'))
+  const set = harness.api.put('replicasets.apps', object('ReplicaSet', 'web-1', deployment))
+  for (const name of ['a', 'b', 'c']) harness.api.put('pods', object('Pod', name, set))
+  await harness.run(500)
+  return { harness, client: harness.actor('user').client }
 }
-const left = ({ api }: World) => ['deployments.apps', 'replicasets.apps', 'pods'].map((name) => api.all(name).length)
+const left = ({ api }: ControllerHarness) => ['deployments.apps', 'replicasets.apps', 'pods'].map((name) => api.all(name).length)
 
 t.test('background deletion removes the owner first, then its dependents', async (t) => {
   for (const format of [undefined, 'old'] as const) {
-    const { world, client } = await family('background', format)
-    t.strictSame(left(world), [1, 1, 3])
+    const { harness, client } = await family('background', format)
+    t.strictSame(left(harness), [1, 1, 3])
     await call(
-      world,
+      harness,
       client.delete({ ...replicaSets, resource: 'deployments' }, 'web', { namespace: 'default', propagationPolicy: 'Background' }),
     )
-    t.equal(world.api.all('deployments.apps').length, 0)
-    await world.until('all are gone', () => left(world).join() === '0,0,0')
-    world.stop()
+    t.equal(harness.api.all('deployments.apps').length, 0)
+    await harness.until('all are gone', () => left(harness).join() === '0,0,0')
+    harness.stop()
   }
 })
 
 t.test('objects of a new kind are collected as soon as it is served', async (t) => {
   const definitions = ['apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false] as const
-  const world = createWorld('a new kind')
-  serveDiscovery(world, 'old', [...served.filter(([, , kind]) => kind !== 'Widget'), definitions])
-  world.start(garbageCollectorController)
-  await world.run(2_000)
-  const owner = world.api.put('configmaps', object('ConfigMap', 'owner'))
-  world.api.put('widgets.example.com', object('Widget', 'owned', owner))
+  const harness = createControllerHarness('a new kind')
+  serveDiscovery(harness, 'old', [...served.filter(([, , kind]) => kind !== 'Widget'), definitions])
+  harness.start(garbageCollectorController)
+  await harness.run(2_000)
+  const owner = harness.api.put('configmaps', object('ConfigMap', 'owner'))
+  harness.api.put('widgets.example.com', object('Widget', 'owned', owner))
   const define = (established: boolean) =>
-    world.api.put('customresourcedefinitions.apiextensions.k8s.io', {
+    harness.api.put('customresourcedefinitions.apiextensions.k8s.io', {
       apiVersion: definitions[0],
       kind: definitions[2],
       metadata: { name: 'widgets.example.com' },
       spec: { established },
     })
   // The kind starts being served during discovery, between the request for the groups and those for their resources.
-  const before = world.api.extra.get('GET /apis')
-  world.api.extra.set('GET /apis', (...received) => {
+  const before = harness.api.extra.get('GET /apis')
+  harness.api.extra.set('GET /apis', (...received) => {
     const response = before?.(...received)
-    serveDiscovery(world, 'old', [...served, definitions])
+    serveDiscovery(harness, 'old', [...served, definitions])
     define(true)
     return response
   })
   define(false)
-  world.api.remove('configmaps', 'default/owner')
-  await world.until('the dependent is collected', () => world.api.all('widgets.example.com').length === 0, 5_000)
-  world.stop()
-  t.equal(world.api.all('configmaps').length, 0)
+  harness.api.remove('configmaps', 'default/owner')
+  await harness.until('the dependent is collected', () => harness.api.all('widgets.example.com').length === 0, 5_000)
+  harness.stop()
+  t.equal(harness.api.all('configmaps').length, 0)
 })
 
 t.test('foreground deletion removes the dependents first, then the owner', async (t) => {
-  const { world, client } = await family('foreground')
+  const { harness, client } = await family('foreground')
   const order: string[] = []
-  world.api.onChange(({ type, collection }) => {
+  harness.api.onChange(({ type, collection }) => {
     if (type === 'DELETED') order.push(collection)
   })
   await call(
-    world,
+    harness,
     client.delete({ ...replicaSets, resource: 'deployments' }, 'web', { namespace: 'default', propagationPolicy: 'Foreground' }),
   )
-  t.equal(world.api.all('deployments.apps').length, 1)
-  await world.until('all are gone', () => left(world).join() === '0,0,0')
+  t.equal(harness.api.all('deployments.apps').length, 1)
+  await harness.until('all are gone', () => left(harness).join() === '0,0,0')
   t.strictSame(order, ['pods', 'pods', 'pods', 'replicasets.apps', 'deployments.apps'])
-  world.stop()
+  harness.stop()
 })
 
 t.test('foreground deletion waits for a dependent with its own finalizer', async (t) => {
-  const { world, client } = await family('guarded')
-  const a = world.api.get('pods', 'default/a')
-  world.api.put('pods', { ...a, metadata: { ...a.metadata, finalizers: ['example.com/guard'] } })
-  await call(world, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Foreground' }))
-  await world.run(5000)
-  t.strictSame(left(world), [1, 1, 1])
-  const guarded = world.api.get('pods', 'default/a')
-  world.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
-  await world.until('both are gone', () => left(world).join() === '1,0,0')
-  world.stop()
+  const { harness, client } = await family('guarded')
+  const a = harness.api.get('pods', 'default/a')
+  harness.api.put('pods', { ...a, metadata: { ...a.metadata, finalizers: ['example.com/guard'] } })
+  await call(harness, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Foreground' }))
+  await harness.run(5000)
+  t.strictSame(left(harness), [1, 1, 1])
+  const guarded = harness.api.get('pods', 'default/a')
+  harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
+  await harness.until('both are gone', () => left(harness).join() === '1,0,0')
+  harness.stop()
 })
 
 t.test('orphan deletion keeps the dependents and removes their owner references', async (t) => {
-  const { world, client } = await family('orphan')
-  await call(world, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Orphan' }))
-  await world.until('the owner is gone', () => world.api.all('replicasets.apps').length === 0)
-  await world.run(2000)
-  t.equal(world.api.all('pods').length, 3)
-  t.notOk(world.api.all('pods').some(({ metadata }: Loose) => metadata.ownerReferences?.length))
-  world.stop()
+  const { harness, client } = await family('orphan')
+  await call(harness, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Orphan' }))
+  await harness.until('the owner is gone', () => harness.api.all('replicasets.apps').length === 0)
+  await harness.run(2000)
+  t.equal(harness.api.all('pods').length, 3)
+  t.notOk(harness.api.all('pods').some(({ metadata }: Loose) => metadata.ownerReferences?.length))
+  harness.stop()
 })
 
 t.test('an owner that is missing or has another UID counts as deleted, and one existing owner keeps an object', async (t) => {
-  const world = createWorld('absent')
-  serveDiscovery(world)
-  world.start(garbageCollectorController)
-  const real = world.api.put('configmaps', object('ConfigMap', 'real'))
-  world.api.put('pods', object('Pod', 'never', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }))
-  world.api.put('pods', object('Pod', 'namesake', { ...real, metadata: { name: 'real', uid: 'y' } }))
-  world.api.put('pods', object('Pod', 'both', [real, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }]))
-  world.api.put('pods', object('Pod', 'owned', real))
-  world.api.put(
+  const harness = createControllerHarness('absent')
+  serveDiscovery(harness)
+  harness.start(garbageCollectorController)
+  const real = harness.api.put('configmaps', object('ConfigMap', 'real'))
+  harness.api.put('pods', object('Pod', 'never', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }))
+  harness.api.put('pods', object('Pod', 'namesake', { ...real, metadata: { name: 'real', uid: 'y' } }))
+  harness.api.put('pods', object('Pod', 'both', [real, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }]))
+  harness.api.put('pods', object('Pod', 'owned', real))
+  harness.api.put(
     'widgets.example.com',
     object('Widget', 'custom', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'z' } }),
   )
-  world.api.put(
+  harness.api.put(
     'pods',
     object('Pod', 'unknown-kind', { apiVersion: 'gone.example.com/v1', kind: 'Gone', metadata: { name: 'g', uid: 'g' } }),
   )
-  await world.until(
+  await harness.until(
     'those without owners are gone',
     () =>
-      !world.api.get('pods', 'default/never') &&
-      !world.api.get('pods', 'default/namesake') &&
-      !world.api.get('widgets.example.com', 'default/custom'),
+      !harness.api.get('pods', 'default/never') &&
+      !harness.api.get('pods', 'default/namesake') &&
+      !harness.api.get('widgets.example.com', 'default/custom'),
   )
-  await world.run(2000)
+  await harness.run(2000)
   t.strictSame(
-    world.api
+    harness.api
       .all('pods')
       .map(({ metadata }: Loose) => metadata.name)
       .sort(),
@@ -303,125 +303,131 @@ t.test('an owner that is missing or has another UID counts as deleted, and one e
     'an owner of an unserved kind does not count as deleted',
   )
   t.strictSame(
-    world.api.get('pods', 'default/both').metadata.ownerReferences.map(({ uid }: Loose) => uid),
+    harness.api.get('pods', 'default/both').metadata.ownerReferences.map(({ uid }: Loose) => uid),
     [real.metadata.uid],
   )
-  world.stop()
+  harness.stop()
 })
 
 t.test('foreground deletion of an ownership cycle does not deadlock', async () => {
-  const world = createWorld('circle')
-  serveDiscovery(world)
-  world.start(garbageCollectorController)
-  const a = world.api.put('configmaps', object('ConfigMap', 'a'))
-  const b = world.api.put('configmaps', object('ConfigMap', 'b', a))
-  const c = world.api.put('configmaps', object('ConfigMap', 'c', b))
-  world.api.put('configmaps', { ...a, metadata: { ...a.metadata, ownerReferences: object('ConfigMap', 'a', c).metadata.ownerReferences } })
-  await world.run(500)
+  const harness = createControllerHarness('circle')
+  serveDiscovery(harness)
+  harness.start(garbageCollectorController)
+  const a = harness.api.put('configmaps', object('ConfigMap', 'a'))
+  const b = harness.api.put('configmaps', object('ConfigMap', 'b', a))
+  const c = harness.api.put('configmaps', object('ConfigMap', 'c', b))
+  harness.api.put('configmaps', {
+    ...a,
+    metadata: { ...a.metadata, ownerReferences: object('ConfigMap', 'a', c).metadata.ownerReferences },
+  })
+  await harness.run(500)
   await call(
-    world,
-    world.actor('user').client.delete({ ...pods, resource: 'configmaps' }, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }),
+    harness,
+    harness
+      .actor('user')
+      .client.delete({ ...pods, resource: 'configmaps' }, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }),
   )
-  await world.until('all are gone', () => world.api.all('configmaps').length === 0)
-  world.stop()
+  await harness.until('all are gone', () => harness.api.all('configmaps').length === 0)
+  harness.stop()
 })
 
 t.test('a terminating namespace is emptied, pods first, and its conditions report what remains', async (t) => {
-  const world = createWorld('namespace')
-  serveDiscovery(world)
-  world.start(namespaceController)
-  world.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
-  world.api.put('pods', object('Pod', 'guarded', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
-  world.api.put('pods', object('Pod', 'plain'))
-  world.api.put('configmaps', object('ConfigMap', 'data'))
-  world.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'other' } })
-  await world.run(500)
-  t.equal(world.api.all('pods').length, 2, 'an active namespace is not changed')
-  await call(world, world.actor('user').client.delete({ ...pods, resource: 'namespaces', namespaced: false }, 'default'))
+  const harness = createControllerHarness('namespace')
+  serveDiscovery(harness)
+  harness.start(namespaceController)
+  harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
+  harness.api.put('pods', object('Pod', 'guarded', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
+  harness.api.put('pods', object('Pod', 'plain'))
+  harness.api.put('configmaps', object('ConfigMap', 'data'))
+  harness.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'other' } })
+  await harness.run(500)
+  t.equal(harness.api.all('pods').length, 2, 'an active namespace is not changed')
+  await call(harness, harness.actor('user').client.delete({ ...pods, resource: 'namespaces', namespaced: false }, 'default'))
   const conditions = () =>
     Object.fromEntries(
-      (world.api.get('namespaces', 'default').status.conditions ?? []).map(({ type, status, reason, message }: Loose) => [
+      (harness.api.get('namespaces', 'default').status.conditions ?? []).map(({ type, status, reason, message }: Loose) => [
         type,
         `${status} ${reason}: ${message}`,
       ]),
     )
-  await world.until('the conditions are set', () => conditions().NamespaceContentRemaining !== undefined)
+  await harness.until('the conditions are set', () => conditions().NamespaceContentRemaining !== undefined)
   t.match(conditions(), {
     NamespaceDeletionDiscoveryFailure: 'False ResourcesDiscovered: All resources successfully discovered',
     NamespaceContentRemaining: 'True SomeResourcesRemain: Some resources are remaining: pods. has 1 resource instances',
     NamespaceFinalizersRemaining:
       'True SomeFinalizersRemain: Some content in the namespace has finalizers remaining: example.com/guard in 1 resource instances',
   })
-  t.equal(world.api.all('configmaps').length, 2, 'other objects wait for the pods')
-  const guarded = world.api.get('pods', 'default/guarded')
-  world.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
-  await world.until('it is gone', () => !world.api.get('namespaces', 'default'))
+  t.equal(harness.api.all('configmaps').length, 2, 'other objects wait for the pods')
+  const guarded = harness.api.get('pods', 'default/guarded')
+  harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
+  await harness.until('it is gone', () => !harness.api.get('namespaces', 'default'))
   t.strictSame(
-    world.api.all('configmaps').map(({ metadata }: Loose) => metadata.name),
+    harness.api.all('configmaps').map(({ metadata }: Loose) => metadata.name),
     ['elsewhere'],
   )
-  world.stop()
+  harness.stop()
 })
 
 t.test('every namespace gets a ServiceAccount and the CA, and token Secrets are populated and deleted with their account', async (t) => {
-  const world = createWorld('accounts')
+  const harness = createControllerHarness('accounts')
   const settings = { rootCa: 'PEM' }
-  world.start(serviceAccountController)
-  world.start(rootCaCertificatePublisherController, { settings })
-  world.start(serviceAccountTokenController, { settings })
-  world.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'one' } })
-  await world.until(
+  harness.start(serviceAccountController)
+  harness.start(rootCaCertificatePublisherController, { settings })
+  harness.start(serviceAccountTokenController, { settings })
+  harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'one' } })
+  await harness.until(
     'both are there',
-    () => world.api.get('serviceaccounts', 'one/default') && world.api.get('configmaps', 'one/kube-root-ca.crt'),
+    () => harness.api.get('serviceaccounts', 'one/default') && harness.api.get('configmaps', 'one/kube-root-ca.crt'),
   )
-  t.strictSame(world.api.get('configmaps', 'one/kube-root-ca.crt').data, { 'ca.crt': 'PEM' })
-  world.api.remove('serviceaccounts', 'one/default')
-  const map = world.api.get('configmaps', 'one/kube-root-ca.crt')
-  world.api.put('configmaps', { ...map, data: { 'ca.crt': 'forged' } })
-  await world.until(
+  t.strictSame(harness.api.get('configmaps', 'one/kube-root-ca.crt').data, { 'ca.crt': 'PEM' })
+  harness.api.remove('serviceaccounts', 'one/default')
+  const map = harness.api.get('configmaps', 'one/kube-root-ca.crt')
+  harness.api.put('configmaps', { ...map, data: { 'ca.crt': 'forged' } })
+  await harness.until(
     'both are restored',
-    () => world.api.get('serviceaccounts', 'one/default') && world.api.get('configmaps', 'one/kube-root-ca.crt').data['ca.crt'] === 'PEM',
+    () =>
+      harness.api.get('serviceaccounts', 'one/default') && harness.api.get('configmaps', 'one/kube-root-ca.crt').data['ca.crt'] === 'PEM',
   )
   let received: Loose
-  world.api.extra.set(`POST ${pathOf(pods, 'one', 'default', 'token').replace('pods', 'serviceaccounts')}`, ({ body }) => {
+  harness.api.extra.set(`POST ${pathOf(pods, 'one', 'default', 'token').replace('pods', 'serviceaccounts')}`, ({ body }) => {
     received = JSON.parse(new TextDecoder().decode(body))
     return { status: { token: 'TOKEN' } }
   })
-  const secret = world.api.put('secrets', {
+  const secret = harness.api.put('secrets', {
     apiVersion: 'v1',
     kind: 'Secret',
     type: 'kubernetes.io/service-account-token',
     metadata: { name: 'old-style', namespace: 'one', annotations: { 'kubernetes.io/service-account.name': 'default' } },
   })
-  await world.until('it is filled', () => world.api.get('secrets', 'one/old-style').data?.token)
-  t.strictSame(world.api.get('secrets', 'one/old-style').data, { token: btoa('TOKEN'), namespace: btoa('one'), 'ca.crt': btoa('PEM') })
+  await harness.until('it is filled', () => harness.api.get('secrets', 'one/old-style').data?.token)
+  t.strictSame(harness.api.get('secrets', 'one/old-style').data, { token: btoa('TOKEN'), namespace: btoa('one'), 'ca.crt': btoa('PEM') })
   t.match(received.spec.boundObjectRef, { kind: 'Secret', name: 'old-style', uid: secret.metadata.uid })
   t.equal(
-    world.api.get('secrets', 'one/old-style').metadata.annotations['kubernetes.io/service-account.uid'],
-    world.api.get('serviceaccounts', 'one/default').metadata.uid,
+    harness.api.get('secrets', 'one/old-style').metadata.annotations['kubernetes.io/service-account.uid'],
+    harness.api.get('serviceaccounts', 'one/default').metadata.uid,
   )
-  world.api.remove('serviceaccounts', 'one/default')
-  await world.until('the Secret is deleted with its account', () => !world.api.get('secrets', 'one/old-style'))
-  world.stop()
+  harness.api.remove('serviceaccounts', 'one/default')
+  await harness.until('the Secret is deleted with its account', () => !harness.api.get('secrets', 'one/old-style'))
+  harness.stop()
 })
 
 t.test('a dependent is collected when a broken watch missed both the creation and the deletion of its owner', async (t) => {
   let delayMs = 1
-  const world = createWorld('unseen owner', { watchDelayMs: () => delayMs })
-  const { api } = world
-  t.teardown(() => world.stop())
-  serveDiscovery(world)
-  world.start(garbageCollectorController)
-  await world.run(1_000)
+  const harness = createControllerHarness('unseen owner', { watchDelayMs: () => delayMs })
+  const { api } = harness
+  t.teardown(() => harness.stop())
+  serveDiscovery(harness)
+  harness.start(garbageCollectorController)
+  await harness.run(1_000)
   delayMs = 1e9
   const { name, namespace, uid } = api.put('configmaps', { metadata: { name: 'owner', namespace: 'default' } }).metadata
   delayMs = 1
   api.put('pods', { metadata: { name: 'dependent', namespace, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }] } })
-  await world.run(12_000)
+  await harness.run(12_000)
   t.equal(api.all('pods').length, 1)
   api.cutWatches()
   api.remove('configmaps', 'default/owner')
   api.compact()
-  await world.run(12_000)
+  await harness.run(12_000)
   t.same(api.all('pods'), [])
 })

@@ -6,7 +6,7 @@ import { events, horizontalPodAutoscalers, pods, replicaSets } from '../../src/c
 import { formatTime } from '../../src/client/time.js'
 import { normalizeReplicas, type ScaleHistory } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
 import { meanOf, propose } from '../../src/controllers/horizontal-pod-autoscaler/calculator.js'
-import { type Hand, playWorkload } from '../support/workload-world.js'
+import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
 const labels = { app: 'web' }
@@ -87,7 +87,7 @@ const autoscaler = (...metrics: MetricSpec[]): HorizontalPodAutoscaler => ({
 })
 const byCpu: MetricSpec = { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 50 } } }
 
-async function createTarget({ client, until }: Hand): Promise<void> {
+async function createTarget({ client, until }: WorkloadHarness): Promise<void> {
   const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '200m' } } }]
   await client.create(replicaSets, {
     apiVersion: 'apps/v1',
@@ -97,7 +97,7 @@ async function createTarget({ client, until }: Hand): Promise<void> {
   })
   await until('two pods are ready', async () => (await client.get(replicaSets, 'web', { namespace })).status?.readyReplicas === 2)
 }
-const conditions = async ({ client }: Hand) =>
+const conditions = async ({ client }: WorkloadHarness) =>
   Object.fromEntries(
     ((await client.get(horizontalPodAutoscalers, 'web', { namespace })).status?.conditions ?? []).map(({ type, reason }) => [type, reason]),
   )
@@ -116,9 +116,9 @@ t.test('a target scales up and down with its load', async (t) => {
     return { kind: 'PodMetricsList', items }
   }
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
-  await playWorkload({ controllers, elsewhere }, async (hand) => {
-    const { client, until } = hand
-    await createTarget(hand)
+  await withWorkload({ controllers, elsewhere }, async (workload) => {
+    const { client, until } = workload
+    await createTarget(workload)
     const size = (replicas: number) =>
       until(`there are ${replicas}`, async () => {
         names = (await client.list(pods, { namespace })).items.map(({ metadata }) => metadata.name)
@@ -127,13 +127,13 @@ t.test('a target scales up and down with its load', async (t) => {
     load = 500
     await client.create(horizontalPodAutoscalers, autoscaler(byCpu))
     await size(5)
-    await hand.pause(20_000)
+    await workload.pause(20_000)
     const { status } = await client.get(horizontalPodAutoscalers, 'web', { namespace })
     t.match(status, { currentMetrics: [{ type: 'Resource', resource: { name: 'cpu' } }] })
     t.ok(status?.lastScaleTime)
     load = 100
-    await hand.pause(120_000)
-    t.match(await conditions(hand), { AbleToScale: 'ScaleDownStabilized', ScalingActive: 'ValidMetricFound' })
+    await workload.pause(120_000)
+    t.match(await conditions(workload), { AbleToScale: 'ScaleDownStabilized', ScalingActive: 'ValidMetricFound' })
     await size(1)
     const rescales = (await client.list(events, { namespace })).items.filter(({ reason }) => reason === 'SuccessfulRescale')
     t.ok(rescales.some(({ message }) => message === 'New size: 5; reason: cpu resource utilization (percentage of request) above target'))
@@ -151,17 +151,17 @@ t.test('object and external metrics are fetched, and the highest proposal wins',
   }
   const metric = { name: 'requests', selector: { matchLabels: { verb: 'GET' } } }
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
-  await playWorkload({ controllers, elsewhere }, async (hand) => {
-    await createTarget(hand)
+  await withWorkload({ controllers, elsewhere }, async (workload) => {
+    await createTarget(workload)
     const describedObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web' }
     const metrics: MetricSpec[] = [
       { type: 'Object', object: { describedObject, metric, target: { type: 'Value', value: '20' } } },
       { type: 'External', external: { metric, target: { type: 'AverageValue', averageValue: '15' } } },
     ]
-    await hand.client.create(horizontalPodAutoscalers, autoscaler(...metrics))
-    await hand.until(
+    await workload.client.create(horizontalPodAutoscalers, autoscaler(...metrics))
+    await workload.until(
       'four replicas, from the external metric',
-      async () => (await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 4,
+      async () => (await workload.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 4,
     )
     t.same(requested.slice(0, 2), [
       '/apis/custom.metrics.k8s.io/v1beta2/namespaces/default/replicasets.apps/web/requests?metricLabelSelector=verb%3DGET',
@@ -172,30 +172,30 @@ t.test('object and external metrics are fetched, and the highest proposal wins',
 
 t.test('without a metrics API the target is not scaled, and the conditions give the reason', async (t) => {
   const controllers = ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] as const
-  await playWorkload({ controllers }, async (hand) => {
-    await createTarget(hand)
-    await hand.client.create(horizontalPodAutoscalers, autoscaler(byCpu))
-    await hand.until('the failure is reported', async () => (await conditions(hand))['ScalingActive'] === 'FailedGetResourceMetric')
-    t.match(await conditions(hand), { AbleToScale: 'SucceededGetScale' })
-    t.equal((await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas, 2)
-    await hand.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { minReplicas: 3 } }, { namespace })
-    await hand.until(
+  await withWorkload({ controllers }, async (workload) => {
+    await createTarget(workload)
+    await workload.client.create(horizontalPodAutoscalers, autoscaler(byCpu))
+    await workload.until('the failure is reported', async () => (await conditions(workload))['ScalingActive'] === 'FailedGetResourceMetric')
+    t.match(await conditions(workload), { AbleToScale: 'SucceededGetScale' })
+    t.equal((await workload.client.get(replicaSets, 'web', { namespace })).spec?.replicas, 2)
+    await workload.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { minReplicas: 3 } }, { namespace })
+    await workload.until(
       'minReplicas still applies',
-      async () => (await hand.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 3,
+      async () => (await workload.client.get(replicaSets, 'web', { namespace })).spec?.replicas === 3,
     )
-    await hand.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { scaleTargetRef: { name: 'none' } } }, { namespace })
-    await hand.until('the missing target is reported', async () => (await conditions(hand))['AbleToScale'] === 'FailedGetScale')
+    await workload.client.patch(horizontalPodAutoscalers, 'web', 'merge', { spec: { scaleTargetRef: { name: 'none' } } }, { namespace })
+    await workload.until('the missing target is reported', async () => (await conditions(workload))['AbleToScale'] === 'FailedGetScale')
   })
 })
 
 t.test('two autoscalers of the same pods stop scaling until one is deleted', async () => {
-  await playWorkload({ controllers: ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] }, async (hand) => {
-    const reasonIs = (reason) => hand.until(reason, async () => (await conditions(hand))['ScalingActive'] === reason)
-    await createTarget(hand)
+  await withWorkload({ controllers: ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] }, async (workload) => {
+    const reasonIs = (reason) => workload.until(reason, async () => (await conditions(workload))['ScalingActive'] === reason)
+    await createTarget(workload)
     for (const name of ['other', 'web'])
-      await hand.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
+      await workload.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
     await reasonIs('AmbiguousSelector')
-    await hand.client.delete(horizontalPodAutoscalers, 'other', { namespace })
+    await workload.client.delete(horizontalPodAutoscalers, 'other', { namespace })
     await reasonIs('FailedGetResourceMetric')
   })
 })

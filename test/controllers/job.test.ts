@@ -8,7 +8,7 @@ import { jobController } from '../../src/controllers/job/controller.js'
 import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals.js'
 import { podFor } from '../../src/controllers/job/pods.js'
 import { planJob } from '../../src/controllers/job/reconcile.js'
-import { createWorld, type World, writePod } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness, writePod } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const now = 1_767_225_600_000
@@ -210,7 +210,7 @@ t.test('an index retries up to backoffLimitPerIndex, and its failure count passe
 
 /** Finishes a Job's pods after a random delay. `outcomeOf` returns the phase of the n-th pod. */
 function runPods(
-  { api, clock, random }: World,
+  { api, clock, random }: ControllerHarness,
   outcomeOf: (ordinal: number, pod: Loose) => 'Succeeded' | 'Failed',
 ): { ended: Map<string, string> } {
   const own = random.fork('pods')
@@ -241,82 +241,82 @@ function runPods(
   })
   return { ended }
 }
-const stored = (world: World): Loose => world.api.get('jobs.batch', 'default/work')
-const has = (world: World, type: string) => () =>
-  stored(world)?.status?.conditions?.some((one: Loose) => one.type === type && one.status === 'True') ?? false
+const stored = (harness: ControllerHarness): Loose => harness.api.get('jobs.batch', 'default/work')
+const has = (harness: ControllerHarness, type: string) => () =>
+  stored(harness)?.status?.conditions?.some((one: Loose) => one.type === type && one.status === 'True') ?? false
 
 t.test('an Indexed Job runs to completion', async (t) => {
-  const world = createWorld('indexed')
-  runPods(world, () => 'Succeeded')
-  world.start(jobController)
-  world.api.put('jobs.batch', job({ completionMode: 'Indexed', completions: 5, parallelism: 2 }))
-  await world.until('complete', has(world, 'Complete'))
-  t.match(stored(world).status, { succeeded: 5, completedIndexes: '0-4', completionTime: /Z$/, startTime: /Z$/ })
-  const [first] = world.api.all('pods')
+  const harness = createControllerHarness('indexed')
+  runPods(harness, () => 'Succeeded')
+  harness.start(jobController)
+  harness.api.put('jobs.batch', job({ completionMode: 'Indexed', completions: 5, parallelism: 2 }))
+  await harness.until('complete', has(harness, 'Complete'))
+  t.match(stored(harness).status, { succeeded: 5, completedIndexes: '0-4', completionTime: /Z$/, startTime: /Z$/ })
+  const [first] = harness.api.all('pods')
   t.match(first.metadata.name, /^work-0-\w{5}$/)
   t.match(first.metadata.labels, { 'batch.kubernetes.io/job-completion-index': '0' })
   t.equal(first.spec.hostname, 'work-0')
   t.match(first.spec.containers[0].env, [{ name: 'JOB_COMPLETION_INDEX' }])
   t.notOk(
-    world.api.all('pods').some(({ metadata }: Loose) => metadata.finalizers?.length),
+    harness.api.all('pods').some(({ metadata }: Loose) => metadata.finalizers?.length),
     'no pod keeps the tracking finalizer',
   )
-  await world.run(500)
-  t.ok(world.api.all('events').some(({ reason, message }: Loose) => reason === 'Completed' && message === 'Job completed'))
-  world.stop()
+  await harness.run(500)
+  t.ok(harness.api.all('events').some(({ reason, message }: Loose) => reason === 'Completed' && message === 'Job completed'))
+  harness.stop()
 })
 
 t.test('a Job that exceeds its backoff limit gets FailureTarget and then Failed', async (t) => {
-  const world = createWorld('fails')
-  runPods(world, () => 'Failed')
-  world.start(jobController)
-  world.api.put('jobs.batch', job({ completions: 3, parallelism: 1, backoffLimit: 1 }))
-  await world.until('failed', has(world, 'Failed'))
-  t.match(stored(world).status, { failed: 2 })
-  t.strictSame(conditionsOf(stored(world)), ['FailureTarget:BackoffLimitExceeded', 'Failed:BackoffLimitExceeded'])
-  world.stop()
+  const harness = createControllerHarness('fails')
+  runPods(harness, () => 'Failed')
+  harness.start(jobController)
+  harness.api.put('jobs.batch', job({ completions: 3, parallelism: 1, backoffLimit: 1 }))
+  await harness.until('failed', has(harness, 'Failed'))
+  t.match(stored(harness).status, { failed: 2 })
+  t.strictSame(conditionsOf(stored(harness)), ['FailureTarget:BackoffLimitExceeded', 'Failed:BackoffLimitExceeded'])
+  harness.stop()
 })
 
 t.test('suspending deletes the pods, and resuming recreates them', async (t) => {
-  const world = createWorld('suspend')
-  world.start(jobController)
+  const harness = createControllerHarness('suspend')
+  harness.start(jobController)
   const put = (suspend: boolean) =>
-    world.api.put('jobs.batch', { ...(stored(world) ?? job({})), spec: { ...job({ completions: 3, parallelism: 3 }).spec, suspend } })
+    harness.api.put('jobs.batch', { ...(stored(harness) ?? job({})), spec: { ...job({ completions: 3, parallelism: 3 }).spec, suspend } })
   put(false)
-  await world.until('3 pods', () => world.api.all('pods').length === 3)
+  await harness.until('3 pods', () => harness.api.all('pods').length === 3)
   put(true)
-  await world.until('no pods', () => world.api.all('pods').length === 0)
-  await world.until('suspended', has(world, 'Suspended'))
-  t.equal(stored(world).status.startTime, undefined)
-  await world.run(1000)
-  t.equal(stored(world).status.failed ?? 0, 0, 'suspended pods are not failures')
+  await harness.until('no pods', () => harness.api.all('pods').length === 0)
+  await harness.until('suspended', has(harness, 'Suspended'))
+  t.equal(stored(harness).status.startTime, undefined)
+  await harness.run(1000)
+  t.equal(stored(harness).status.failed ?? 0, 0, 'suspended pods are not failures')
   put(false)
-  await world.until('3 pods again', () => world.api.all('pods').length === 3)
-  await world.run(1000)
-  t.ok(stored(world).status.startTime)
-  world.stop()
+  await harness.until('3 pods again', () => harness.api.all('pods').length === 3)
+  await harness.run(1000)
+  t.ok(stored(harness).status.startTime)
+  harness.stop()
 })
 
 t.test('pods of a deleted Job lose their finalizer', async () => {
-  const world = createWorld('orphan')
-  world.start(jobController)
-  world.api.put('jobs.batch', job({ completions: 2, parallelism: 2 }))
-  await world.until('2 pods', () => world.api.all('pods').length === 2)
-  world.api.remove('jobs.batch', 'default/work')
-  await world.until('untracked', () => world.api.all('pods').every(({ metadata }: Loose) => !metadata.finalizers?.length))
-  world.stop()
+  const harness = createControllerHarness('orphan')
+  harness.start(jobController)
+  harness.api.put('jobs.batch', job({ completions: 2, parallelism: 2 }))
+  await harness.until('2 pods', () => harness.api.all('pods').length === 2)
+  harness.api.remove('jobs.batch', 'default/work')
+  await harness.until('untracked', () => harness.api.all('pods').every(({ metadata }: Loose) => !metadata.finalizers?.length))
+  harness.stop()
 })
 
 /** A transport that kills the controller at its n-th write, either before or after the server applies it. */
-function crashingTransport(world: World, writes: number, applied: boolean, die: () => void): Transport {
+function crashingTransport(harness: ControllerHarness, writes: number, applied: boolean, die: () => void): Transport {
   let left = writes
   return {
-    open: world.api.transport.open,
+    open: harness.api.transport.open,
     async request(request, options) {
-      if (request.method === 'GET' || request.path.includes('/events')) return world.api.transport.request(request, options)
+      if (request.method === 'GET' || request.path.includes('/events')) return harness.api.transport.request(request, options)
       left--
-      if (left > 0) return world.api.transport.request(request, options)
-      if (left === 0 && applied) await world.api.transport.request(request)
+      if (left > 0) return harness.api.transport.request(request, options)
+      if (left === 0 && applied) await harness.api.transport.request(request)
       die()
       return new Promise(() => undefined)
     },
@@ -324,28 +324,28 @@ function crashingTransport(world: World, writes: number, applied: boolean, die: 
 }
 
 async function countAcrossCrash(spec: Loose, writes: number, applied: boolean): Promise<{ crashed: boolean; got: Loose; want: Loose }> {
-  const world = createWorld(`crash ${writes} ${applied} ${JSON.stringify(spec)}`)
-  const { ended } = runPods(world, (ordinal) => (ordinal % 3 === 1 ? 'Failed' : 'Succeeded'))
+  const harness = createControllerHarness(`crash ${writes} ${applied} ${JSON.stringify(spec)}`)
+  const { ended } = runPods(harness, (ordinal) => (ordinal % 3 === 1 ? 'Failed' : 'Succeeded'))
   let crashed = false
-  const transport = crashingTransport(world, writes, applied, () => {
+  const transport = crashingTransport(harness, writes, applied, () => {
     if (crashed) return
     crashed = true
     first.kill()
-    world.clock.after(20, () => world.start(jobController))
+    harness.clock.after(20, () => harness.start(jobController))
   })
-  const first = world.start(jobController, { transport })
-  world.api.put('jobs.batch', job(spec))
+  const first = harness.start(jobController, { transport })
+  harness.api.put('jobs.batch', job(spec))
   let before = { succeeded: 0, failed: 0 }
-  world.api.onChange(({ collection, object }) => {
+  harness.api.onChange(({ collection, object }) => {
     if (collection !== 'jobs.batch') return
     const { succeeded = 0, failed = 0 } = (object as Loose).status ?? {}
     if (succeeded < before.succeeded || failed < before.failed) throw new Error(`a counter went back (crash at write ${writes})`)
     before = { succeeded, failed }
   })
-  await world.until(`complete after a crash at write ${writes} (${applied ? 'carried out' : 'lost'})`, has(world, 'Complete'))
-  await world.run(1000)
-  world.stop()
-  const { succeeded = 0, failed = 0 } = stored(world).status
+  await harness.until(`complete after a crash at write ${writes} (${applied ? 'carried out' : 'lost'})`, has(harness, 'Complete'))
+  await harness.run(1000)
+  harness.stop()
+  const { succeeded = 0, failed = 0 } = stored(harness).status
   const count = (phase: string) => [...ended.values()].filter((one) => one === phase).length
   return { crashed, got: { succeeded, failed }, want: { succeeded: count('Succeeded'), failed: count('Failed') } }
 }

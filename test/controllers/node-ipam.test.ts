@@ -4,28 +4,28 @@ import { nodes } from '../../src/client/resources.js'
 import { componentSettings } from '../../src/cluster/config/settings.js'
 import { nodeIpamOf, withPodNetwork } from '../../src/cluster/topology/pod-network.js'
 import { nodeIpamController } from '../../src/controllers/node-ipam/controller.js'
-import { createWorld } from '../support/controller-world.js'
+import { createControllerHarness } from '../support/controller-harness.js'
 
 t.test('nodes get disjoint ranges, also after a restart and when ranges run out', async (t) => {
-  const world = createWorld(1)
-  t.teardown(() => world.stop())
-  const add = (name, spec = {}) => world.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, spec })
-  const rangeOf = (name) => world.api.get('nodes', name).spec.podCIDR
+  const harness = createControllerHarness(1)
+  t.teardown(() => harness.stop())
+  const add = (name, spec = {}) => harness.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, spec })
+  const rangeOf = (name) => harness.api.get('nodes', name).spec.podCIDR
   const settings = { nodeIpam: { clusterCidr: '10.8.0.0/21', maskSize: 24, reserved: ['10.8.0.0/23', '10.8.2.10/32'] } }
   add('wide', { podCIDR: '10.8.6.0/23' })
   add('foreign', { podCIDR: '10.9.0.0/24' })
   for (const name of 'abc') add(name)
-  const first = world.start(nodeIpamController, { settings })
-  await world.run(1_000)
+  const first = harness.start(nodeIpamController, { settings })
+  await harness.run(1_000)
   t.same([...'abc'].map(rangeOf).sort(), ['10.8.3.0/24', '10.8.4.0/24', '10.8.5.0/24'])
   first.kill()
   add('d')
-  const { client } = world.start(nodeIpamController, { settings })
-  await world.run(1_000)
+  const { client } = harness.start(nodeIpamController, { settings })
+  await harness.run(1_000)
   t.equal(rangeOf('d'), undefined)
-  t.match(world.api.all('events'), [{ reason: 'CIDRNotAvailable' }])
+  t.match(harness.api.all('events'), [{ reason: 'CIDRNotAvailable' }])
   void client.delete(nodes, 'wide')
-  await world.run(1_000)
+  await harness.run(1_000)
   t.equal(rangeOf('d'), '10.8.7.0/24')
 })
 

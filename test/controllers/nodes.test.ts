@@ -8,7 +8,7 @@ import { outdatedLabels, unknownConditions, wantedTaints } from '../../src/contr
 import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
 import { taintEvictionController } from '../../src/controllers/taint-eviction/controller.js'
 import { evictionTime } from '../../src/controllers/taint-eviction/reconcile.js'
-import { createWorld, readyPod, type World, writePod, writeWithStatus } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const now = 1_767_225_600_000
@@ -117,85 +117,85 @@ t.test('a pod is evicted when it has no toleration or its toleration expires', (
   t.end()
 })
 
-const beat = (world: World, name: string) => {
+const beat = (harness: ControllerHarness, name: string) => {
   const lease = {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: { name, namespace: 'kube-node-lease' },
-    spec: { renewTime: formatMicroTime(world.clock.now()) },
+    spec: { renewTime: formatMicroTime(harness.clock.now()) },
   }
-  world.api.put('leases.coordination.k8s.io', lease)
+  harness.api.put('leases.coordination.k8s.io', lease)
 }
 
 t.test('a node stops its heartbeats, its pods are evicted after their toleration, and it recovers', async (t) => {
-  const world = createWorld('silent')
-  world.start(nodeLifecycleController)
-  world.start(taintEvictionController)
+  const harness = createControllerHarness('silent')
+  harness.start(nodeLifecycleController)
+  harness.start(taintEvictionController)
   const alive = new Set(['a', 'b', 'c'])
-  for (const name of alive) writeWithStatus(world.api, 'nodes', node(name))
-  const timer = world.clock.every(10_000, () => {
-    for (const name of alive) beat(world, name)
+  for (const name of alive) writeWithStatus(harness.api, 'nodes', node(name))
+  const timer = harness.clock.every(10_000, () => {
+    for (const name of alive) beat(harness, name)
   })
   const tolerations = [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]
   for (const [name, nodeName] of [
     ['on-a', 'a'],
     ['on-b', 'b'],
   ] as const) {
-    world.api.put('pods', {
+    harness.api.put('pods', {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name, namespace: 'default' },
       spec: { containers: [], nodeName, tolerations },
     })
-    writePod(world.api, readyPod(world.api.get('pods', `default/${name}`), world.clock.now()))
+    writePod(harness.api, readyPod(harness.api.get('pods', `default/${name}`), harness.clock.now()))
   }
-  await world.run(200_000)
+  await harness.run(200_000)
   t.notOk(
-    world.api.all('nodes').some(({ spec }: Loose) => spec.taints?.length),
+    harness.api.all('nodes').some(({ spec }: Loose) => spec.taints?.length),
     'healthy nodes have no taints',
   )
   alive.delete('a')
-  const from = world.clock.monotonic()
-  const ready = (name: string) => world.api.get('nodes', name).status.conditions.find(({ type }: Loose) => type === 'Ready')
-  await world.until('it is Unknown', () => ready('a').status === 'Unknown')
-  const took = world.clock.monotonic() - from
+  const from = harness.clock.monotonic()
+  const ready = (name: string) => harness.api.get('nodes', name).status.conditions.find(({ type }: Loose) => type === 'Ready')
+  await harness.until('it is Unknown', () => ready('a').status === 'Unknown')
+  const took = harness.clock.monotonic() - from
   t.ok(took >= 40_000 && took <= 60_000, `after ${took} ms`)
-  await world.until('it is tainted', () => world.api.get('nodes', 'a').spec.taints?.length === 2)
-  await world.until('its pod is not ready', () => world.api.get('pods', 'default/on-a').status.conditions[0].status === 'False', 10_000)
-  t.has(world.api.get('pods', 'default/on-a').status, { podIP: '10.0.0.1' }, 'fields that the controller does not cache are kept')
-  await world.run(290_000)
-  t.notOk(world.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'the taint is still tolerated')
-  await world.until('its pod is deleted', () => world.api.get('pods', 'default/on-a')?.metadata.deletionTimestamp, 20_000)
+  await harness.until('it is tainted', () => harness.api.get('nodes', 'a').spec.taints?.length === 2)
+  await harness.until('its pod is not ready', () => harness.api.get('pods', 'default/on-a').status.conditions[0].status === 'False', 10_000)
+  t.has(harness.api.get('pods', 'default/on-a').status, { podIP: '10.0.0.1' }, 'fields that the controller does not cache are kept')
+  await harness.run(290_000)
+  t.notOk(harness.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'the taint is still tolerated')
+  await harness.until('its pod is deleted', () => harness.api.get('pods', 'default/on-a')?.metadata.deletionTimestamp, 20_000)
   t.match(
-    world.api.get('pods', 'default/on-a').status.conditions.find(({ type }: Loose) => type === 'DisruptionTarget'),
+    harness.api.get('pods', 'default/on-a').status.conditions.find(({ type }: Loose) => type === 'DisruptionTarget'),
     { reason: 'DeletionByTaintManager' },
   )
-  t.notOk(world.api.get('pods', 'default/on-b').metadata.deletionTimestamp)
+  t.notOk(harness.api.get('pods', 'default/on-b').metadata.deletionTimestamp)
   alive.add('a')
-  beat(world, 'a')
-  world.api.putStatus('nodes', node('a'))
-  await world.until('the taints are removed', () => !world.api.get('nodes', 'a').spec.taints?.length)
+  beat(harness, 'a')
+  harness.api.putStatus('nodes', node('a'))
+  await harness.until('the taints are removed', () => !harness.api.get('nodes', 'a').spec.taints?.length)
   timer.cancel()
-  world.stop()
+  harness.stop()
 })
 
 t.test('NoExecute taints are lifted while every node is unreachable', async (t) => {
-  const world = createWorld('blackout')
-  world.start(nodeLifecycleController)
+  const harness = createControllerHarness('blackout')
+  harness.start(nodeLifecycleController)
   const evicting = () =>
-    world.api
+    harness.api
       .all('nodes')
       .filter(({ spec }) => spec.taints?.some(({ effect }) => effect === 'NoExecute'))
       .map(({ metadata }) => metadata.name)
-  for (const name of ['a', 'b']) writeWithStatus(world.api, 'nodes', node(name))
+  for (const name of ['a', 'b']) writeWithStatus(harness.api, 'nodes', node(name))
   for (const [name, Ready, expected] of [
     ['a', 'Unknown', ['a']],
     ['b', 'Unknown', []],
     ['a', 'True', ['b']],
   ]) {
-    world.api.putStatus('nodes', node(name, { Ready }))
-    await world.run(12_000)
+    harness.api.putStatus('nodes', node(name, { Ready }))
+    await harness.run(12_000)
     t.strictSame(evicting(), expected, `after ${name} became ${Ready}`)
   }
-  world.stop()
+  harness.stop()
 })

@@ -7,7 +7,7 @@ import { blindTrust } from '../../src/client/consistency.js'
 import { formatTime } from '../../src/client/time.js'
 import { planReplicas, rankForDeletion, replicaSetStatus } from '../../src/controllers/framework/replicas.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
-import { createWorld, simulateNodes, type World } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const now = 1_767_225_600_000
@@ -114,63 +114,63 @@ t.test("the status counts the observed pods and keeps a failure's transition tim
   t.end()
 })
 
-const livePods = ({ api }: World) => api.all('pods').filter((one: Loose) => !one.metadata.deletionTimestamp)
-const settled = (world: World, replicas: number) => () => {
-  const set = world.api.get('replicasets.apps', 'default/web')
+const livePods = ({ api }: ControllerHarness) => api.all('pods').filter((one: Loose) => !one.metadata.deletionTimestamp)
+const settled = (harness: ControllerHarness, replicas: number) => () => {
+  const set = harness.api.get('replicasets.apps', 'default/web')
   return (
-    livePods(world).length === replicas &&
+    livePods(harness).length === replicas &&
     (set?.status?.readyReplicas ?? 0) === replicas &&
     set?.status?.observedGeneration === set?.metadata.generation
   )
 }
 
 t.test('a ReplicaSet scales up and down, and records events', async (t) => {
-  const world = createWorld('scale')
-  simulateNodes(world)
-  world.start(replicaSetController)
-  world.api.put('replicasets.apps', replicaSet(7))
-  await world.until('7 ready', settled(world, 7))
-  const [one] = livePods(world)
+  const harness = createControllerHarness('scale')
+  simulateNodes(harness)
+  harness.start(replicaSetController)
+  harness.api.put('replicasets.apps', replicaSet(7))
+  await harness.until('7 ready', settled(harness, 7))
+  const [one] = livePods(harness)
   t.match(one.metadata.ownerReferences, [
     { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', controller: true, blockOwnerDeletion: true },
   ])
   t.match(one.metadata.name, /^web-[bcdfghjklmnpqrstvwxz2456789]{5}$/)
   t.equal(one.metadata.generateName, 'web-')
-  world.api.put('replicasets.apps', { ...world.api.get('replicasets.apps', 'default/web'), spec: replicaSet(2).spec })
-  await world.until('2 left', settled(world, 2))
-  await world.run(1000)
-  const reasons = world.api.all('events').map(({ reason, count }: Loose) => [reason, count])
+  harness.api.put('replicasets.apps', { ...harness.api.get('replicasets.apps', 'default/web'), spec: replicaSet(2).spec })
+  await harness.until('2 left', settled(harness, 2))
+  await harness.run(1000)
+  const reasons = harness.api.all('events').map(({ reason, count }: Loose) => [reason, count])
   t.equal(reasons.filter(([reason]) => reason === 'SuccessfulCreate').length, 7)
   t.equal(reasons.filter(([reason]) => reason === 'SuccessfulDelete').length, 5)
-  world.stop()
+  harness.stop()
 })
 
 t.test('matching orphans are adopted, and pods that stop matching are released and replaced', async (t) => {
-  const world = createWorld('adopt')
-  simulateNodes(world)
-  world.start(replicaSetController)
-  world.api.put('pods', pod('orphan'))
-  const set = world.api.put('replicasets.apps', replicaSet(2))
-  await world.until('2 ready', settled(world, 2))
-  t.equal(world.api.get('pods', 'default/orphan').metadata.ownerReferences[0].uid, set.metadata.uid)
-  const orphan = world.api.get('pods', 'default/orphan')
-  world.api.put('pods', { ...orphan, metadata: { ...orphan.metadata, labels: { app: 'debug' } } })
-  await world.until('3 pods', () => livePods(world).length === 3)
-  t.notOk(world.api.get('pods', 'default/orphan').metadata.ownerReferences?.length)
-  world.stop()
+  const harness = createControllerHarness('adopt')
+  simulateNodes(harness)
+  harness.start(replicaSetController)
+  harness.api.put('pods', pod('orphan'))
+  const set = harness.api.put('replicasets.apps', replicaSet(2))
+  await harness.until('2 ready', settled(harness, 2))
+  t.equal(harness.api.get('pods', 'default/orphan').metadata.ownerReferences[0].uid, set.metadata.uid)
+  const orphan = harness.api.get('pods', 'default/orphan')
+  harness.api.put('pods', { ...orphan, metadata: { ...orphan.metadata, labels: { app: 'debug' } } })
+  await harness.until('3 pods', () => livePods(harness).length === 3)
+  t.notOk(harness.api.get('pods', 'default/orphan').metadata.ownerReferences?.length)
+  harness.stop()
 })
 
 /** Runs a ReplicaSet of five pods with lagging caches and lost responses. Returns the most pods that ever existed. */
 async function mostPods(seed: number, writes?: typeof blindTrust): Promise<number> {
-  let world: World | undefined
-  const created: World = createWorld(`stale ${seed}`, {
-    watchDelayMs: () => (world?.random.below(4) === 0 ? 400 : 5),
+  let harness: ControllerHarness | undefined
+  const created: ControllerHarness = createControllerHarness(`stale ${seed}`, {
+    watchDelayMs: () => (harness?.random.below(4) === 0 ? 400 : 5),
     fate: ({ method, path }) =>
-      method === 'POST' && path.endsWith('/pods') && world?.random.chance(0.15)
-        ? world.random.pick(['lose-answer', 'lose-request'] as const)
+      method === 'POST' && path.endsWith('/pods') && harness?.random.chance(0.15)
+        ? harness.random.pick(['lose-answer', 'lose-request'] as const)
         : 'answer',
   })
-  world = created
+  harness = created
   let most = 0
   created.api.onChange(() => {
     most = Math.max(most, created.api.all('pods').length)
@@ -200,21 +200,21 @@ t.test('read-your-writes prevents the excess pods that occur without it', async 
 })
 
 t.test('an exhausted quota causes few create requests and a ReplicaFailure condition', async (t) => {
-  const world = createWorld('quota')
-  world.start(replicaSetController)
+  const harness = createControllerHarness('quota')
+  harness.start(replicaSetController)
   let requests = 0
-  world.api.extra.set('POST /api/v1/namespaces/default/pods', () => {
+  harness.api.extra.set('POST /api/v1/namespaces/default/pods', () => {
     requests++
     throw forbiddenByQuota()
   })
-  world.api.put('replicasets.apps', replicaSet(50))
-  await world.until('the failure is reported', () => world.api.get('replicasets.apps', 'default/web').status?.conditions?.length === 1)
+  harness.api.put('replicasets.apps', replicaSet(50))
+  await harness.until('the failure is reported', () => harness.api.get('replicasets.apps', 'default/web').status?.conditions?.length === 1)
   t.ok(requests <= 3, `${requests} create requests`)
-  t.match(world.api.get('replicasets.apps', 'default/web').status.conditions[0], { reason: 'FailedCreate', message: /exceeded quota/ })
-  world.api.extra.clear()
-  await world.until('pods come when the quota allows', () => world.api.all('pods').length === 50)
-  await world.until('the condition is removed', () => !world.api.get('replicasets.apps', 'default/web').status?.conditions?.length)
-  world.stop()
+  t.match(harness.api.get('replicasets.apps', 'default/web').status.conditions[0], { reason: 'FailedCreate', message: /exceeded quota/ })
+  harness.api.extra.clear()
+  await harness.until('pods come when the quota allows', () => harness.api.all('pods').length === 50)
+  await harness.until('the condition is removed', () => !harness.api.get('replicasets.apps', 'default/web').status?.conditions?.length)
+  harness.stop()
 })
 
 function forbiddenByQuota(): Error {

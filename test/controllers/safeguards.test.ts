@@ -7,14 +7,14 @@ import { legacyTokenCleanerController } from '../../src/controllers/legacy-servi
 import { volumeExpanderController } from '../../src/controllers/persistentvolume-expander/controller.js'
 import { rootCaCertificatePublisherController } from '../../src/controllers/root-ca-certificate-publisher/controller.js'
 import { recordMigrationEnd } from '../../src/controllers/storage-version-migrator/crd-status.js'
-import { createWorld, writeWithStatus } from '../support/controller-world.js'
+import { createControllerHarness, writeWithStatus } from '../support/controller-harness.js'
 
 const dayMs = 24 * 3_600_000
 
 function setUp(t) {
-  const world = createWorld(t.name)
-  t.teardown(() => world.stop())
-  return world
+  const harness = createControllerHarness(t.name)
+  t.teardown(() => harness.stop())
+  return harness
 }
 
 t.test('the legacy token cleaner keeps tokens that are in use or have malformed dates', async (t) => {

@@ -9,7 +9,7 @@ import { planEndpoints } from '../../src/controllers/endpoints/reconcile.js'
 import { endpointSliceController } from '../../src/controllers/endpointslice/controller.js'
 import { planSlices } from '../../src/controllers/endpointslice/reconcile.js'
 import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
-import { createWorld, readyPod, writePod } from '../support/controller-world.js'
+import { createControllerHarness, readyPod, writePod } from '../support/controller-harness.js'
 import type { Loose } from '../support/memory-api.js'
 
 const service = (spec: Loose = {}): Service => ({
@@ -158,34 +158,34 @@ t.test('Endpoints are grouped into subsets by port and truncated at 1000', (t) =
 })
 
 t.test('both controllers react to changes of pods and Services', async (t) => {
-  const world = createWorld('services')
-  world.start(endpointsController)
-  world.start(endpointSliceController)
-  world.api.put('nodes', node())
-  world.api.put('services', service())
-  const created = world.api.put('pods', { ...pod(1), status: undefined })
-  writePod(world.api, { ...readyPod(created, world.clock.now()), status: pod(1).status })
-  const slices = () => world.api.all('endpointslices.discovery.k8s.io')
-  await world.until(
+  const harness = createControllerHarness('services')
+  harness.start(endpointsController)
+  harness.start(endpointSliceController)
+  harness.api.put('nodes', node())
+  harness.api.put('services', service())
+  const created = harness.api.put('pods', { ...pod(1), status: undefined })
+  writePod(harness.api, { ...readyPod(created, harness.clock.now()), status: pod(1).status })
+  const slices = () => harness.api.all('endpointslices.discovery.k8s.io')
+  await harness.until(
     'the pod is an endpoint',
     () =>
       slices()[0]?.endpoints?.[0]?.conditions.ready === true &&
-      world.api.get('endpoints', 'default/web')?.subsets?.[0]?.addresses?.length === 1,
+      harness.api.get('endpoints', 'default/web')?.subsets?.[0]?.addresses?.length === 1,
   )
   t.equal(slices().length, 1)
-  t.match(world.api.get('endpoints', 'default/web').metadata.labels, {
+  t.match(harness.api.get('endpoints', 'default/web').metadata.labels, {
     team: 'a',
     'endpoints.kubernetes.io/managed-by': 'endpoint-controller',
   })
-  const current = world.api.get('pods', 'default/p1')
-  world.api.put('pods', { ...current, metadata: { ...current.metadata, labels: { app: 'other' } } })
-  await world.until(
+  const current = harness.api.get('pods', 'default/p1')
+  harness.api.put('pods', { ...current, metadata: { ...current.metadata, labels: { app: 'other' } } })
+  await harness.until(
     'the endpoint is removed',
-    () => slices()[0]?.endpoints?.length === 0 && !world.api.get('endpoints', 'default/web')?.subsets?.length,
+    () => slices()[0]?.endpoints?.length === 0 && !harness.api.get('endpoints', 'default/web')?.subsets?.length,
   )
-  world.api.remove('services', 'default/web')
-  await world.until('the Endpoints are deleted with the Service', () => world.api.all('endpoints').length === 0)
-  world.stop()
+  harness.api.remove('services', 'default/web')
+  await harness.until('the Endpoints are deleted with the Service', () => harness.api.all('endpoints').length === 0)
+  harness.stop()
 })
 
 t.test('reuses only its own live slices, and skips pods without a node or port', async (t) => {

@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim, Pod } from '../../src/api/types/core-v1.js'
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import { ownersToSet } from '../../src/controllers/statefulset/retention.js'
-import { type Hand, playWorkload } from '../support/workload-world.js'
+import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
 const labels = { app: 'db' }
@@ -24,11 +24,11 @@ const volumeClaimTemplates = [
   },
 ] as unknown as PersistentVolumeClaim[]
 
-async function settled(hand: Hand, replicas: number): Promise<Pod[]> {
+async function settled(workload: WorkloadHarness, replicas: number): Promise<Pod[]> {
   let found: Pod[] = []
-  await hand.until(`${replicas} pods are ready`, async () => {
-    found = (await hand.client.list(pods, { namespace })).items
-    const { status, metadata } = await hand.client.get(statefulSets, 'db', { namespace })
+  await workload.until(`${replicas} pods are ready`, async () => {
+    found = (await workload.client.list(pods, { namespace })).items
+    const { status, metadata } = await workload.client.get(statefulSets, 'db', { namespace })
     return (
       found.length === replicas &&
       (status?.availableReplicas ?? 0) === replicas &&
@@ -39,12 +39,12 @@ async function settled(hand: Hand, replicas: number): Promise<Pod[]> {
   return found.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
-const change = ({ client }: Hand, spec: object) => client.patch(statefulSets, 'db', 'strategic', { spec }, { namespace })
+const change = ({ client }: WorkloadHarness, spec: object) => client.patch(statefulSets, 'db', 'strategic', { spec }, { namespace })
 
 t.test('each pod gets its name, hostname, labels and claims', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(2, { ordinals: { start: 3 }, volumeClaimTemplates }))
-    const [first, second] = await settled(hand, 2)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(2, { ordinals: { start: 3 }, volumeClaimTemplates }))
+    const [first, second] = await settled(workload, 2)
     t.match(first, {
       metadata: {
         name: 'db-3',
@@ -54,18 +54,18 @@ t.test('each pod gets its name, hostname, labels and claims', async (t) => {
       spec: { hostname: 'db-3', subdomain: 'db', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-3' } }] },
     })
     t.equal(second?.metadata.name, 'db-4')
-    const claims = await hand.client.list(persistentVolumeClaims, { namespace })
+    const claims = await workload.client.list(persistentVolumeClaims, { namespace })
     t.match(
       claims.items.map(({ metadata }) => metadata),
       ['data-db-3', 'data-db-4'].map((name) => ({ name, labels: { app: 'db', disk: 'fast' } })),
     )
     t.notOk(claims.items[0]?.metadata.ownerReferences, 'claims have no owner by default')
-    const recorded = (await hand.client.list(events, { namespace })).items.map(({ reason, message }) => `${reason} ${message}`)
+    const recorded = (await workload.client.list(events, { namespace })).items.map(({ reason, message }) => `${reason} ${message}`)
     t.ok(recorded.includes('SuccessfulCreate Create Pod db-3 in StatefulSet db successful'))
     t.ok(recorded.includes('SuccessfulCreate Create Claim data-db-3 Pod db-3 in StatefulSet db success'))
-    await change(hand, { ordinals: { start: 4 } })
+    await change(workload, { ordinals: { start: 4 } })
     t.same(
-      (await settled(hand, 2)).map(({ metadata }) => metadata.name),
+      (await settled(workload, 2)).map(({ metadata }) => metadata.name),
       ['db-4', 'db-5'],
       'changing the start ordinal shifts the pods',
     )
@@ -73,30 +73,32 @@ t.test('each pod gets its name, hostname, labels and claims', async (t) => {
 })
 
 t.test('the retention policy decides who owns a claim', async (t) => {
-  const owner = async ({ client }: Hand, name: string) => {
+  const owner = async ({ client }: WorkloadHarness, name: string) => {
     const { metadata } = await client.get(persistentVolumeClaims, name, { namespace })
     return (metadata.ownerReferences ?? []).map(({ kind, controller }) => [kind, controller])
   }
-  await playWorkload({ controllers, fate: () => 'ready', stepMs: 300 }, async (hand) => {
+  await withWorkload({ controllers, fate: () => 'ready', stepMs: 300 }, async (workload) => {
     const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' }
-    await hand.client.create(statefulSets, statefulSet(2, { volumeClaimTemplates, persistentVolumeClaimRetentionPolicy }))
-    await settled(hand, 2)
-    const isOwned = (name: string, kind: string) => async () => `${await owner(hand, name)}` === `${[[kind, true]]}`
-    await hand.until('the set owns the claim', isOwned('data-db-1', 'StatefulSet'))
-    await change(hand, { replicas: 1 })
-    await hand.until('the surplus pod owns its claim', isOwned('data-db-1', 'Pod'))
-    await settled(hand, 1)
-    await change(hand, { replicas: 2 })
-    await hand.pause(3_000)
-    t.equal((await hand.client.list(pods, { namespace })).items.length, 1, "a new pod waits until its predecessor's claim is deleted")
-    await hand.client.delete(persistentVolumeClaims, 'data-db-1', { namespace })
-    const { metadata } = await hand.client.get(persistentVolumeClaims, 'data-db-1', { namespace }).catch(() => ({ metadata: undefined }))
+    await workload.client.create(statefulSets, statefulSet(2, { volumeClaimTemplates, persistentVolumeClaimRetentionPolicy }))
+    await settled(workload, 2)
+    const isOwned = (name: string, kind: string) => async () => `${await owner(workload, name)}` === `${[[kind, true]]}`
+    await workload.until('the set owns the claim', isOwned('data-db-1', 'StatefulSet'))
+    await change(workload, { replicas: 1 })
+    await workload.until('the surplus pod owns its claim', isOwned('data-db-1', 'Pod'))
+    await settled(workload, 1)
+    await change(workload, { replicas: 2 })
+    await workload.pause(3_000)
+    t.equal((await workload.client.list(pods, { namespace })).items.length, 1, "a new pod waits until its predecessor's claim is deleted")
+    await workload.client.delete(persistentVolumeClaims, 'data-db-1', { namespace })
+    const { metadata } = await workload.client
+      .get(persistentVolumeClaims, 'data-db-1', { namespace })
+      .catch(() => ({ metadata: undefined }))
     // The protection controller is not running, so remove its finalizer here.
     if (metadata?.finalizers)
-      await hand.client.patch(persistentVolumeClaims, 'data-db-1', 'merge', { metadata: { finalizers: null } }, { namespace })
-    await settled(hand, 2)
-    await change(hand, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } })
-    await hand.until('the claim is free', async () => (await owner(hand, 'data-db-0')).length === 0)
+      await workload.client.patch(persistentVolumeClaims, 'data-db-1', 'merge', { metadata: { finalizers: null } }, { namespace })
+    await settled(workload, 2)
+    await change(workload, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } })
+    await workload.until('the claim is free', async () => (await owner(workload, 'data-db-0')).length === 0)
   })
 })
 
@@ -141,15 +143,15 @@ t.test("computes a claim's owners for each retention policy", async (t) => {
 })
 
 t.test('the next pod waits until the previous one has been ready for minReadySeconds', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(2, { minReadySeconds: 20 }))
-    await hand.until(
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(2, { minReadySeconds: 20 }))
+    await workload.until(
       'the first is ready',
-      async () => (await hand.client.get(statefulSets, 'db', { namespace })).status?.readyReplicas === 1,
+      async () => (await workload.client.get(statefulSets, 'db', { namespace })).status?.readyReplicas === 1,
     )
-    await hand.pause(15_000)
-    t.match((await hand.client.get(statefulSets, 'db', { namespace })).status, { replicas: 1, readyReplicas: 1 })
-    const [first, second] = await settled(hand, 2)
+    await workload.pause(15_000)
+    t.match((await workload.client.get(statefulSets, 'db', { namespace })).status, { replicas: 1, readyReplicas: 1 })
+    const [first, second] = await settled(workload, 2)
     const createdAt = (pod: Pod | undefined) => Date.parse(pod?.metadata.creationTimestamp ?? '')
     t.ok(createdAt(second) - createdAt(first) >= 20_000, `${formatTime(createdAt(first))} to ${formatTime(createdAt(second))}`)
   })
@@ -157,13 +159,13 @@ t.test('the next pod waits until the previous one has been ready for minReadySec
 
 t.test('a rolling update replaces up to maxUnavailable pods at once', async (t) => {
   let most = 0
-  await playWorkload({ controllers, stepMs: 200, gatesOn: ['MaxUnavailableStatefulSet'] }, async (hand) => {
+  await withWorkload({ controllers, stepMs: 200, gatesOn: ['MaxUnavailableStatefulSet'] }, async (workload) => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } }
-    await hand.client.create(statefulSets, statefulSet(5, { podManagementPolicy: 'Parallel', updateStrategy }))
-    await settled(hand, 5)
-    await change(hand, { template: { spec: { containers: [{ name: 'db', image: 'db:2' }] } } })
-    await hand.until('all are replaced', async () => {
-      const { status, metadata } = await hand.client.get(statefulSets, 'db', { namespace })
+    await workload.client.create(statefulSets, statefulSet(5, { podManagementPolicy: 'Parallel', updateStrategy }))
+    await settled(workload, 5)
+    await change(workload, { template: { spec: { containers: [{ name: 'db', image: 'db:2' }] } } })
+    await workload.until('all are replaced', async () => {
+      const { status, metadata } = await workload.client.get(statefulSets, 'db', { namespace })
       most = Math.max(most, 5 - (status?.readyReplicas ?? 0))
       return status?.observedGeneration === metadata.generation && status?.updatedReplicas === 5 && status.readyReplicas === 5
     })
@@ -172,41 +174,45 @@ t.test('a rolling update replaces up to maxUnavailable pods at once', async (t) 
 })
 
 t.test('pods are adopted by name and label, and released when their labels change', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
+  await withWorkload({ controllers }, async (workload) => {
     const orphan = (name: string): Pod => ({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name, namespace, labels },
       ...{ spec: template().spec },
     })
-    for (const name of ['db-0', 'other-0']) await hand.client.create(pods, orphan(name))
+    for (const name of ['db-0', 'other-0']) await workload.client.create(pods, orphan(name))
     // OnDelete keeps the adopted pod, which has no revision label and would otherwise be replaced.
-    await hand.client.create(statefulSets, statefulSet(1, { updateStrategy: { type: 'OnDelete' } }))
-    await hand.until('db-0 is adopted and labelled', async () => {
-      const { metadata } = await hand.client.get(pods, 'db-0', { namespace })
+    await workload.client.create(statefulSets, statefulSet(1, { updateStrategy: { type: 'OnDelete' } }))
+    await workload.until('db-0 is adopted and labelled', async () => {
+      const { metadata } = await workload.client.get(pods, 'db-0', { namespace })
       return metadata.ownerReferences?.[0]?.name === 'db' && metadata.labels?.['statefulset.kubernetes.io/pod-name'] === 'db-0'
     })
-    t.notOk((await hand.client.get(pods, 'other-0', { namespace })).metadata.ownerReferences, 'a pod with another name is not adopted')
-    await hand.client.patch(pods, 'db-0', 'merge', { metadata: { labels: { app: 'none' } } }, { namespace })
-    await hand.until('it is released', async () => !(await hand.client.get(pods, 'db-0', { namespace })).metadata.ownerReferences?.length)
+    t.notOk((await workload.client.get(pods, 'other-0', { namespace })).metadata.ownerReferences, 'a pod with another name is not adopted')
+    await workload.client.patch(pods, 'db-0', 'merge', { metadata: { labels: { app: 'none' } } }, { namespace })
+    await workload.until(
+      'it is released',
+      async () => !(await workload.client.get(pods, 'db-0', { namespace })).metadata.ownerReferences?.length,
+    )
   })
 })
 
 t.test('old revisions are kept up to revisionHistoryLimit', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(1, { revisionHistoryLimit: 1 }))
-    await settled(hand, 1)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(1, { revisionHistoryLimit: 1 }))
+    await settled(workload, 1)
     for (const image of ['db:2', 'db:3', 'db:4']) {
-      await change(hand, { template: { spec: { containers: [{ name: 'db', image }] } } })
-      await hand.until(
+      await change(workload, { template: { spec: { containers: [{ name: 'db', image }] } } })
+      await workload.until(
         `${image} runs`,
-        async () => (await hand.client.get(pods, 'db-0', { namespace })).spec?.containers[0]?.image === image,
+        async () => (await workload.client.get(pods, 'db-0', { namespace })).spec?.containers[0]?.image === image,
       )
-      await settled(hand, 1)
+      await settled(workload, 1)
     }
-    const numbers = async () => (await hand.client.list(controllerRevisions, { namespace })).items.map(({ revision }) => revision).sort()
-    await hand.until('two are left', async () => `${await numbers()}` === '3,4')
-    const [one] = (await hand.client.list(controllerRevisions, { namespace })).items.filter(({ revision }) => revision === 3)
+    const numbers = async () =>
+      (await workload.client.list(controllerRevisions, { namespace })).items.map(({ revision }) => revision).sort()
+    await workload.until('two are left', async () => `${await numbers()}` === '3,4')
+    const [one] = (await workload.client.list(controllerRevisions, { namespace })).items.filter(({ revision }) => revision === 3)
     t.match(one?.data, { spec: { template: { $patch: 'replace', spec: { containers: [{ image: 'db:3' }] } } } })
   })
 })

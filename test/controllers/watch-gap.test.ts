@@ -5,7 +5,7 @@ import { persistentVolumeBinderController } from '../../src/controllers/persiste
 import { claimProtectionController } from '../../src/controllers/persistentvolumeclaim-protection/controller.js'
 import { resourceClaimController } from '../../src/controllers/resourceclaim/controller.js'
 import { serviceAccountTokenController } from '../../src/controllers/serviceaccount-token/controller.js'
-import { createWorld } from '../support/controller-world.js'
+import { createControllerHarness } from '../support/controller-harness.js'
 
 const holder = { name: 'holder', namespace: 'default' }
 const held = { name: 'held', namespace: 'default' }
@@ -60,7 +60,7 @@ const cases = {
 for (const [name, { controller, holders, collection, make, isHeld, isCached }] of Object.entries(cases))
   t.test(name, async (t) => {
     let delayMs = 1
-    const { api, start, run, stop } = createWorld(name, { watchDelayMs: () => delayMs })
+    const { api, start, run, stop } = createControllerHarness(name, { watchDelayMs: () => delayMs })
     t.teardown(stop)
     start(controller, { settings: { rootCa: 'ca' } })
     await run(1_000)

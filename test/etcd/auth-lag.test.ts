@@ -3,7 +3,7 @@ import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { createEtcdApi } from '../../src/etcd/api.js'
 import { localClient } from '../support/etcd-api.js'
-import { bytes, storeWorld } from '../support/store-world.js'
+import { bytes, withStore } from '../support/store-harness.js'
 
 const secrets = { hash: async (password) => password, verify: async (password, hash) => password === hash, token: () => 'token' }
 const auth = 'etcdserverpb.Auth'
@@ -27,18 +27,18 @@ function withSlowFollower(scenario) {
     apis.set(context.self.name, createEtcdApi(context, service, { secrets, clientUrls }))
     return { close: async () => {} }
   }
-  return storeWorld({ seed: 'auth-lag', settings: { etcd: { host: '', port: 0, clientUrls: {} } }, serveEtcd }, async (world) => {
-    const leaderName = await world.leader()
-    const followerName = world.names.find((name) => name !== leaderName)
-    const pause = (ms) => sleep(world.clock, ms)
+  return withStore({ seed: 'auth-lag', settings: { etcd: { host: '', port: 0, clientUrls: {} } }, serveEtcd }, async (harness) => {
+    const leaderName = await harness.leader()
+    const followerName = harness.names.find((name) => name !== leaderName)
+    const pause = (ms) => sleep(harness.clock, ms)
     const [leader, follower] = [leaderName, followerName].map((name) => localClient(() => apis.get(name), pause))
     await leader.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 100 })
     await leader.call('etcdserverpb.KV/Put', { key, lease: 7 })
     await leader.call(`${auth}/UserAdd`, { name: 'root', password: 'secret' })
     await leader.call(`${auth}/RoleAdd`, { name: 'root' })
     await leader.call(`${auth}/UserGrantRole`, { user: 'root', role: 'root' })
-    await world.converged()
-    await world.faults.fault(followerName, { id: 'slow', layer: 'actor', type: 'slow', perMessageMs: 20 })
+    await harness.converged()
+    await harness.faults.fault(followerName, { id: 'slow', layer: 'actor', type: 'slow', perMessageMs: 20 })
     await scenario(leader, follower)
   })
 }

@@ -3,7 +3,7 @@ import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { createEtcdApi } from '../../src/etcd/api.js'
 import { localClient } from '../support/etcd-api.js'
-import { bytes, storeWorld } from '../support/store-world.js'
+import { bytes, withStore } from '../support/store-harness.js'
 
 const key = bytes('k')
 const unavailable = 14
@@ -16,19 +16,19 @@ for (const role of ['leader', 'follower'])
         apis.set(context.self.name, createEtcdApi(context, service, { clientUrls }))
         return { close: async () => {} }
       }
-      await storeWorld({ seed: 1, settings: { etcd: { host: '', port: 0, clientUrls: {} } }, serveEtcd }, async (world) => {
-        const leader = await world.leader()
-        const victim = world.names.find((name) => (name === leader) === (role === 'leader'))
-        const others = world.names.filter((name) => name !== victim)
+      await withStore({ seed: 1, settings: { etcd: { host: '', port: 0, clientUrls: {} } }, serveEtcd }, async (harness) => {
+        const leader = await harness.leader()
+        const victim = harness.names.find((name) => (name === leader) === (role === 'leader'))
+        const others = harness.names.filter((name) => name !== victim)
         const [broken, healthy] = [victim, others[0]].map((name) => localClient(() => apis.get(name)))
         const lost = broken.stream('etcdserverpb.Watch/Watch', { create_request: { key } }, { hasleader: 'true' })
         const kept = healthy.stream('etcdserverpb.Watch/Watch', { create_request: { key } })
         await Promise.all([lost.next(), kept.next()])
 
         const [senders, peers] = direction === 'send' ? [[victim], others] : [others, [victim]]
-        for (const name of senders) await world.faults.fault(name, { id: 'cut', layer: 'message', type: 'drop', probability: 1, peers })
+        for (const name of senders) await harness.faults.fault(name, { id: 'cut', layer: 'message', type: 'drop', probability: 1, peers })
         await t.rejects(broken.call('etcdserverpb.KV/Range', { key }), { code: unavailable })
-        await sleep(world.clock, 5_000)
+        await sleep(harness.clock, 5_000)
         await t.rejects(broken.call('etcdserverpb.KV/Put', { key }), { code: unavailable })
         await t.rejects(lost.next(), { code: unavailable })
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { createPoisonRegistry, culpritOf } from '../../src/kernel/poison.js'
 import { createWaitGraph, type Wait } from '../../src/kernel/wait-graph.js'
-import { onBothStages, onThreads, tree, worker } from './stages.js'
+import { inBothModes, onThreads, tree, worker } from './harness.js'
 
 const codeOf = (promise: Promise<unknown>) =>
   promise.then(
@@ -11,18 +11,18 @@ const codeOf = (promise: Promise<unknown>) =>
     (error) => (error instanceof CodedError ? error.code : String(error)),
   )
 
-onBothStages(t, 'dead letters have reasons, and the last ones can be read', tree([worker('a'), worker('b')]), {}, async (t, stage) => {
-  const a = stage.echo('a')
+inBothModes(t, 'dead letters have reasons, and the last ones can be read', tree([worker('a'), worker('b')]), {}, async (t, harness) => {
+  const a = harness.echo('a')
   a.cast('nothing' as 'note', { lost: true })
   t.equal(await codeOf(a.call('nothing' as 'echo', 1)), 'NoSuchMethod')
-  const letters = () => stage.supervisor.incarnation('a')?.deadLetters()
+  const letters = () => harness.supervisor.incarnation('a')?.deadLetters()
   // b replies only after the deadline. If it had not begun the call by then, it drops the call, and another one is needed.
   let held = 0
-  await stage.until('the late answer', async () => {
+  await harness.until('the late answer', async () => {
     const params = { atLeast: ++held }
     t.equal((await a.call('relay', { to: 'b', method: 'held', params, timeoutMs: 20 })).code, 'DeadlineExceeded')
-    void codeOf(stage.echo('b').call('never', {}))
-    await stage.echo('b').call('held', params)
+    void codeOf(harness.echo('b').call('never', {}))
+    await harness.echo('b').call('held', params)
     // Its reply follows the late one on the same link.
     await a.call('relay', { to: 'b', method: 'echo', params: 1 })
     return (await letters())?.counts['late']
@@ -36,31 +36,34 @@ onBothStages(t, 'dead letters have reasons, and the last ones can be read', tree
   ])
 })
 
-onBothStages(t, 'a message that repeatedly crashes its actor is parked', tree([worker('a')]), {}, async (t, stage) => {
-  const poison = () => stage.echo('a').call('fail', {})
+inBothModes(t, 'a message that repeatedly crashes its actor is parked', tree([worker('a')]), {}, async (t, harness) => {
+  const poison = () => harness.echo('a').call('fail', {})
   const back = (incarnation: number) =>
-    stage.until('it is back', () => stage.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
+    harness.until('it is back', () => harness.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
   for (let crash = 1; crash <= 3; crash++) {
     t.equal(await codeOf(poison()), 'Internal', `crash ${crash} is reported as Internal`)
     await back(crash + 1)
   }
   t.equal(await codeOf(poison()), 'PoisonMessage', 'the fourth call is rejected')
-  t.equal(await codeOf(stage.echo('a').call('fail', { code: 'Teapot' })), 'Teapot', 'the same method with other params is accepted')
-  t.equal(await stage.echo('a').call('echo', 'alive'), 'alive')
-  t.match(stage.host.parked(), [{ actor: 'a', type: 'call', method: 'fail', preview: '{}', crashes: 3, from: 'cluster/test#1' }])
+  t.equal(await codeOf(harness.echo('a').call('fail', { code: 'Teapot' })), 'Teapot', 'the same method with other params is accepted')
+  t.equal(await harness.echo('a').call('echo', 'alive'), 'alive')
+  t.match(harness.host.parked(), [{ actor: 'a', type: 'call', method: 'fail', preview: '{}', crashes: 3, from: 'cluster/test#1' }])
   t.match(
-    stage.events.filter(({ type }) => type === 'poisoned'),
+    harness.events.filter(({ type }) => type === 'poisoned'),
     [{ name: 'a', incarnation: 3, parked: { method: 'fail' } }],
   )
-  t.match(await stage.supervisor.incarnation('a')?.deadLetters(), { counts: { poison: 1 }, recent: [{ reason: 'poison', method: 'fail' }] })
-  t.equal(stage.host.release('a'), 1)
-  await stage.until('it is let through', async () => (await codeOf(poison())) !== 'PoisonMessage')
+  t.match(await harness.supervisor.incarnation('a')?.deadLetters(), {
+    counts: { poison: 1 },
+    recent: [{ reason: 'poison', method: 'fail' }],
+  })
+  t.equal(harness.host.release('a'), 1)
+  await harness.until('it is let through', async () => (await codeOf(poison())) !== 'PoisonMessage')
   await back(5)
-  t.same(stage.host.parked(), [], 'releasing a message resets its crash count')
+  t.same(harness.host.parked(), [], 'releasing a message resets its crash count')
 })
 
-onBothStages(t, 'a cycle of waiting actors is reported as a deadlock', tree([worker('a'), worker('b')]), {}, async (t, stage) => {
-  const cycleCall = stage.echo('a').call(
+inBothModes(t, 'a cycle of waiting actors is reported as a deadlock', tree([worker('a'), worker('b')]), {}, async (t, harness) => {
+  const cycleCall = harness.echo('a').call(
     'relay',
     {
       to: 'b',
@@ -71,9 +74,9 @@ onBothStages(t, 'a cycle of waiting actors is reported as a deadlock', tree([wor
     { timeoutMs: 40_000 },
   )
   cycleCall.catch(() => {})
-  await stage.until('the deadlock', () => stage.host.deadlocks().length > 0)
+  await harness.until('the deadlock', () => harness.host.deadlocks().length > 0)
   t.match(
-    stage.events.filter(({ type }) => type === 'deadlock'),
+    harness.events.filter(({ type }) => type === 'deadlock'),
     [
       {
         name: 'a',
@@ -86,22 +89,22 @@ onBothStages(t, 'a cycle of waiting actors is reported as a deadlock', tree([wor
   )
   // Each actor reports its own waits, so this one can arrive after the cycle.
   await t.resolves(
-    stage.until('the caller outside the cycle is shown too', () =>
-      stage.host.waits().some(({ caller, callee }) => caller === 'test' && callee === 'a'),
+    harness.until('the caller outside the cycle is shown too', () =>
+      harness.host.waits().some(({ caller, callee }) => caller === 'test' && callee === 'a'),
     ),
   )
-  await stage.kill('b')
-  await stage.until('it is over', () => stage.events.some(({ type }) => type === 'deadlock-over'))
+  await harness.kill('b')
+  await harness.until('it is over', () => harness.events.some(({ type }) => type === 'deadlock-over'))
   t.match(await cycleCall, { code: 'ActorDown' })
 })
 
-onBothStages(
+inBothModes(
   t,
   'a deadlock can be broken by failing its youngest call',
   tree([worker('a'), worker('b')]),
   { actorMonitor: { breakDeadlocks: true } },
-  async (t, stage) => {
-    const outcome = await stage.echo('a').call(
+  async (t, harness) => {
+    const outcome = await harness.echo('a').call(
       'relay',
       {
         to: 'b',
@@ -111,26 +114,26 @@ onBothStages(
       },
       { timeoutMs: 40_000 },
     )
-    const { broken } = stage.events.find((event) => event.type === 'deadlock') ?? {}
+    const { broken } = harness.events.find((event) => event.type === 'deadlock') ?? {}
     // Only the simulator's clock can tell which of two almost simultaneous calls is younger.
-    if (stage.name === 'sim') t.match(broken, { caller: 'b', callee: 'a' })
+    if (harness.name === 'sim') t.match(broken, { caller: 'b', callee: 'a' })
     t.match(outcome, broken?.caller === 'b' ? { ok: { code: 'Deadlock' } } : { code: 'Deadlock' }, 'one of the calls fails with Deadlock')
   },
 )
 
 t.test('a message that hangs its actor is identified and parked', async (t) => {
-  await onThreads(tree([worker('a')]), { hangMs: 200 }, async (stage) => {
+  await onThreads(tree([worker('a')]), { hangMs: 200 }, async (harness) => {
     const back = (incarnation: number) =>
-      stage.until('it is back', () => stage.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
+      harness.until('it is back', () => harness.context.running().some(({ name, incarnation: now }) => name === 'a' && now === incarnation))
     // The first hang only turns on message tracking.
     for (let hang = 1; hang <= 4; hang++) {
-      t.equal(await codeOf(stage.echo('a').call('spin', { ms: 600_000 })), 'ActorDown')
+      t.equal(await codeOf(harness.echo('a').call('spin', { ms: 600_000 })), 'ActorDown')
       await back(hang + 1)
     }
-    t.equal(await codeOf(stage.echo('a').call('spin', { ms: 600_000 })), 'PoisonMessage')
-    t.match(stage.host.parked(), [{ actor: 'a', method: 'spin', preview: '{"ms":600000}' }])
+    t.equal(await codeOf(harness.echo('a').call('spin', { ms: 600_000 })), 'PoisonMessage')
+    t.match(harness.host.parked(), [{ actor: 'a', method: 'spin', preview: '{"ms":600000}' }])
     t.match(
-      stage.events.filter(({ type }) => type === 'ended'),
+      harness.events.filter(({ type }) => type === 'ended'),
       [1, 2, 3, 4].map(() => ({ reason: { type: 'hung' } })),
     )
   })

@@ -4,20 +4,21 @@ import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
 import { checkTree, type SupervisorSpec } from '../../src/kernel/supervision/child-spec.js'
 import type { SupervisionEvent, TreeNode } from '../../src/kernel/supervision/supervisor.js'
-import { hourMs, inSim, noRetry, onBothStages, type Stage, tree, worker } from './stages.js'
+import { hourMs, inBothModes, inSim, type KernelHarness, noRetry, tree, worker } from './harness.js'
 
 const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
 
 const flat = (node: TreeNode): TreeNode[] => [node, ...node.children.flatMap(flat)]
-const states = (stage: Stage) => Object.fromEntries(flat(stage.supervisor.tree()).map(({ name, state }) => [name, state]))
-const incarnations = (stage: Stage) =>
-  flat(stage.supervisor.tree())
+const states = (harness: KernelHarness) => Object.fromEntries(flat(harness.supervisor.tree()).map(({ name, state }) => [name, state]))
+const incarnations = (harness: KernelHarness) =>
+  flat(harness.supervisor.tree())
     .filter(({ type }) => type === 'worker')
     .map(({ incarnation }) => incarnation)
-const eventsOf = (stage: Stage, ...types: string[]) => stage.events.filter(({ type }) => types.includes(type)) as SupervisionEvent[]
-const running = (stage: Stage) =>
-  stage.until('everybody runs', () => flat(stage.supervisor.tree()).every(({ state }) => state === 'running'))
+const eventsOf = (harness: KernelHarness, ...types: string[]) =>
+  harness.events.filter(({ type }) => types.includes(type)) as SupervisionEvent[]
+const running = (harness: KernelHarness) =>
+  harness.until('everybody runs', () => flat(harness.supervisor.tree()).every(({ state }) => state === 'running'))
 
 const three = [worker('a'), worker('b'), worker('c')]
 for (const [strategy, after] of [
@@ -25,24 +26,30 @@ for (const [strategy, after] of [
   ['rest-for-one', [1, 2, 2]],
   ['one-for-all', [2, 2, 2]],
 ] as const)
-  onBothStages(t, `${strategy}: the right siblings are restarted`, tree(three, { strategy, order: 'sequential' }), {}, async (t, stage) => {
-    const before = stage.events.length
-    await stage.kill('b')
-    await stage.until('b is back', () => incarnations(stage)[1] === 2)
-    await running(stage)
-    t.same(incarnations(stage), after)
-    const log = stage.events.slice(before).filter(({ type }) => type === 'ended' || type === 'starting')
-    const names = (type: string) => log.filter((event) => event.type === type).map(({ name }) => name)
-    const restarted = ['a', 'b', 'c'].filter((_, i) => after[i] === 2)
-    t.same(names('ended'), ['b', ...restarted.filter((name) => name !== 'b').reverse()], 'stopped in reverse order')
-    t.same(names('starting'), restarted, 'started in order')
-    t.notOk(
-      eventsOf(stage, 'ended').some(({ reason, name }) => name !== 'b' && reason?.type !== 'shutdown'),
-      'siblings are stopped, not killed',
-    )
-  })
+  inBothModes(
+    t,
+    `${strategy}: the right siblings are restarted`,
+    tree(three, { strategy, order: 'sequential' }),
+    {},
+    async (t, harness) => {
+      const before = harness.events.length
+      await harness.kill('b')
+      await harness.until('b is back', () => incarnations(harness)[1] === 2)
+      await running(harness)
+      t.same(incarnations(harness), after)
+      const log = harness.events.slice(before).filter(({ type }) => type === 'ended' || type === 'starting')
+      const names = (type: string) => log.filter((event) => event.type === type).map(({ name }) => name)
+      const restarted = ['a', 'b', 'c'].filter((_, i) => after[i] === 2)
+      t.same(names('ended'), ['b', ...restarted.filter((name) => name !== 'b').reverse()], 'stopped in reverse order')
+      t.same(names('starting'), restarted, 'started in order')
+      t.notOk(
+        eventsOf(harness, 'ended').some(({ reason, name }) => name !== 'b' && reason?.type !== 'shutdown'),
+        'siblings are stopped, not killed',
+      )
+    },
+  )
 
-onBothStages(
+inBothModes(
   t,
   'children start in order, each after the previous one is ready, and stop in reverse within their timeouts',
   tree(
@@ -54,64 +61,68 @@ onBothStages(
     { order: 'sequential' },
   ),
   {},
-  async (t, stage) => {
-    const log = eventsOf(stage, 'starting', 'running').map(({ type, name }) => `${name} ${type}`)
+  async (t, harness) => {
+    const log = eventsOf(harness, 'starting', 'running').map(({ type, name }) => `${name} ${type}`)
     t.same(log, ['a starting', 'a running', 'b starting', 'b running', 'c starting', 'c running'])
-    await stage.supervisor.stop()
-    t.match(eventsOf(stage, 'ended'), [
+    await harness.supervisor.stop()
+    t.match(eventsOf(harness, 'ended'), [
       { name: 'c', reason: { type: 'killed', message: 'did not stop within 30 ms' } },
       { name: 'b', reason: { type: 'shutdown' } },
       { name: 'a', reason: { type: 'killed', message: 'killed to stop' } },
     ])
-    t.same(new Set(Object.values(states(stage))), new Set(['stopped']))
-    await stage.supervisor.start()
-    t.same(incarnations(stage), [2, 2, 2], 'a stopped tree can be started again')
+    t.same(new Set(Object.values(states(harness))), new Set(['stopped']))
+    await harness.supervisor.start()
+    t.same(incarnations(harness), [2, 2, 2], 'a stopped tree can be started again')
   },
 )
 
-onBothStages(
+inBothModes(
   t,
   'restart types: permanent always, transient after a failure, temporary never',
   tree([worker('p'), worker('t', { restart: 'transient' }), worker('x', { restart: 'temporary' })]),
   {},
-  async (t, stage) => {
-    for (const name of ['p', 't', 'x']) await stage.kill(name)
-    await stage.until('both are back', () => ['p', 't'].every((name) => states(stage)[name] === 'running'))
-    t.same(states(stage), { root: 'running', p: 'running', t: 'running', x: 'failed' })
-    await stage.until('they are known', () => stage.context.running().length === 2)
+  async (t, harness) => {
+    for (const name of ['p', 't', 'x']) await harness.kill(name)
+    await harness.until('both are back', () => ['p', 't'].every((name) => states(harness)[name] === 'running'))
+    t.same(states(harness), { root: 'running', p: 'running', t: 'running', x: 'failed' })
+    await harness.until('they are known', () => harness.context.running().length === 2)
     for (const name of ['p', 't'])
-      await stage
+      await harness
         .echo(name)
         .call('finish', {})
         .catch(() => {})
-    await stage.until('p is back', () => stage.supervisor.tree().children[0]?.incarnation === 3 && states(stage)['p'] === 'running')
-    await stage.until('t has ended', () => eventsOf(stage, 'ended').some(({ name, incarnation }) => name === 't' && incarnation === 2))
-    t.same(states(stage), { root: 'running', p: 'running', t: 'stopped', x: 'failed' }, 'a transient child that finishes is not restarted')
-    await stage.supervisor.restart('x')
-    await stage.supervisor.restart('t')
+    await harness.until('p is back', () => harness.supervisor.tree().children[0]?.incarnation === 3 && states(harness)['p'] === 'running')
+    await harness.until('t has ended', () => eventsOf(harness, 'ended').some(({ name, incarnation }) => name === 't' && incarnation === 2))
     t.same(
-      states(stage),
+      states(harness),
+      { root: 'running', p: 'running', t: 'stopped', x: 'failed' },
+      'a transient child that finishes is not restarted',
+    )
+    await harness.supervisor.restart('x')
+    await harness.supervisor.restart('t')
+    t.same(
+      states(harness),
       { root: 'running', p: 'running', t: 'running', x: 'running' },
       'stopped and failed children can be restarted manually',
     )
-    t.same(incarnations(stage), [3, 3, 2])
+    t.same(incarnations(harness), [3, 3, 2])
   },
 )
 
-onBothStages(t, 'a permanent child that finishes is restarted without backoff', tree([worker('p')]), {}, async (t, stage) => {
+inBothModes(t, 'a permanent child that finishes is restarted without backoff', tree([worker('p')]), {}, async (t, harness) => {
   for (let i = 1; i <= 5; i++) {
-    await stage.until(
+    await harness.until(
       'it runs',
-      () => states(stage)['p'] === 'running' && incarnations(stage)[0] === i && stage.context.running().length === 1,
+      () => states(harness)['p'] === 'running' && incarnations(harness)[0] === i && harness.context.running().length === 1,
     )
-    await stage
+    await harness
       .echo('p')
       .call('finish', {})
       .catch(() => {})
-    await stage.until('it has ended', () => eventsOf(stage, 'restarting').length === i)
+    await harness.until('it has ended', () => eventsOf(harness, 'restarting').length === i)
   }
   t.same(
-    eventsOf(stage, 'restarting').map(({ delayMs }) => delayMs),
+    eventsOf(harness, 'restarting').map(({ delayMs }) => delayMs),
     [0, 0, 0, 0, 0],
   )
 })
@@ -125,38 +136,38 @@ const failing: SupervisorSpec = tree(
   { intensity: 1, periodMs: hourMs, degradedRetry: quick },
 )
 
-onBothStages(t, 'failures escalate until the root degrades the subtree, which is retried and recovers', failing, {}, async (t, stage) => {
-  const { supervisor } = stage
+inBothModes(t, 'failures escalate until the root degrades the subtree, which is retried and recovers', failing, {}, async (t, harness) => {
+  const { supervisor } = harness
   const kill = async () => {
-    await stage.until('bad runs', () => states(stage)['bad'] === 'running')
-    await stage.kill('bad')
+    await harness.until('bad runs', () => states(harness)['bad'] === 'running')
+    await harness.kill('bad')
   }
   // 'low' allows two restarts and the root one, so the root gives up after (2 + 1) * (1 + 1) kills.
   for (let i = 0; i < 6; i++) await kill()
-  await stage.until('it is degraded', () => eventsOf(stage, 'degraded').length > 0)
+  await harness.until('it is degraded', () => eventsOf(harness, 'degraded').length > 0)
   t.same(
-    eventsOf(stage, 'escalated').map(({ name }) => name),
+    eventsOf(harness, 'escalated').map(({ name }) => name),
     ['low', 'low'],
   )
-  t.match(eventsOf(stage, 'degraded'), [
+  t.match(eventsOf(harness, 'degraded'), [
     { name: 'low', supervisor: 'root', delayMs: 20, reason: { message: /more than 1 restarts within 3600000 ms/ } },
   ])
   t.match(supervisor.tree(), { state: 'degraded', children: [{ name: 'low', degraded: { retries: 0 } }, { state: 'running' }] })
   t.equal(supervisor.tree().children[1]?.children[0]?.incarnation, 1, 'the other subtree keeps running')
-  await stage.until('it is tried again', () => states(stage)['bad'] === 'running')
+  await harness.until('it is tried again', () => states(harness)['bad'] === 'running')
   t.equal(supervisor.tree().state, 'degraded', 'it stays degraded while it is on probation')
   for (let i = 0; i < 3; i++) await kill()
-  await stage.until('a relapse', () => eventsOf(stage, 'degraded').length === 2)
-  t.equal(eventsOf(stage, 'degraded')[1]?.delayMs, 20, 'a failed retry is followed by a backoff')
-  await stage.until('it is tried once more', () => states(stage)['low'] === 'running')
-  t.same(eventsOf(stage, 'recovered'), [])
-  stage.advanceSupervisor(hourMs)
-  await stage.until('recovered', () => eventsOf(stage, 'recovered').length > 0)
-  t.same([...new Set(Object.values(states(stage)))], ['running'], 'it recovers after one period without an exit')
-  t.equal(eventsOf(stage, 'retrying').length, 2)
+  await harness.until('a relapse', () => eventsOf(harness, 'degraded').length === 2)
+  t.equal(eventsOf(harness, 'degraded')[1]?.delayMs, 20, 'a failed retry is followed by a backoff')
+  await harness.until('it is tried once more', () => states(harness)['low'] === 'running')
+  t.same(eventsOf(harness, 'recovered'), [])
+  harness.advanceSupervisor(hourMs)
+  await harness.until('recovered', () => eventsOf(harness, 'recovered').length > 0)
+  t.same([...new Set(Object.values(states(harness)))], ['running'], 'it recovers after one period without an exit')
+  t.equal(eventsOf(harness, 'retrying').length, 2)
 })
 
-onBothStages(
+inBothModes(
   t,
   'a supervisor below the root can degrade a child, and a manual restart retries it',
   tree([
@@ -168,17 +179,17 @@ onBothStages(
     }),
   ]),
   { unstarted: true },
-  async (t, stage) => {
+  async (t, harness) => {
     // A degraded child does not block start().
-    await stage.supervisor.start()
-    await stage.until('the sibling runs', () => states(stage)['sibling'] === 'running')
-    t.same(states(stage), { root: 'degraded', node: 'degraded', bad: 'degraded', sibling: 'running' })
-    t.equal(eventsOf(stage, 'escalated').length, 0, 'nothing was escalated')
-    await t.rejects(stage.supervisor.restart('nobody'), { code: 'NoSuchActor' })
+    await harness.supervisor.start()
+    await harness.until('the sibling runs', () => states(harness)['sibling'] === 'running')
+    t.same(states(harness), { root: 'degraded', node: 'degraded', bad: 'degraded', sibling: 'running' })
+    t.equal(eventsOf(harness, 'escalated').length, 0, 'nothing was escalated')
+    await t.rejects(harness.supervisor.restart('nobody'), { code: 'NoSuchActor' })
     // A manual restart ignores the backoff, and fails because the child still does.
-    const attempts = eventsOf(stage, 'starting').filter(({ name }) => name === 'bad').length
-    await t.rejects(stage.supervisor.restart('bad'), { code: 'StartFailed' })
-    t.equal(eventsOf(stage, 'starting').filter(({ name }) => name === 'bad').length, attempts + 1)
+    const attempts = eventsOf(harness, 'starting').filter(({ name }) => name === 'bad').length
+    await t.rejects(harness.supervisor.restart('bad'), { code: 'StartFailed' })
+    t.equal(eventsOf(harness, 'starting').filter(({ name }) => name === 'bad').length, attempts + 1)
   },
 )
 
@@ -195,31 +206,31 @@ const significant = (autoShutdown: 'any-significant' | 'all-significant'): Super
     ),
   ])
 
-onBothStages(
+inBothModes(
   t,
   'any-significant shuts a supervisor down when one significant child exits',
   significant('any-significant'),
   {},
-  async (t, stage) => {
-    await stage.kill('s1')
-    await stage.until('a failure is a restart', () => states(stage)['s1'] === 'running' && incarnations(stage)[1] === 2)
-    await stage.kill('s2')
-    await stage.until('the end', () => states(stage)['job'] === 'stopped')
-    t.same(states(stage), { root: 'running', other: 'running', job: 'stopped', s1: 'stopped', s2: 'stopped', w: 'stopped' })
-    t.match(eventsOf(stage, 'stopped'), [{ name: 'job', reason: { type: 'shutdown', message: 'significant child "s2" ended' } }])
+  async (t, harness) => {
+    await harness.kill('s1')
+    await harness.until('a failure is a restart', () => states(harness)['s1'] === 'running' && incarnations(harness)[1] === 2)
+    await harness.kill('s2')
+    await harness.until('the end', () => states(harness)['job'] === 'stopped')
+    t.same(states(harness), { root: 'running', other: 'running', job: 'stopped', s1: 'stopped', s2: 'stopped', w: 'stopped' })
+    t.match(eventsOf(harness, 'stopped'), [{ name: 'job', reason: { type: 'shutdown', message: 'significant child "s2" ended' } }])
   },
 )
 
-onBothStages(t, 'all-significant waits for the last significant child', significant('all-significant'), {}, async (t, stage) => {
-  await stage.kill('s2')
-  await stage.until('it stays down', () => states(stage)['s2'] === 'failed')
-  t.equal(states(stage)['job'], 'running')
-  await stage
+inBothModes(t, 'all-significant waits for the last significant child', significant('all-significant'), {}, async (t, harness) => {
+  await harness.kill('s2')
+  await harness.until('it stays down', () => states(harness)['s2'] === 'failed')
+  t.equal(states(harness)['job'], 'running')
+  await harness
     .echo('s1')
     .call('finish', {})
     .catch(() => {})
-  await stage.until('the end', () => states(stage)['job'] === 'stopped')
-  t.equal(states(stage)['other'], 'running')
+  await harness.until('the end', () => states(harness)['job'] === 'stopped')
+  t.equal(states(harness)['other'], 'running')
 })
 
 const simple = tree(
@@ -232,23 +243,23 @@ const simple = tree(
   ],
   {},
 )
-onBothStages(t, 'children can be added and removed at run time', simple, {}, async (t, stage) => {
-  const { supervisor } = stage
+inBothModes(t, 'children can be added and removed at run time', simple, {}, async (t, harness) => {
+  const { supervisor } = harness
   await Promise.all(['p1', 'p2'].map((name) => supervisor.startChild('pods', { name, config: {} })))
   t.same(supervisor.names(), ['p1', 'p2'])
   await t.rejects(supervisor.startChild('pods', { name: 'p1', config: {} }), { code: 'InvalidChildSpec' })
   await t.rejects(supervisor.startChild('pods', worker('x')), { code: 'InvalidChildSpec' }, 'children must come from the template')
   await t.rejects(supervisor.startChild('p1', worker('x')), { code: 'NoSuchActor' })
-  await stage.kill('p1')
-  await stage.until('p1 is back', () => incarnations(stage)[0] === 2 && states(stage)['p1'] === 'running')
+  await harness.kill('p1')
+  await harness.until('p1 is back', () => incarnations(harness)[0] === 2 && states(harness)['p1'] === 'running')
   await supervisor.removeChild('p1')
   t.same(supervisor.names(), ['p2'])
-  await stage.until('p1 is gone', () => !stage.context.running().some(({ name }) => name === 'p1'))
+  await harness.until('p1 is gone', () => !harness.context.running().some(({ name }) => name === 'p1'))
   await supervisor.startChild('root', worker('late', { restart: 'temporary' }))
-  await stage.kill('late')
-  await stage.until('it is forgotten', () => !supervisor.names().includes('late'))
+  await harness.kill('late')
+  await harness.until('it is forgotten', () => !supervisor.names().includes('late'))
   await supervisor.startChild('root', tree([worker('deep')], { name: 'branch' }))
-  t.equal(states(stage)['deep'], 'running')
+  t.equal(states(harness)['deep'], 'running')
 })
 
 t.test('after random kills the tree recovers, and no name ever runs twice at once', async (t) => {
@@ -264,16 +275,16 @@ t.test('after random kills the tree recovers, and no name ever runs twice at onc
       ],
       { strategy: random.pick(['one-for-one', 'rest-for-one', 'one-for-all'] as const), order, intensity: 6, degradedRetry: quick },
     )
-    await inSim(spec, { seed: seed + i }, async (stage) => {
+    await inSim(spec, { seed: seed + i }, async (harness) => {
       for (let kills = 0; kills < 40; kills++) {
-        void stage.kill(random.pick(stage.supervisor.names()))
-        await sleep(stage.context.clock, random.below(80))
+        void harness.kill(random.pick(harness.supervisor.names()))
+        await sleep(harness.context.clock, random.below(80))
         if (random.chance(0.05))
-          await stage.supervisor.restart(random.pick(['inner', 'a', 'b', 'root'])).catch((error) => t.equal(error.code, 'StartFailed'))
+          await harness.supervisor.restart(random.pick(['inner', 'a', 'b', 'root'])).catch((error) => t.equal(error.code, 'StartFailed'))
       }
-      await running(stage)
+      await running(harness)
       const alive = new Map<string, number>()
-      for (const event of stage.events) {
+      for (const event of harness.events) {
         if (event.type === 'starting') alive.set(event.name, (alive.get(event.name) ?? 0) + 1)
         if (event.type === 'ended') alive.set(event.name, (alive.get(event.name) ?? 0) - 1)
         if ((alive.get(event.name) ?? 0) > 1) t.fail(`${event.name} runs twice; SEED=${seed + i}`)

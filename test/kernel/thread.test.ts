@@ -9,7 +9,7 @@ import { createThreadHost } from '../../src/kernel/thread/host.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import type { EchoProtocol } from '../support/echo.js'
 import { createObserver } from '../support/observer.js'
-import { noRetry } from './stages.js'
+import { noRetry } from './harness.js'
 
 function createHost() {
   return createThreadHost({

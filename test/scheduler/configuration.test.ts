@@ -7,8 +7,8 @@ import { readSchedulerConfiguration } from '../../src/cluster/config/scheduler-c
 import { dialHost } from '../../src/node/network/drivers/dial.js'
 import { postToExtender } from '../../src/scheduler/drivers/extender-http.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
+import { createSchedulerHarness, kubelets, node, pod } from './harness.js'
 import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
-import { createSchedulerWorld, kubelets, node, pod } from './world.js'
 
 const header = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
 const read = (fields) => readSchedulerConfiguration('config.yaml', JSON.stringify({ ...header, ...fields }), Object.keys(pluginCatalog))
@@ -17,24 +17,24 @@ const extender = (fields) => ({ extenders: [{ urlPrefix: 'http://127.0.0.1', nod
 
 /** Schedules one pod. Node `busy` has 2 of 4 CPUs requested and `idle` has 1. Returns the node, or why there is none. */
 async function place(fields, spec = {}, respond?) {
-  const world = createSchedulerWorld('configuration')
-  kubelets(world)
+  const harness = createSchedulerHarness('configuration')
+  kubelets(harness)
   for (const [name, cpu] of [
     ['busy', '2'],
     ['idle', '1'],
   ]) {
-    world.addNode(name)
-    world.addPod(`on-${name}`, { nodeName: name, cpu })
+    harness.addNode(name)
+    harness.addPod(`on-${name}`, { nodeName: name, cpu })
   }
-  const scheduler = world.schedule({
+  const scheduler = harness.schedule({
     config: read(fields),
-    ports: { postToExtender: async (_config, _verb, body) => respond(body, world) },
+    ports: { postToExtender: async (_config, _verb, body) => respond(body, harness) },
   })
-  world.addPod('p', spec)
-  await world.run(5000)
+  harness.addPod('p', spec)
+  await harness.run(5000)
   scheduler.check()
-  world.stop()
-  return world.nodeOf('p') ?? world.pod('p')?.status.conditions[0].message
+  harness.stop()
+  return harness.nodeOf('p') ?? harness.pod('p')?.status.conditions[0].message
 }
 
 t.test('plugins are enabled per extension point', async (t) => {
@@ -120,9 +120,9 @@ t.test('extenders filter and score', async (t) => {
   t.equal(await place(gpu, {}, onlyBusy), 'idle')
   t.equal(await place(gpu, { requests: { 'a.io/gpu': '1' } }, onlyBusy), 'busy')
   t.equal(await place(extender({ prioritizeVerb: 'score', weight: 1 }), {}, () => [{ Host: 'busy', Score: 10 }]), 'busy')
-  const fillsUp = async (_body, world) => {
-    world.addPod('late', { nodeName: 'idle', cpu: '3' })
-    await new Promise((resolve) => world.clock.after(1000, resolve))
+  const fillsUp = async (_body, harness) => {
+    harness.addPod('late', { nodeName: 'idle', cpu: '3' })
+    await new Promise((resolve) => harness.clock.after(1000, resolve))
     return { NodeNames: ['busy', 'idle'] }
   }
   t.equal(await place(filter(), { cpu: '1' }, fillsUp), 'busy', 'a node that fills up during the call is not used')

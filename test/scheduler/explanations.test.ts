@@ -1,18 +1,18 @@
 import t from 'tap'
 import { Explanations } from '../../src/scheduler/explanations.js'
 import { unschedulable } from '../../src/scheduler/framework/status.js'
-import { createSchedulerWorld } from './world.js'
+import { createSchedulerHarness } from './harness.js'
 
 async function explain(pod, plugin?) {
-  const world = createSchedulerWorld('explain')
-  for (let i = 1; i <= 5; i++) world.addNode(`n${i}`)
-  world.addNode('tainted', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })
-  const scheduler = world.schedule({ plugins: plugin ? [{ factory: () => plugin, weight: 2 }] : [] })
-  world.addPod('a', pod)
-  await world.run(500)
-  const explanation = scheduler.explain(world.pod('a').metadata.uid)
-  const boundTo = world.nodeOf('a')
-  world.stop()
+  const harness = createSchedulerHarness('explain')
+  for (let i = 1; i <= 5; i++) harness.addNode(`n${i}`)
+  harness.addNode('tainted', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })
+  const scheduler = harness.schedule({ plugins: plugin ? [{ factory: () => plugin, weight: 2 }] : [] })
+  harness.addPod('a', pod)
+  await harness.run(500)
+  const explanation = scheduler.explain(harness.pod('a').metadata.uid)
+  const boundTo = harness.nodeOf('a')
+  harness.stop()
   return { ...explanation, boundTo }
 }
 

@@ -11,8 +11,8 @@ import { createNominator } from '../../src/scheduler/nominator.js'
 import { gangScheduling } from '../../src/scheduler/plugins/gang-scheduling.js'
 import { prioritySort } from '../../src/scheduler/plugins/priority-sort.js'
 import type { QueuedPod } from '../../src/scheduler/queue.js'
+import { node, pod } from './harness.js'
 import { infoOf } from './plugin-harness.js'
-import { node, pod } from './world.js'
 
 t.test('a gang of three fails on two nodes and fits in a preemption trial with three', async (t) => {
   const cache = createCache()

@@ -3,8 +3,8 @@ import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
 import type { Loose } from '../support/memory-api.js'
+import { node, pod } from './harness.js'
 import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
-import { node, pod } from './world.js'
 
 const nodes = [node('n1', { zone: 'z1' }), node('n2', { zone: 'z1' }), node('n3', { zone: 'z2' }), node('bare', { labels: {} })]
 const term = (app: string, topologyKey = zoneKey, more: Loose = {}) => ({ labelSelector: { matchLabels: { app } }, topologyKey, ...more })

@@ -10,7 +10,7 @@ import { type PodInfo, podInfoOf } from '../../src/scheduler/framework/pod-info.
 import { Framework, type Services } from '../../src/scheduler/framework/runtime.js'
 import { type PluginName, pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import type { Loose } from '../support/memory-api.js'
-import { pod } from './world.js'
+import { pod } from './harness.js'
 
 interface PluginHarness {
   /** Returns 'fits' or the rejection reasons, by node. */

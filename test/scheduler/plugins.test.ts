@@ -11,8 +11,8 @@ import { Framework } from '../../src/scheduler/framework/runtime.js'
 import { tolerates } from '../../src/scheduler/framework/taints.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import type { Loose } from '../support/memory-api.js'
+import { node, pod } from './harness.js'
 import { at, harnessFor, infoOf, requests } from './plugin-harness.js'
-import { node, pod } from './world.js'
 
 t.test("computes a pod's effective requests", (t) => {
   const cpuOf = (spec: Loose, status?: Loose) => podRequests({ ...pod('p', spec), ...(status ? { status } : {}) }).get('cpu') ?? 0

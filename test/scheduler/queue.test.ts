@@ -14,7 +14,7 @@ import { success, unresolvable } from '../../src/scheduler/framework/status.js'
 import { createNominator } from '../../src/scheduler/nominator.js'
 import { prioritySort } from '../../src/scheduler/plugins/priority-sort.js'
 import { createSchedulingQueue, type QueuedPod, type SchedulingQueue } from '../../src/scheduler/queue.js'
-import { node, pod } from './world.js'
+import { node, pod } from './harness.js'
 
 interface Fixture {
   readonly queue: SchedulingQueue

@@ -1,21 +1,21 @@
 /** The volume plugins and NodeDeclaredFeatures in a running scheduler: the rejection, and the event that lifts it. */
 import t from 'tap'
 import { CycleState } from '../../src/scheduler/framework/cycle-state.js'
-import { writeWithStatus } from '../support/controller-world.js'
+import { writeWithStatus } from '../support/controller-harness.js'
+import { createSchedulerHarness, kubelets, node, pod } from './harness.js'
 import { at, harnessFor, infoOf, zoneKey } from './plugin-harness.js'
-import { createSchedulerWorld, kubelets, node, pod } from './world.js'
 
 const using = (claimName, more = {}) => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...more })
 
 function setUp(t) {
-  const world = createSchedulerWorld(t.name)
-  t.teardown(world.stop)
-  kubelets(world)
-  world.schedule()
-  world.addNode('a', { zone: 'east' })
-  const put = (collection, metadata, fields) => writeWithStatus(world.api, collection, { metadata, ...fields })
+  const harness = createSchedulerHarness(t.name)
+  t.teardown(harness.stop)
+  kubelets(harness)
+  harness.schedule()
+  harness.addNode('a', { zone: 'east' })
+  const put = (collection, metadata, fields) => writeWithStatus(harness.api, collection, { metadata, ...fields })
   return {
-    ...world,
+    ...harness,
     put,
     boundClaim(name, accessMode, labels = {}) {
       put('persistentvolumes', { name, labels }, { spec: { csi: { driver: 'disk', volumeHandle: name } } })
@@ -27,9 +27,9 @@ function setUp(t) {
     },
     /** The pod's node, or the reason that it has none. */
     async outcome(name, spec?) {
-      if (spec) world.addPod(name, spec)
-      await world.run(15_000)
-      return world.nodeOf(name) ?? world.pod(name).status.conditions?.[0].message
+      if (spec) harness.addPod(name, spec)
+      await harness.run(15_000)
+      return harness.nodeOf(name) ?? harness.pod(name).status.conditions?.[0].message
     },
   }
 }
@@ -116,19 +116,19 @@ const inZone = (zone) => ({ required: { nodeSelectorTerms: [{ matchExpressions: 
 
 /** No volume controller runs, so claims stay unbound until the test binds them. */
 function setUpDelayedBinding(t, storageClass) {
-  const world = setUp(t)
+  const harness = setUp(t)
   const common = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] }
   const putClaim = (spec = {}, status = {}) => {
-    const metadata = world.api.get('persistentvolumeclaims', 'default/data')?.metadata ?? { name: 'data', namespace: 'default' }
-    world.put('persistentvolumeclaims', metadata, { spec: { ...common, ...spec }, status })
+    const metadata = harness.api.get('persistentvolumeclaims', 'default/data')?.metadata ?? { name: 'data', namespace: 'default' }
+    harness.put('persistentvolumeclaims', metadata, { spec: { ...common, ...spec }, status })
   }
-  world.put('storageclasses.storage.k8s.io', { name: 'late' }, { volumeBindingMode: 'WaitForFirstConsumer', ...storageClass })
+  harness.put('storageclasses.storage.k8s.io', { name: 'late' }, { volumeBindingMode: 'WaitForFirstConsumer', ...storageClass })
   putClaim()
   return {
-    ...world,
+    ...harness,
     bindTo: (volumeName) => putClaim({ volumeName }, { phase: 'Bound' }),
     putVolume: (name, zone = 'east') =>
-      world.put('persistentvolumes', { name }, { spec: { ...common, nodeAffinity: inZone(zone) }, status: { phase: 'Available' } }),
+      harness.put('persistentvolumes', { name }, { spec: { ...common, nodeAffinity: inZone(zone) }, status: { phase: 'Available' } }),
   }
 }
 const noProvisioner = { provisioner: 'kubernetes.io/no-provisioner' }
@@ -160,12 +160,12 @@ t.test('binding stops waiting when it cannot succeed', async (t) => {
     [({ api }) => api.remove('persistentvolumes', 'one'), /persistentvolume "one" not found/],
     [({ putVolume }) => putVolume('one'), /ClaimRef got reset for pv "one"/],
   ]) {
-    const world = setUpDelayedBinding(t, noProvisioner)
-    world.putVolume('one')
-    await world.outcome('p', using('data'))
-    change(world)
-    await world.run(1000)
-    t.match(world.events('FailedScheduling').join(), message)
+    const harness = setUpDelayedBinding(t, noProvisioner)
+    harness.putVolume('one')
+    await harness.outcome('p', using('data'))
+    change(harness)
+    await harness.run(1000)
+    t.match(harness.events('FailedScheduling').join(), message)
   }
 })
 

@@ -17,14 +17,14 @@ import { stateAt } from '../../src/store/backup/rewind.js'
 import { defragment, writeReplica } from '../../src/store/backup/write-replica.js'
 import { createSnapshotReceiver } from '../../src/store/snapshot-file.js'
 import { until } from '../support/cluster.js'
-import { always, put, type StoreWorld, storeWorld, turnClock } from '../support/store-world.js'
+import { always, put, type StoreHarness, turnClock, withStore } from '../support/store-harness.js'
 import { startTroupe } from '../support/troupe.js'
 
 t.setTimeout(280_000)
 const failure = (promise: Promise<unknown>): Promise<string | undefined> => promise.then(() => 'ok', codeOf)
 
 /** Performs writes, and returns the keyspace's hash and the time after each revision. */
-async function history({ client, clock, status, names }: StoreWorld, writes: number): Promise<Map<number, { hash: number; at: number }>> {
+async function history({ client, clock, status, names }: StoreHarness, writes: number): Promise<Map<number, { hash: number; at: number }>> {
   const seen = new Map<number, { hash: number; at: number }>()
   for (let i = 0; i < writes; i++) {
     const { revision } = await client.txn(i % 5 === 4 ? always({ type: 'delete', key: `key-${i % 7}` }) : put(`key-${i % 7}`, `value ${i}`))
@@ -40,9 +40,9 @@ async function history({ client, clock, status, names }: StoreWorld, writes: num
 }
 
 t.test('a stopped replica can be replayed to any revision or time that its log covers', async (t) => {
-  await storeWorld({ seed: 'backup', settings: { snapshotEntries: 40, segmentBytesMax: 4000 } }, async (world) => {
-    const seen = await history(world, 70)
-    const { names, disks, clock, kill } = world
+  await withStore({ seed: 'backup', settings: { snapshotEntries: 40, segmentBytesMax: 4000 } }, async (harness) => {
+    const seen = await history(harness, 70)
+    const { names, disks, clock, kill } = harness
     for (const name of names) kill(name)
     const copies = await Promise.all(
       names.map(async (name) => readReplica((disks.get(name) as NonNullable<ReturnType<typeof disks.get>>).mount(clock), 3)),
@@ -62,9 +62,9 @@ t.test('a stopped replica can be replayed to any revision or time that its log c
 })
 
 t.test('a new cluster can be restored from a snapshot and accepts writes', async (t) => {
-  await storeWorld({ seed: 'restore', settings: { snapshotEntries: 30 } }, async (world) => {
-    const seen = await history(world, 45)
-    const { names, disks, clock, kill, powerCut, client, status } = world
+  await withStore({ seed: 'restore', settings: { snapshotEntries: 30 } }, async (harness) => {
+    const seen = await history(harness, 45)
+    const { names, disks, clock, kill, powerCut, client, status } = harness
     for (const name of names) kill(name)
     const mount = (name: string) => (disks.get(name) as NonNullable<ReturnType<typeof disks.get>>).mount(clock)
     const whole = await replay(await readReplica(mount('store-2'), 3))
@@ -80,11 +80,11 @@ t.test('a new cluster can be restored from a snapshot and accepts writes', async
       await writeReplica(disk, { state, marker: whole.marker }, i + 1, 3)
     }
     await powerCut()
-    for (const name of names) await world.start(name)
+    for (const name of names) await harness.start(name)
     t.equal((await client.range({ key: 'key-0' })).revision, 20)
     const { revision } = await client.txn(put('key-new', 'x'))
     t.equal(revision, 21)
-    await world.converged()
+    await harness.converged()
     const hashes = await Promise.all(names.map(async (name) => (await status(name)).hash))
     t.equal(new Set(hashes).size, 1)
     t.equal(
@@ -96,10 +96,10 @@ t.test('a new cluster can be restored from a snapshot and accepts writes', async
 })
 
 t.test('defragmenting shrinks a log and preserves its state', async (t) => {
-  await storeWorld({ seed: 'defrag', settings: { segmentBytesMax: 600 } }, async (world) => {
-    await history(world, 40)
-    const before = await world.converged()
-    const { names, disks, clock, kill } = world
+  await withStore({ seed: 'defrag', settings: { segmentBytesMax: 600 } }, async (harness) => {
+    await history(harness, 40)
+    const before = await harness.converged()
+    const { names, disks, clock, kill } = harness
     for (const name of names) kill(name)
     for (const name of names) {
       const disk = disks.get(name)?.mount(clock)
@@ -109,9 +109,9 @@ t.test('defragmenting shrinks a log and preserves its state', async (t) => {
       t.ok(bytes.after < bytes.before && (await disk.list()).length < files)
       t.equal((await replay(await readReplica(disk, 3))).state.keyspace.hash, before[0]?.hash)
     }
-    for (const name of names) await world.start(name)
-    t.equal((await world.client.txn(put('more', 'x'))).revision, (before[0]?.revision ?? 0) + 1)
-    await world.converged()
+    for (const name of names) await harness.start(name)
+    t.equal((await harness.client.txn(put('more', 'x'))).revision, (before[0]?.revision ?? 0) + 1)
+    await harness.converged()
   })
 })
 

@@ -10,7 +10,7 @@ import { createFailureDetector } from '../../src/store/failure-detector.js'
 import { Keyspace } from '../../src/store/mvcc/keyspace.js'
 import { applyTxn } from '../../src/store/mvcc/txn.js'
 import type { RangeParams, WatchItem, WatchParams } from '../../src/store/protocol.js'
-import { always, put, storeWorld, turnClock } from '../support/store-world.js'
+import { always, put, turnClock, withStore } from '../support/store-harness.js'
 
 type Responder = (method: string, params: unknown) => Promise<unknown>
 
@@ -152,7 +152,7 @@ t.test('a watch resumes on another replica from its position', async (t) => {
 })
 
 t.test('reads, writes and watches leave a paused replica within seconds', async (t) => {
-  await storeWorld({ seed: 'silence' }, async ({ client, clock, faults, leader }) => {
+  await withStore({ seed: 'silence' }, async ({ client, clock, faults, leader }) => {
     await leader()
     const seen: number[] = []
     const ended = new AbortController()

@@ -10,7 +10,7 @@ import type { Secrets } from '../../src/etcd/server-context.js'
 import { type EtcdClient, grpcClient, localClient } from '../support/etcd-api.js'
 import { etcdThreads } from '../support/etcd-threads.js'
 import { noTool, realEtcd } from '../support/real-etcd.js'
-import { storeWorld } from '../support/store-world.js'
+import { withStore } from '../support/store-harness.js'
 import { scenarios } from './contract/suite.js'
 
 t.setTimeout(300_000)
@@ -33,17 +33,17 @@ for (const [name, scenario] of chosen)
   t.test(`${name}, simulated`, async (t) => {
     const apis = new Map<string, EtcdApi>()
     const secrets = openSecrets()
-    const serveEtcd: NonNullable<Parameters<typeof storeWorld>[0]['serveEtcd']> = async (context, service, { clientUrls }) => {
+    const serveEtcd: NonNullable<Parameters<typeof withStore>[0]['serveEtcd']> = async (context, service, { clientUrls }) => {
       apis.set(context.self.name, createEtcdApi(context, service, { secrets, clientUrls }))
       return { close: async () => {} }
     }
     const settings = { etcd: { host: '', port: 0, clientUrls: {} } }
-    await storeWorld({ seed, settings, serveEtcd }, async (world) => {
-      await world.leader()
-      await sleep(world.clock, 500)
+    await withStore({ seed, settings, serveEtcd }, async (harness) => {
+      await harness.leader()
+      await sleep(harness.clock, 500)
       const client = localClient(
         () => apis.get('store-2') as EtcdApi,
-        (ms) => sleep(world.clock, ms),
+        (ms) => sleep(harness.clock, ms),
       )
       await scenario(t, client)
     })

@@ -8,7 +8,7 @@ import { createRandom } from '../../src/base/random.js'
 import { createSimDisk, type SimDisk } from '../../src/sim/disk.js'
 import { type Disk, replaceFile } from '../../src/store/disk.js'
 import { openDisk } from '../../src/store/drivers/disk.js'
-import { bytes, text, turnClock } from '../support/store-world.js'
+import { bytes, text, turnClock } from '../support/store-harness.js'
 
 const failure = (promise: Promise<unknown>): Promise<string | undefined> => promise.then(() => 'ok', codeOf)
 

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { StoreProtocol } from '../../src/store/protocol.js'
+import { put } from '../support/store-harness.js'
 import { type StoreThreads, storeThreads } from '../support/store-threads.js'
-import { put } from '../support/store-world.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const rounds = Number(process.env['TROUPE_ROUNDS'] ?? 4)

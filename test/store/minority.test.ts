@@ -15,7 +15,7 @@ import { breakages, breakMinority } from '../../src/sim/scenarios/liveness/minor
 import { storeMustServe } from '../../src/sim/scenarios/liveness/store.js'
 import { simulate } from '../../src/sim/simulation.js'
 import { createStoreClient } from '../../src/store/client.js'
-import { always, bytes, put } from '../support/store-world.js'
+import { always, bytes, put } from '../support/store-harness.js'
 
 setMaxListeners(0)
 t.setTimeout(300_000)

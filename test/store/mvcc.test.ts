@@ -24,7 +24,7 @@ import type {
 } from '../../src/store/protocol.js'
 import { Slabs } from '../../src/store/slabs.js'
 import { NaiveStore } from '../support/naive-store.js'
-import { always, bytes, put } from '../support/store-world.js'
+import { always, bytes, put } from '../support/store-harness.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const runs = { seed, numRuns: 300 }

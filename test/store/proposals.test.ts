@@ -13,7 +13,7 @@ import { createProposals, type Offer, type OfferedBatch } from '../../src/store/
 import { createReads } from '../../src/store/reads.js'
 import { Slabs } from '../../src/store/slabs.js'
 import { StoreState } from '../../src/store/state.js'
-import { put } from '../support/store-world.js'
+import { put } from '../support/store-harness.js'
 
 const settled = async (promise: Promise<unknown>): Promise<string> => {
   const result = await Promise.race([promise.then(() => 'ok', codeOf), new Promise((resolve) => setImmediate(() => resolve('waits')))])

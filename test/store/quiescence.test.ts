@@ -3,7 +3,7 @@ import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'
 import { storeActor } from '../../src/store/actor.js'
-import { put, storeWorld } from '../support/store-world.js'
+import { put, withStore } from '../support/store-harness.js'
 
 const seeds = Array.from({ length: Number(process.env['TROUPE_SEEDS'] ?? 8) }, (_, i) => Number(process.env['TROUPE_SEED'] ?? 1) + i)
 
@@ -20,24 +20,24 @@ function test(title, scenario) {
         }
         return { ...instance, casts: { raft } }
       }
-      await storeWorld({ seed, replicas: seed % 4 === 0 ? 5 : 3, storeActor: { ...storeActor, init } }, async (world) => {
-        const { clock, names, faults } = world
+      await withStore({ seed, replicas: seed % 4 === 0 ? 5 : 3, storeActor: { ...storeActor, init } }, async (harness) => {
+        const { clock, names, faults } = harness
         const assertQuiescent = async () => {
-          await sleep(clock, 2_000 + world.random.below(1_000))
+          await sleep(clock, 2_000 + harness.random.below(1_000))
           const before = casts
           await sleep(clock, 5_000)
           if (casts - before > 12 * (names.length - 1)) throw new Error(`${casts - before} messages in five idle seconds`)
         }
-        await world.client.txn(put('a', '1'))
+        await harness.client.txn(put('a', '1'))
         await assertQuiescent()
-        const leader = await world.leader()
+        const leader = await harness.leader()
         const cut = (name, peers) => faults.fault(name, { id: 'fault', layer: 'message', type: 'cut', peers })
         await scenario(t, {
-          ...world,
+          ...harness,
           leader,
-          follower: world.random.pick(names.filter((name) => name !== leader)),
+          follower: harness.random.pick(names.filter((name) => name !== leader)),
           assertQuiescent,
-          call: (name, method, params) => world.context.actor(name).call(method, params),
+          call: (name, method, params) => harness.context.actor(name).call(method, params),
           isolate: (victim) => Promise.all(names.map((name) => cut(name, name === victim ? ['store-*'] : [victim]))),
           heal: () => Promise.all(names.map((name) => faults.heal(name, 'fault'))),
           within: (ms, promise) => Promise.race([promise.then(() => 'ok', codeOf), sleep(clock, ms).then(() => 'late')]),
@@ -63,20 +63,20 @@ test('sporadic requests are served at once, and cause no election', async (t, { 
 })
 
 for (const [failure, fail] of Object.entries(failures)) {
-  test(`a request starts the election timeout on every follower when the leader is ${failure}`, async (t, world) => {
-    const { term } = await world.status(world.follower)
-    await fail(world)
-    const write = world.call(world.follower, 'txn', put('a', '2'))
-    await sleep(world.clock, 680)
-    t.ok((await world.status(world.follower)).term > term)
-    t.equal(await world.within(3_000, write), 'ok')
+  test(`a request starts the election timeout on every follower when the leader is ${failure}`, async (t, harness) => {
+    const { term } = await harness.status(harness.follower)
+    await fail(harness)
+    const write = harness.call(harness.follower, 'txn', put('a', '2'))
+    await sleep(harness.clock, 680)
+    t.ok((await harness.status(harness.follower)).term > term)
+    t.equal(await harness.within(3_000, write), 'ok')
   })
 
-  test(`without requests, there is an election when the leader is ${failure}`, async (t, world) => {
-    const { term } = await world.status(world.follower)
-    await fail(world)
-    await sleep(world.clock, failure === 'killed' ? 680 : 1_800)
-    t.ok((await world.status(world.follower)).term > term)
+  test(`without requests, there is an election when the leader is ${failure}`, async (t, harness) => {
+    const { term } = await harness.status(harness.follower)
+    await fail(harness)
+    await sleep(harness.clock, failure === 'killed' ? 680 : 1_800)
+    t.ok((await harness.status(harness.follower)).term > term)
   })
 }
 
@@ -86,12 +86,12 @@ test('a partitioned leader serves no read', async (t, { isolate, leader, call, w
 })
 
 for (const role of ['leader', 'follower'])
-  test(`a partitioned ${role} ends its watches`, async (t, world) => {
+  test(`a partitioned ${role} ends its watches`, async (t, harness) => {
     const watch = async () => {
-      for await (const _ of world.context.actor(world[role]).stream('watch', { key: 'a' }));
+      for await (const _ of harness.context.actor(harness[role]).stream('watch', { key: 'a' }));
     }
-    await world.isolate(world[role])
-    t.equal(await world.within(3_700, watch()), 'NoLeader')
+    await harness.isolate(harness[role])
+    t.equal(await harness.within(3_700, watch()), 'NoLeader')
   })
 
 test('a lease expires on time', async (t, { clock, call, follower, status }) => {
@@ -107,17 +107,17 @@ test('a leader with a slow clock keeps its term', async (t, { clock, faults, lea
   t.same(logs.slice(logged), [])
 })
 
-test('after lost, repeated and reordered messages the group converges and quiesces', async (t, world) => {
-  const { clock, random, names, faults, client } = world
+test('after lost, repeated and reordered messages the group converges and quiesces', async (t, harness) => {
+  const { clock, random, names, faults, client } = harness
   for (let i = 0; i < 12; i++) {
     const type = random.pick(['drop', 'duplicate', 'reorder'])
     for (const name of names)
       await faults.fault(name, { id: 'fault', layer: 'message', peers: ['store-*'], type, probability: 0.3, windowMs: 1_500 })
     await client.txn(put('a', `${i}`)).catch(() => {})
     await sleep(clock, random.below(3_000))
-    await world.heal()
+    await harness.heal()
   }
   await sleep(clock, 3_000)
-  await world.assertQuiescent()
-  t.equal(new Set((await world.converged()).map(({ hash, leader }) => `${hash} ${leader}`)).size, 1)
+  await harness.assertQuiescent()
+  t.equal(new Set((await harness.converged()).map(({ hash, leader }) => `${hash} ${leader}`)).size, 1)
 })

@@ -10,7 +10,7 @@ import type { StoreReplicaConfig } from '../../src/store/config.js'
 import type { StoreEvent, StoreProtocol, WatchItem } from '../../src/store/protocol.js'
 import type { RaftProbe } from '../../src/store/raft-probe.js'
 import { expectCrash } from '../support/crashes.js'
-import { always, bytes, put, type StoreWorld, storeWorld, text } from '../support/store-world.js'
+import { always, bytes, put, type StoreHarness, text, withStore } from '../support/store-harness.js'
 
 // The simulated disks fail on purpose.
 expectCrash(/crashed: .*input\/output error/)
@@ -37,7 +37,7 @@ interface Outcomes {
 
 /** Puts unique keys, and checks that a read after an acknowledgement sees it. Writer 3 calls a random replica directly, without retries. */
 async function write(
-  { client, context, clock, random, names }: StoreWorld,
+  { client, context, clock, random, names }: StoreHarness,
   reported: Outcomes,
   writer: number,
   until: () => boolean,
@@ -67,8 +67,8 @@ async function write(
 }
 
 /** Injects kills, power cuts and restarts. All replicas are running at the end. */
-async function injectCrashes(world: StoreWorld, rounds: number): Promise<void> {
-  const { clock, random, names, running, start, kill, powerCut } = world
+async function injectCrashes(harness: StoreHarness, rounds: number): Promise<void> {
+  const { clock, random, names, running, start, kill, powerCut } = harness
   for (let i = 0; i < rounds; i++) {
     await sleep(clock, random.between(50, 1500))
     const dead = names.filter((name) => !running().includes(name))
@@ -82,7 +82,7 @@ async function injectCrashes(world: StoreWorld, rounds: number): Promise<void> {
 
 /** Watches a range from the first revision on. */
 function follow(
-  { client }: StoreWorld,
+  { client }: StoreHarness,
   key = 'w',
   end = 'x',
 ): { readonly events: StoreEvent[]; readonly items: WatchItem[]; stop(): Promise<void> } {
@@ -105,26 +105,26 @@ function follow(
   }
 }
 
-async function runWithCrashes(world: StoreWorld) {
+async function runWithCrashes(harness: StoreHarness) {
   const reported: Outcomes = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
-  const watch = follow(world)
+  const watch = follow(harness)
   let over = false
-  const writers = [1, 2, 3].map((writer) => write(world, reported, writer, () => over))
-  await injectCrashes(world, 15)
-  await sleep(world.clock, 1_000)
+  const writers = [1, 2, 3].map((writer) => write(harness, reported, writer, () => over))
+  await injectCrashes(harness, 15)
+  await sleep(harness.clock, 1_000)
   over = true
   await Promise.all(writers)
-  const all = await world.converged()
-  const { items, revision } = await world.client.range({ key: 'w', end: 'x' })
-  while (Math.max(0, ...watch.items.map((item) => item.revision)) < revision) await sleep(world.clock, 50)
+  const all = await harness.converged()
+  const { items, revision } = await harness.client.range({ key: 'w', end: 'x' })
+  while (Math.max(0, ...watch.items.map((item) => item.revision)) < revision) await sleep(harness.clock, 50)
   await watch.stop()
-  return { told: reported, all, items, watch, exits: world.exits }
+  return { told: reported, all, items, watch, exits: harness.exits }
 }
 
 t.test('reported outcomes are true under kills and power cuts of any or all replicas', { timeout: 300_000 }, async (t) => {
   let [acknowledged, unknown, failed] = [0, 0, 0]
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed, settings: busy }, runWithCrashes)
+    const { result } = await withStore({ seed, settings: busy }, runWithCrashes)
     const { told: reported, all, items, watch, exits } = result
     const found = new Map(items.map((item) => [item.key, item]))
     const label = (what: string): string => `seed ${seed}: ${what}`
@@ -163,15 +163,15 @@ t.test('reported outcomes are true under kills and power cuts of any or all repl
 
 t.test('a run is determined by its seed', { timeout: 300_000 }, async (t) => {
   const [a, b] = [
-    await storeWorld({ seed: 'same', settings: busy }, runWithCrashes),
-    await storeWorld({ seed: 'same', settings: busy }, runWithCrashes),
+    await withStore({ seed: 'same', settings: busy }, runWithCrashes),
+    await withStore({ seed: 'same', settings: busy }, runWithCrashes),
   ]
   t.equal(a.hash, b.hash)
-  t.not(a.hash, (await storeWorld({ seed: 'other', settings: busy }, runWithCrashes)).hash)
+  t.not(a.hash, (await withStore({ seed: 'other', settings: busy }, runWithCrashes)).hash)
 })
 
 t.test('three replicas elect a leader and accept writes within a fraction of a second', async (t) => {
-  const { result } = await storeWorld({ seed: 1 }, async ({ client, converged, clock }) => {
+  const { result } = await withStore({ seed: 1 }, async ({ client, converged, clock }) => {
     await client.txn(put('a', '1'))
     const first = clock.monotonic()
     const { revision } = await client.txn(put('a', '2'))
@@ -187,7 +187,7 @@ t.test('three replicas elect a leader and accept writes within a fraction of a s
 
 t.test('writes in flight at a follower succeed exactly once when the leader dies', async (t) => {
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed }, async ({ context, client, clock, leader, kill, names }) => {
+    const { result } = await withStore({ seed }, async ({ context, client, clock, leader, kill, names }) => {
       await client.txn(put('before', ''))
       const leading = await leader()
       const follower = names.find((name) => name !== leading) as string
@@ -212,7 +212,7 @@ t.test('writes in flight at a follower succeed exactly once when the leader dies
 })
 
 t.test('a write whose forward or result is lost is resent and applied once', async (t) => {
-  await storeWorld({ seed: first }, async ({ client, clock, context, faults, leader, names }) => {
+  await withStore({ seed: first }, async ({ client, clock, context, faults, leader, names }) => {
     const leading = await leader()
     const other = names.find((name) => name !== leading) ?? ''
     const { revision } = await client.txn(put('a', '1'))
@@ -232,7 +232,7 @@ t.test('a write whose forward or result is lost is resent and applied once', asy
 t.test('a removed leader steps down, and the others continue', async (t) => {
   const changers = new Map<number, (change: ConfigChange) => boolean>()
   const probe: RaftProbe = { opened: (id, change) => void changers.set(id, change), watched: false, observe: () => {} }
-  const { result } = await storeWorld({ seed: 1, probe }, async ({ client, context, leader, names, status }) => {
+  const { result } = await withStore({ seed: 1, probe }, async ({ client, context, leader, names, status }) => {
     await client.txn(put('before', ''))
     const leading = await leader()
     const others = names.filter((name) => name !== leading)
@@ -247,7 +247,7 @@ t.test('a removed leader steps down, and the others continue', async (t) => {
 
 t.test('with leaderLossHint, followers do not wait for the election timeout', async (t) => {
   const takeover = async (leaderLossHint: boolean): Promise<number> => {
-    const { result } = await storeWorld(
+    const { result } = await withStore(
       { seed: 8, settings: { leaderLossHint } },
       async ({ client, clock, leader, kill, context, names }) => {
         await client.txn(put('before', ''))
@@ -270,7 +270,7 @@ t.test('with leaderLossHint, followers do not wait for the election timeout', as
 t.test('a mutant of the Raft core changes the patched replica, and not the production one', async (t) => {
   const read = async (mutants: readonly string[]): Promise<string | undefined> => {
     const { storeActor } = await loadComponents(mutants)
-    const { result } = await storeWorld({ seed: 9, storeActor }, async ({ client, leader, context, names }) => {
+    const { result } = await withStore({ seed: 9, storeActor }, async ({ client, leader, context, names }) => {
       await client.txn(put('before', ''))
       const leading = await leader()
       const follower = context.actor<StoreProtocol>(names.find((name) => name !== leading) as string)
@@ -283,7 +283,7 @@ t.test('a mutant of the Raft core changes the patched replica, and not the produ
 })
 
 t.test('without a majority, writes fail and are not applied', async (t) => {
-  const { result } = await storeWorld({ seed: 3 }, async ({ context, client, clock, leader, kill, start, names }) => {
+  const { result } = await withStore({ seed: 3 }, async ({ context, client, clock, leader, kill, start, names }) => {
     await client.txn(put('before', ''))
     const leading = await leader()
     const [one, other] = names.filter((name) => name !== leading) as [string, string]
@@ -308,10 +308,10 @@ t.test('without a majority, writes fail and are not applied', async (t) => {
 })
 
 t.test('a single replica works as a cluster', async (t) => {
-  const { result } = await storeWorld({ seed: 4, replicas: 1, settings: busy }, async (world) => {
-    for (let i = 0; i < 100; i++) await world.client.txn(put(`w/${i}`, String(i)))
-    await world.powerCut()
-    const { count, revision } = await world.client.range({ key: 'w/', end: 'w0', countOnly: true })
+  const { result } = await withStore({ seed: 4, replicas: 1, settings: busy }, async (harness) => {
+    for (let i = 0; i < 100; i++) await harness.client.txn(put(`w/${i}`, String(i)))
+    await harness.powerCut()
+    const { count, revision } = await harness.client.range({ key: 'w/', end: 'w0', countOnly: true })
     return { count, revision }
   })
   t.same(result, { count: 100, revision: 101 })
@@ -319,11 +319,11 @@ t.test('a single replica works as a cluster', async (t) => {
 
 t.test('a follower that is too far behind gets a snapshot, and its watches see no gap', async (t) => {
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed, settings: busy }, async (world) => {
-      const { kill, start, converged, leader, names, logs, disks } = world
-      await world.client.txn(put('w/first', ''))
+    const { result } = await withStore({ seed, settings: busy }, async (harness) => {
+      const { kill, start, converged, leader, names, logs, disks } = harness
+      await harness.client.txn(put('w/first', ''))
       const leading = await leader()
-      const client = createStoreClient(world.context, [leading])
+      const client = createStoreClient(harness.context, [leading])
       const away = names.find((name) => name !== leading) as string
       kill(away, true)
       for (let i = 0; i < 120; i++) await client.txn(put(`w/${i % 50}`, `value ${i}`))
@@ -332,7 +332,7 @@ t.test('a follower that is too far behind gets a snapshot, and its watches see n
       const all = await converged()
       const seen: string[] = []
       const cancel = new AbortController()
-      for await (const item of world.context
+      for await (const item of harness.context
         .actor<StoreProtocol>(away)
         .stream('watch', { key: 'w', end: 'x', startRevision: 60, previous: true }, { signal: cancel.signal })) {
         seen.push(...item.events.map(({ item: one, previous }) => `${one.modRevision} ${one.key} ${previous?.modRevision}`))
@@ -355,7 +355,7 @@ t.test('a follower that is too far behind gets a snapshot, and its watches see n
 })
 
 t.test('compacted revisions cannot be read or watched', async (t) => {
-  const { result } = await storeWorld({ seed: 5 }, async ({ client }) => {
+  const { result } = await withStore({ seed: 5 }, async ({ client }) => {
     for (let i = 0; i < 10; i++) await client.txn(put('a', String(i)))
     await client.txn(always({ type: 'delete', key: 'a' }))
     await client.compact(8)
@@ -392,11 +392,11 @@ t.test('compacted revisions cannot be read or watched', async (t) => {
 })
 
 t.test('a slow watcher catches up without delaying others', async (t) => {
-  const { result } = await storeWorld({ seed: 6 }, async ({ client, context, names, clock }) => {
+  const { result } = await withStore({ seed: 6 }, async ({ client, context, names, clock }) => {
     await client.txn(put('w/0', ''))
     const ref = context.actor<StoreProtocol>(names[0] as string)
     const slow = ref.stream('watch', { key: 'w', end: 'x', startRevision: 2 }, { credit: 1 })[Symbol.asyncIterator]()
-    const fast = follow({ client } as StoreWorld)
+    const fast = follow({ client } as StoreHarness)
     const began = clock.monotonic()
     for (let i = 1; i < 300; i++)
       await client.txn(always({ type: 'put', key: `w/${i}`, value: bytes('a') }, { type: 'put', key: `w/${i}b`, value: bytes('b') }))
@@ -420,7 +420,7 @@ t.test('a slow watcher catches up without delaying others', async (t) => {
 })
 
 t.test("readRevision sends a progress notification to the caller's watches", async (t) => {
-  const { result } = await storeWorld({ seed: 7 }, async ({ client, clock }) => {
+  const { result } = await withStore({ seed: 7 }, async ({ client, clock }) => {
     const cancel = new AbortController()
     const items: WatchItem[] = []
     const done = (async () => {
@@ -443,14 +443,14 @@ t.test("readRevision sends a progress notification to the caller's watches", asy
 
 t.test('a failed sync crashes its replica, and no acknowledged write is lost', { timeout: 300_000 }, async (t) => {
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed }, async (world) => {
-      const { client, disks, start, clock, running, names } = world
+    const { result } = await withStore({ seed }, async (harness) => {
+      const { client, disks, start, clock, running, names } = harness
       const reported: Outcomes = { acknowledged: new Map(), unknown: new Set(), failed: new Set() }
       let over = false
-      const writers = [1, 2].map((writer) => write(world, reported, writer, () => over))
+      const writers = [1, 2].map((writer) => write(harness, reported, writer, () => over))
       for (let i = 0; i < 6; i++) {
         await sleep(clock, 300)
-        const disk = disks.get(world.random.pick(running()))
+        const disk = disks.get(harness.random.pick(running()))
         if (!disk || running().length < 3) continue
         disk.faults.syncFails = 1
         while (running().length === 3) await sleep(clock, 5)
@@ -459,12 +459,12 @@ t.test('a failed sync crashes its replica, and no acknowledged write is lost', {
       }
       over = true
       await Promise.all(writers)
-      await world.powerCut()
+      await harness.powerCut()
       const { items } = await client.range({ key: 'w', end: 'x' })
       const found = new Set(items.map((item) => `${item.key}@${item.modRevision}`))
       return {
         lost: [...reported.acknowledged].filter(([key, revision]) => !found.has(`${key}@${revision}`)),
-        crashed: world.exits.filter(({ reason }) => reason.type === 'crashed').length,
+        crashed: harness.exits.filter(({ reason }) => reason.type === 'crashed').length,
         written: found.size,
       }
     })
@@ -474,7 +474,7 @@ t.test('a failed sync crashes its replica, and no acknowledged write is lost', {
 })
 
 t.test('leadership is transferred to the requested voter, through any replica', async (t) => {
-  const { result } = await storeWorld({ seed: 9 }, async ({ client, context, leader, names, status }) => {
+  const { result } = await withStore({ seed: 9 }, async ({ client, context, leader, names, status }) => {
     await client.txn(put('a', ''))
     const before = await leader()
     const target = names.find((name) => name !== before) as string
@@ -492,7 +492,7 @@ t.test('leadership is transferred to the requested voter, through any replica', 
 })
 
 t.test('a range that is too large for one message is joined by the client', async (t) => {
-  const { result } = await storeWorld({ seed: 10 }, async ({ client }) => {
+  const { result } = await withStore({ seed: 10 }, async ({ client }) => {
     for (let i = 0; i < 14; i++) await client.txn(put(`big/${String(i).padStart(2, '0')}`, String(i).repeat(500_000)))
     const all = await client.range({ key: 'big/', end: 'big0' })
     const some = await client.range({ key: 'big/', end: 'big0', limit: 12 })

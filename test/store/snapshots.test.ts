@@ -19,7 +19,7 @@ import { snapshotChunks, writeSnapshotFile } from '../../src/store/snapshot-file
 import { Snapshots } from '../../src/store/snapshots.js'
 import { StoreState } from '../../src/store/state.js'
 import type { SnapshotMarker, Wal } from '../../src/store/wal.js'
-import { bytes, turnClock } from '../support/store-world.js'
+import { bytes, turnClock } from '../support/store-harness.js'
 
 const disk = (seed: string): Disk => createSimDisk(createRandom(seed)).mount(turnClock)
 const marker = { index: 7, term: 2, members: confState([1, 2, 3]) }

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from '../../src/store/bytes.js'
 import { type Command, encodeBatchId, encodeCommand } from '../../src/store/command.js'
 import { createKeyspaceLoader, takeSnapshot } from '../../src/store/mvcc/snapshot.js'
 import { type StateExtras, StoreState } from '../../src/store/state.js'
-import { always, bytes, put } from '../support/store-world.js'
+import { always, bytes, put } from '../support/store-harness.js'
 
 /** Applies commands as one log entry. */
 function apply(state: StoreState, ...commands: Command[]): readonly Outcome[] {

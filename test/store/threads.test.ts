@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import type { StoreProtocol } from '../../src/store/protocol.js'
+import { bytes, put, text } from '../support/store-harness.js'
 import { storeThreads } from '../support/store-threads.js'
-import { bytes, put, text } from '../support/store-world.js'
 
 t.setTimeout(300_000)
 

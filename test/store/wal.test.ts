@@ -13,7 +13,7 @@ import { applyTxn } from '../../src/store/mvcc/txn.js'
 import { loadSnapshotFile, snapshotName, writeSnapshotFile } from '../../src/store/snapshot-file.js'
 import { openWal, readWal, type Wal, type WalState } from '../../src/store/wal.js'
 import { segmentHeaderBytes, segmentName, type WalRecord, walFormatVersion } from '../../src/store/wal-record.js'
-import { bytes, put, turnClock } from '../support/store-world.js'
+import { bytes, put, turnClock } from '../support/store-harness.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)

@@ -1,5 +1,5 @@
 /** CustomResourceDefinitions for tests (`widgets.example.com` and variants), and helpers that wait until they are served. */
-import type { Loose, ResourceWorld } from './resource-world.js'
+import type { Loose, ResourceHarness } from './resource-harness.js'
 
 export const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
@@ -49,20 +49,20 @@ export const conditionOf = ({ status }: Loose, type: string): string | undefined
   status?.conditions?.find((one: { readonly type: string }) => one.type === type)?.status
 
 /** Polls `path` in virtual time until the response satisfies `wanted`. */
-export async function eventually(world: ResourceWorld, path: string, wanted: (body: Loose, code: number) => boolean): Promise<Loose> {
+export async function eventually(harness: ResourceHarness, path: string, wanted: (body: Loose, code: number) => boolean): Promise<Loose> {
   for (let tries = 0; tries < 60; tries++) {
-    const { body, code } = await world.ask('GET', path)
+    const { body, code } = await harness.ask('GET', path)
     if (wanted(body, code)) return body
-    await world.pass(1_000)
+    await harness.pass(1_000)
   }
   throw new Error(`${path} did not become what was waited for`)
 }
 
 /** Creates a definition and waits until it is established. */
-export async function define(world: ResourceWorld, options: DefinitionOptions = {}): Promise<Loose> {
+export async function define(harness: ResourceHarness, options: DefinitionOptions = {}): Promise<Loose> {
   const definition = definitionOf(options)
-  await world.must(201, 'POST', definitionsPath, definition)
-  return eventually(world, `${definitionsPath}/${definition.metadata.name}`, (body) => conditionOf(body, 'Established') === 'True')
+  await harness.must(201, 'POST', definitionsPath, definition)
+  return eventually(harness, `${definitionsPath}/${definition.metadata.name}`, (body) => conditionOf(body, 'Established') === 'True')
 }
 
 export const widget = (name: string, spec?: unknown, more: Readonly<Record<string, unknown>> = {}): Loose => ({

@@ -7,7 +7,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
-import type { Loose } from './resource-world.js'
+import type { Loose } from './resource-harness.js'
 
 export interface ExtensionServer {
   readonly port: number

@@ -1,5 +1,5 @@
 /** Helpers to create admission policies that are bound to a dedicated namespace. */
-import { createResourceWorld, type Loose, type ResourceWorld } from './resource-world.js'
+import { createResourceHarness, type Loose, type ResourceHarness } from './resource-harness.js'
 
 export const policiesPath = '/apis/admissionregistration.k8s.io/v1'
 export const deploymentsPath = '/apis/apps/v1/namespaces/marked/deployments'
@@ -10,15 +10,15 @@ export const rulesFor = (apiGroup: string, resource: string, operations: readonl
 })
 
 /** Creates an API fixture with the namespace `marked`. */
-export async function policyWorld(): Promise<ResourceWorld> {
-  const world = await createResourceWorld({ decide: ({ user }) => ({ allowed: user.name !== 'nobody', reason: '' }) })
-  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'marked', labels: { marked: 'yes' } } })
-  return world
+export async function policyHarness(): Promise<ResourceHarness> {
+  const harness = await createResourceHarness({ decide: ({ user }) => ({ allowed: user.name !== 'nobody', reason: '' }) })
+  await harness.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'marked', labels: { marked: 'yes' } } })
+  return harness
 }
 
 /** Creates a policy, and a binding of the same name that selects the namespace `marked`. */
 export async function enact(
-  world: ResourceWorld,
+  harness: ResourceHarness,
   kind: 'validating' | 'mutating',
   name: string,
   spec: object,
@@ -26,8 +26,8 @@ export async function enact(
 ): Promise<void> {
   const own = kind === 'mutating' ? { reinvocationPolicy: 'Never' } : {}
   const actions = kind === 'mutating' ? {} : { validationActions: ['Deny'] }
-  await world.must(201, 'POST', `${policiesPath}/${kind}admissionpolicies`, { metadata: { name }, spec: { ...own, ...spec } })
-  await world.must(201, 'POST', `${policiesPath}/${kind}admissionpolicybindings`, {
+  await harness.must(201, 'POST', `${policiesPath}/${kind}admissionpolicies`, { metadata: { name }, spec: { ...own, ...spec } })
+  await harness.must(201, 'POST', `${policiesPath}/${kind}admissionpolicybindings`, {
     metadata: { name },
     spec: { policyName: name, ...actions, matchResources: { namespaceSelector: { matchLabels: { marked: 'yes' } } }, ...binding },
   })

@@ -16,22 +16,26 @@ export interface Section {
   readonly changes?: Changes
 }
 export type Changes = Readonly<Record<string, unknown>>
-export type Case = readonly [changes: Changes, said: string]
+export type Case = readonly [changes: Changes, message: string]
 /** Sends a request and returns the response's status code and body. */
 export type Ask = (method: string, path: string, body?: unknown) => Promise<{ readonly code: number; readonly body: unknown }>
 
 /** Returns the server's message for every case of the section. Throws if the valid object is rejected. */
-export async function saidOf(ask: Ask, { title, method, path, object, changes = {} }: Section, cases: readonly Case[]): Promise<Case[]> {
+export async function messagesOf(
+  ask: Ask,
+  { title, method, path, object, changes = {} }: Section,
+  cases: readonly Case[],
+): Promise<Case[]> {
   const base = object ?? (await ask('GET', path.replace(/\/status$/, ''))).body
   const good = changed(base, changes)
-  const said: Case[] = []
+  const messages: Case[] = []
   for (const [more] of cases) {
     const { code, body } = await ask(method, `${path}?dryRun=All`, changed(good, more))
-    said.push([more, code < 300 ? '' : messageOf(body)])
+    messages.push([more, code < 300 ? '' : messageOf(body)])
   }
   const { code, body } = await ask(method, path, good)
   if (code >= 300) throw new Error(`${title}: ${messageOf(body)}`)
-  return said
+  return messages
 }
 
 const messageOf = (body: unknown): string => String((body as { message?: string }).message).replace(/^.*? is invalid: /s, '')

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { applyMergePatch } from '../../src/api/patch/merge-patch.js'
-import type { ResourceWorld } from './resource-world.js'
+import type { ResourceHarness } from './resource-harness.js'
 
 type Refusal = readonly [change: object, said: string]
 
@@ -19,7 +19,7 @@ const recorded: Readonly<Record<string, readonly Refusal[]>> = Object.assign(
 /** Sends each changed object as a dry run, and returns the actual and the expected messages. */
 export async function refusals(
   title: string,
-  world: Pick<ResourceWorld, 'ask'>,
+  harness: Pick<ResourceHarness, 'ask'>,
   [method, path]: readonly ['POST' | 'PUT', string],
   good: object,
   values: Readonly<Record<string, string>> = {},
@@ -30,7 +30,7 @@ export async function refusals(
   const said: Refusal[] = []
   for (const [change] of expected) {
     const changed = applyMergePatch(good, JSON.parse(filled(JSON.stringify(change))) as object)
-    const { body, code } = await world.ask(method, `${path}?dryRun=All`, changed)
+    const { body, code } = await harness.ask(method, `${path}?dryRun=All`, changed)
     said.push([change, code < 300 ? '' : String(body.message).replace(/^.*? is invalid: /s, '')])
   }
   return { said, expected: expected.map(([change, words]) => [change, filled(words)]) }

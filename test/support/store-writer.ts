@@ -3,8 +3,8 @@
  * run.
  */
 import { writeSync } from 'node:fs'
+import { put } from './store-harness.js'
 import { storeThreads } from './store-threads.js'
-import { put } from './store-world.js'
 
 const [directory = '', run = ''] = process.argv.slice(2)
 const { client } = await storeThreads(directory, { snapshotEntries: 300, catchUpEntries: 50, segmentBytesMax: 20_000 })

@@ -2,7 +2,7 @@
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
-import type { Loose } from './resource-world.js'
+import type { Loose } from './resource-harness.js'
 
 /** An AdmissionResponse without its uid. `patch` is a list of JSON Patch operations. */
 export interface WebhookAnswer {

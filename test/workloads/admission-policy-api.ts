@@ -1,7 +1,7 @@
 /** Conformance checks shared by every admission policy and binding resource: discovery and all verbs. */
 import type { Test } from 'tap'
-import { createFrontWorld } from '../support/front-world.js'
-import type { Loose } from '../support/resource-world.js'
+import type { Loose } from '../support/resource-harness.js'
+import { createServerHarness } from '../support/server-harness.js'
 
 const root = '/apis/admissionregistration.k8s.io'
 
@@ -13,11 +13,11 @@ export async function checkPolicyApi(
   change: { readonly field: string; readonly values: readonly [string, string] },
   subresources: readonly string[] = [],
 ): Promise<void> {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const must = async (status: number, method: string, path: string, body?: unknown, type = 'application/json'): Promise<Loose> => {
     const sent = body === undefined ? {} : { body: JSON.stringify(body) }
-    const found = await world.request(method, path, { headers: { 'content-type': type }, ...sent })
+    const found = await harness.request(method, path, { headers: { 'content-type': type }, ...sent })
     if (found.status !== status) throw new Error(`${method} ${path}: ${found.status}: ${found.text}`)
     return found.json ?? found.text
   }
@@ -48,7 +48,7 @@ export async function checkPolicyApi(
   const update = { ...patched, metadata: { ...patched.metadata, annotations: { patched: 'true', updated: 'true' } } }
   update.spec = { ...patched.spec, [change.field]: before }
   t.match(await must(200, 'PUT', one, update), { metadata: { annotations: { updated: 'true' } }, spec: { [change.field]: before } })
-  const events = await world.request('GET', `${ofTest}&watch=1&timeoutSeconds=1&resourceVersion=${metadata.resourceVersion}`)
+  const events = await harness.request('GET', `${ofTest}&watch=1&timeoutSeconds=1&resourceVersion=${metadata.resourceVersion}`)
   const seen = events.text
     .trim()
     .split('\n')

@@ -3,8 +3,8 @@
  * API server listens on real sockets, and the webhook runs behind a Service.
  */
 import t, { type Test } from 'tap'
-import { type ApiStage, createApiStage, jsonPatch, mergePatch, until } from '../support/api-stage.js'
-import type { Loose } from '../support/resource-world.js'
+import { createExtensionFixture, type ExtensionFixture, jsonPatch, mergePatch, until } from '../support/extension-fixture.js'
+import type { Loose } from '../support/resource-harness.js'
 import { createWebhookServer, type WebhookAnswer, type WebhookServer } from '../support/webhook-server.js'
 
 const registration = '/apis/admissionregistration.k8s.io/v1'
@@ -25,7 +25,7 @@ const steps = ({ object }: Loose): WebhookAnswer => {
 }
 const slowMs = 1_300
 
-interface Stage extends ApiStage {
+interface Stage extends ExtensionFixture {
   readonly server: WebhookServer
 }
 
@@ -52,14 +52,14 @@ async function stageOf(t: Test): Promise<Stage> {
     },
     ['webhook.default.svc'],
   )
-  const stage = await createApiStage()
+  const fixture = await createExtensionFixture()
   t.teardown(async () => {
-    await stage.close()
+    await fixture.close()
     await server.close()
   })
-  await stage.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'markers', labels: { markers: 'yes' } } })
-  await stage.serve('webhook', 8443, server.port)
-  return { ...stage, server }
+  await fixture.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'markers', labels: { markers: 'yes' } } })
+  await fixture.serve('webhook', 8443, server.port)
+  return { ...fixture, server }
 }
 
 type Kind = 'Mutating' | 'Validating'
@@ -104,8 +104,8 @@ const configMap = (data: object, metadata: object = { generateName: 'c-' }) => (
 const anything = { operations: ['CREATE', 'UPDATE', 'DELETE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }
 
 t.test('Admission webhook', async (t) => {
-  const stage = await stageOf(t)
-  const { ask, must, server } = stage
+  const fixture = await stageOf(t)
+  const { ask, must, server } = fixture
   const denied = async (method: string, path: string, body?: unknown, type?: string): Promise<string> => {
     const { status, body: answer } = await ask(method, path, body, type)
     if (status < 400) throw new Error(`${method} ${path} was allowed`)
@@ -123,7 +123,7 @@ t.test('Admission webhook', async (t) => {
   await t.test('Admission webhook, deny create', async (t) => {
     const rules = [{ ...anything, operations: ['CREATE'], resources: ['pods'] }]
     const wishToWait = (operator: string) => ({ matchExpressions: [{ key: 'wish', operator, values: ['wait'] }] })
-    await register(t, stage, 'Validating', [
+    await register(t, fixture, 'Validating', [
       hook(server, '/pods', { rules, objectSelector: wishToWait('NotIn') }),
       hook(server, '/pods', { name: 'hangs.example.com', rules, objectSelector: wishToWait('In'), timeoutSeconds: 1 }),
       hook(server, '/judge', { rules: [{ ...anything, operations: ['CREATE', 'UPDATE', 'DELETE'] }] }),
@@ -147,7 +147,7 @@ t.test('Admission webhook', async (t) => {
       metadata: { name: 'attached' },
       spec: { containers: [{ name: 'c', image: 'i' }] },
     })
-    await register(t, stage, 'Validating', [
+    await register(t, fixture, 'Validating', [
       hook(server, '/deny', { rules: [{ operations: ['CONNECT'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods/attach'] }] }),
     ])
     t.match(await denied('POST', `${pods}/${metadata.name}/attach?stdout=true`), /denied the request/)
@@ -155,7 +155,7 @@ t.test('Admission webhook', async (t) => {
 
   await t.test('Admission webhook, fail closed', async (t) => {
     const { caBundle: _none, ...client } = hook(server, '/allow').clientConfig
-    await register(t, stage, 'Validating', [hook(server, '/allow', { clientConfig: client, failurePolicy: 'Fail' })])
+    await register(t, fixture, 'Validating', [hook(server, '/allow', { clientConfig: client, failurePolicy: 'Fail' })])
     const { status, body } = await ask('POST', configMaps, configMap({}))
     t.match(
       { status, ...body },
@@ -164,13 +164,15 @@ t.test('Admission webhook', async (t) => {
   })
 
   await t.test('Admission webhook, ordered mutation', async (t) => {
-    await register(t, stage, 'Mutating', [hook(server, '/steps'), hook(server, '/steps', { name: 'again.example.com' })])
+    await register(t, fixture, 'Mutating', [hook(server, '/steps'), hook(server, '/steps', { name: 'again.example.com' })])
     const { data } = await must(201, 'POST', configMaps, configMap({ start: 'yes' }))
     t.same(data, { start: 'yes', first: 'yes', second: 'yes' })
   })
 
   await t.test('Admission webhook, mutation with defaulting', async (t) => {
-    await register(t, stage, 'Mutating', [hook(server, '/init', { rules: [{ ...anything, operations: ['CREATE'], resources: ['pods'] }] })])
+    await register(t, fixture, 'Mutating', [
+      hook(server, '/init', { rules: [{ ...anything, operations: ['CREATE'], resources: ['pods'] }] }),
+    ])
     const { spec } = await must(201, 'POST', pods, { metadata: { name: 'to-change' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
     t.match(spec.initContainers, [{ name: 'added', terminationMessagePolicy: 'File' }])
   })
@@ -184,8 +186,8 @@ t.test('Admission webhook', async (t) => {
         resources: ['validatingwebhookconfigurations', 'mutatingwebhookconfigurations'],
       },
     ]
-    await register(t, stage, 'Validating', [hook(server, '/deny', { rules, namespaceSelector: {} })], { name: 'denies' })
-    await register(t, stage, 'Mutating', [hook(server, '/label', { rules, namespaceSelector: {} })], { name: 'labels' })
+    await register(t, fixture, 'Validating', [hook(server, '/deny', { rules, namespaceSelector: {} })], { name: 'denies' })
+    await register(t, fixture, 'Mutating', [hook(server, '/label', { rules, namespaceSelector: {} })], { name: 'labels' })
     for (const kind of ['Validating', 'Mutating'] as const) {
       const { metadata } = await must(201, 'POST', plural(kind), {
         metadata: { name: 'victim' },
@@ -200,7 +202,7 @@ t.test('Admission webhook', async (t) => {
     const rules = [
       { operations: ['CREATE'], apiGroups: ['apiextensions.k8s.io'], apiVersions: ['*'], resources: ['customresourcedefinitions'] },
     ]
-    await register(t, stage, 'Validating', [hook(server, '/definitions', { rules, namespaceSelector: {} })])
+    await register(t, fixture, 'Validating', [hook(server, '/definitions', { rules, namespaceSelector: {} })])
     const unwanted = definition('denied', ['v1'])
     t.match(
       await denied('POST', definitions, { ...unwanted, metadata: { ...unwanted.metadata, labels: { wish: 'deny' } } }),
@@ -230,7 +232,7 @@ t.test('Admission webhook', async (t) => {
   await t.test('Admission webhook, deny custom resource create and delete', async (t) => {
     const made = definition('judged', ['v1'])
     const path = await define(made)
-    await register(t, stage, 'Validating', [hook(server, '/judge', ofCustomResources(['CREATE', 'UPDATE', 'DELETE']))])
+    await register(t, fixture, 'Validating', [hook(server, '/judge', ofCustomResources(['CREATE', 'UPDATE', 'DELETE']))])
     t.match(await denied('POST', path, custom(made, 'a', { wish: 'deny' })), /the object says so itself/)
     await must(201, 'POST', path, custom(made, 'b', { wish: 'keep' }))
     t.match(await denied('PATCH', `${path}/b`, { data: { wish: 'deny' } }, mergePatch), /the object says so itself/)
@@ -242,7 +244,7 @@ t.test('Admission webhook', async (t) => {
   await t.test('Admission webhook, mutate custom resource', async (t) => {
     const made = definition('changed', ['v1'])
     const path = await define(made)
-    await register(t, stage, 'Mutating', [
+    await register(t, fixture, 'Mutating', [
       hook(server, '/steps', ofCustomResources(['CREATE'])),
       hook(server, '/steps', { name: 'again.example.com', ...ofCustomResources(['CREATE']) }),
     ])
@@ -253,7 +255,7 @@ t.test('Admission webhook', async (t) => {
   await t.test('Admission webhook, mutate custom resource with different stored version', async (t) => {
     const made = definition('moved', ['v1', 'v2'])
     const path = await define(made)
-    await register(t, stage, 'Mutating', [hook(server, '/steps', ofCustomResources(['CREATE', 'UPDATE']))])
+    await register(t, fixture, 'Mutating', [hook(server, '/steps', ofCustomResources(['CREATE', 'UPDATE']))])
     await must(201, 'POST', path, custom(made, 'a', { start: 'yes' }))
     const change = [
       { op: 'replace', path: '/spec/versions/0/storage', value: false },
@@ -268,7 +270,7 @@ t.test('Admission webhook', async (t) => {
     const text = { type: 'string' }
     const made = definition('pruned', ['v1'], { properties: { start: text, first: text } })
     const path = await define(made)
-    await register(t, stage, 'Mutating', [
+    await register(t, fixture, 'Mutating', [
       hook(server, '/steps', ofCustomResources(['CREATE'])),
       hook(server, '/steps', { name: 'again.example.com', ...ofCustomResources(['CREATE']) }),
     ])
@@ -286,7 +288,7 @@ t.test('Admission webhook', async (t) => {
     const webhooks = outcomes.map(([policy], i) =>
       hook(server, '/slow', { name: `slow-${i}.example.com`, objectSelector: { matchLabels: { slow: String(i) } }, ...policy }),
     )
-    await register(t, stage, 'Validating', webhooks)
+    await register(t, fixture, 'Validating', webhooks)
     await Promise.all(
       outcomes.map(async ([policy, allowed], i) => {
         const { status, body } = await ask('POST', configMaps, configMap({}, { generateName: 'slow-', labels: { slow: String(i) } }))
@@ -334,24 +336,24 @@ t.test('Admission webhook', async (t) => {
   )
 
   await t.test('Mutating Admission webhook, mutating webhook excluding object with specific name', async (t) => {
-    await register(t, stage, 'Mutating', [hook(server, '/steps', withConditions("object.metadata.name != 'skip-me'"))])
+    await register(t, fixture, 'Mutating', [hook(server, '/steps', withConditions("object.metadata.name != 'skip-me'"))])
     const made = async (name: string) => (await must(201, 'POST', configMaps, configMap({ start: 'yes' }, { name }))).data
     t.same(await made('skip-me'), { start: 'yes' })
     t.same(await made('change-me'), { start: 'yes', first: 'yes' })
   })
 
   await t.test('Admission webhook, update validating webhook', async (t) => {
-    await register(t, stage, 'Validating', [hook(server, '/judge')])
+    await register(t, fixture, 'Validating', [hook(server, '/judge')])
     await changesOperations(
-      stage,
+      fixture,
       'Validating',
       async (applies) => (await ask('POST', configMaps, configMap({ wish: 'deny' }))).status === (applies ? 400 : 201),
     )
   })
 
   await t.test('Admission webhook, update mutating webhook', async (t) => {
-    await register(t, stage, 'Mutating', [hook(server, '/steps')])
-    await changesOperations(stage, 'Mutating', async (applies) => {
+    await register(t, fixture, 'Mutating', [hook(server, '/steps')])
+    await changesOperations(fixture, 'Mutating', async (applies) => {
       const { data } = await must(201, 'POST', configMaps, configMap({ start: 'yes' }))
       return Boolean(data.first) === applies
     })
@@ -360,7 +362,7 @@ t.test('Admission webhook', async (t) => {
   const listed = (kind: Kind, path: string) => async (t: Test) => {
     const metadata = (i: number) => ({ name: `list-${i}`, labels: { list: 'yes' } })
     for (let i = 0; i < 9; i++) await must(201, 'POST', plural(kind), { metadata: metadata(i), webhooks: [hook(server, path)] })
-    await register(t, stage, kind, [hook(server, path)], metadata(9))
+    await register(t, fixture, kind, [hook(server, path)], metadata(9))
     const selected = `${plural(kind)}?labelSelector=list%3Dyes`
     t.equal((await must(200, 'GET', selected)).items.length, 10)
     const touched = async (): Promise<boolean> => {

@@ -1,20 +1,20 @@
 /** The sig-api-machinery conformance tests for API aggregation (test/e2e/apimachinery/aggregator.go, aggregated_discovery.go). */
 import t, { type Test } from 'tap'
-import { createApiStage, endpointSlices, mergePatch, until } from '../support/api-stage.js'
 import { definitionOf, definitionsPath } from '../support/definitions.js'
+import { createExtensionFixture, endpointSlices, mergePatch, until } from '../support/extension-fixture.js'
 import { createExtensionServer } from '../support/extension-server.js'
-import type { Loose } from '../support/resource-world.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices'
 const name = 'v1alpha1.wardle.example.com'
 const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders'
 const aggregated = { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' }
 
-const stage = await createApiStage()
-const { must, ask, world } = stage
-t.teardown(() => stage.close())
+const fixture = await createExtensionFixture()
+const { must, ask, harness } = fixture
+t.teardown(() => fixture.close())
 const discovered = async (path: string): Promise<string[]> => {
-  const { json } = await world.request('GET', path, { headers: aggregated })
+  const { json } = await harness.request('GET', path, { headers: aggregated })
   return (json.items as Loose[]).flatMap(({ metadata, versions }) =>
     versions.flatMap(({ version, resources = [] }: Loose) =>
       resources.map(({ resource }: Loose) => `${metadata.name ?? ''}/${version}/${resource}`),
@@ -41,7 +41,7 @@ t.test('aggregator-supports-the-sample-apiserver', async (t) => {
     message: 'service/sample in "default" is not present',
   })
   t.match(await ask('GET', flunders), { status: 503, text: 'service unavailable\n' })
-  await stage.serve('sample', 7443, server.port)
+  await fixture.serve('sample', 7443, server.port)
   t.match(await until(condition, (one) => one?.status === 'True'), { reason: 'Passed', message: 'all checks passed' })
 
   const made = await must(201, 'POST', flunders, { metadata: { name: 'one' } })
@@ -50,13 +50,13 @@ t.test('aggregator-supports-the-sample-apiserver', async (t) => {
     (await must(200, 'GET', flunders)).items.map(({ metadata }: Loose) => metadata.name),
     ['one'],
   )
-  const { stdout } = await world.kubectl('get', 'flunders', '-o', 'name')
+  const { stdout } = await harness.kubectl('get', 'flunders', '-o', 'name')
   t.equal(stdout, 'flunder.wardle.example.com/one\n')
   t.ok((await discovered('/apis')).includes('wardle.example.com/v1alpha1/flunders'))
   const swagger = await must(200, 'GET', '/openapi/v2')
   t.ok(swagger.definitions['com.example.wardle.v1alpha1.Flunder'], 'its OpenAPI definitions are merged in')
   t.ok(swagger.paths['/version/'].get, 'the built-in paths remain')
-  const explained = await world.kubectl('explain', 'flunders')
+  const explained = await harness.kubectl('explain', 'flunders')
   t.match(explained.stdout, /A flunder, whatever that is/)
   await must(200, 'DELETE', `${flunders}/one`)
   t.same((await must(200, 'GET', flunders)).items, [])
@@ -115,7 +115,7 @@ t.test('Aggregated Discovery Endpoint Accept Headers', async (t) => {
 
 t.test('Aggregated Discovery Interface', async (t) => {
   // Tests discovery through a client: kubectl reads the aggregated format.
-  const { stdout } = await world.kubectl('api-resources', '-o', 'name')
+  const { stdout } = await harness.kubectl('api-resources', '-o', 'name')
   for (const one of ['pods', 'deployments.apps', 'jobs.batch', 'leases.coordination.k8s.io']) t.ok(stdout.split('\n').includes(one), one)
 })
 
@@ -145,7 +145,7 @@ t.test('Aggregated Discovery Endpoint Accept Headers CRDs', async (t) => {
   const { accept } = aggregated
   // A client that also accepts plain JSON still gets the aggregated format.
   for (const header of [accept, `${accept},application/json`]) {
-    const groups = async (): Promise<Loose[]> => (await world.request('GET', '/apis', { headers: { accept: header } })).json.items
+    const groups = async (): Promise<Loose[]> => (await harness.request('GET', '/apis', { headers: { accept: header } })).json.items
     let told: Loose
     const seen = async () => Boolean((told = (await groups()).find(({ metadata }) => metadata.name === group)))
     await toldOf(group, seen)(t)
@@ -156,7 +156,7 @@ t.test('Aggregated Discovery Endpoint Accept Headers CRDs', async (t) => {
 t.test(
   'Aggregated Discovery Interface CRDs',
   toldOf('client.example.com', async () => {
-    const { stdout } = await world.kubectl('api-resources', '-o', 'name', '--cached=false')
+    const { stdout } = await harness.kubectl('api-resources', '-o', 'name', '--cached=false')
     return stdout.split('\n').includes('widgets.client.example.com')
   }),
 )

@@ -4,7 +4,7 @@ import type { Scale } from '../../src/api/types/autoscaling-v1.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import type { ApiObject, ResourceType } from '../../src/client/resources.js'
 import { pods, resourceType } from '../../src/client/resources.js'
-import type { Hand } from '../support/workload-world.js'
+import type { WorkloadHarness } from '../support/workload-harness.js'
 
 /** The subset of tap's assertions that these checks use. */
 export type Assert = Pick<typeof t, 'ok' | 'equal' | 'match' | 'same'>
@@ -23,7 +23,7 @@ export const template = (labels: Record<string, string>, image = 'httpd:2.4.38')
   spec: { containers: [{ name: 'webserver', image }] },
 })
 
-export async function podsOf({ client }: Hand, labelSelector: string): Promise<Pod[]> {
+export async function podsOf({ client }: WorkloadHarness, labelSelector: string): Promise<Pod[]> {
   const { items } = await client.list(pods, { namespace, labelSelector })
   return items.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
@@ -32,10 +32,10 @@ export const isReady = ({ status }: Pod): boolean =>
   status?.phase === 'Running' && (status.conditions ?? []).some(({ type, status: is }) => type === 'Ready' && is === 'True')
 
 /** Waits until exactly `count` Pods match the selector, all ready and none terminating. */
-export async function podsReady(hand: Hand, labelSelector: string, count: number): Promise<Pod[]> {
+export async function podsReady(workload: WorkloadHarness, labelSelector: string, count: number): Promise<Pod[]> {
   let found: Pod[] = []
-  await hand.until(`${count} pods of ${labelSelector} are ready`, async () => {
-    found = await podsOf(hand, labelSelector)
+  await workload.until(`${count} pods of ${labelSelector} are ready`, async () => {
+    found = await podsOf(workload, labelSelector)
     return found.length === count && found.every((pod) => isReady(pod) && !pod.metadata.deletionTimestamp)
   })
   return found
@@ -44,7 +44,7 @@ export async function podsReady(hand: Hand, labelSelector: string, count: number
 /** Updates and patches the status subresource, and checks that the next read returns each change. */
 export async function checkStatus<T extends WithStatus>(
   t: Assert,
-  { client }: Hand,
+  { client }: WorkloadHarness,
   resource: ResourceType<T>,
   name: string,
 ): Promise<void> {
@@ -70,7 +70,7 @@ export async function checkStatus<T extends WithStatus>(
 
 /** Updates an object's status. Makes up to 10 attempts, because another writer can cause a conflict. */
 async function writeStatus<T extends WithStatus>(
-  client: Hand['client'],
+  client: WorkloadHarness['client'],
   resource: ResourceType<T>,
   name: string,
   change: (status: NonNullable<WithStatus['status']>) => object,
@@ -86,7 +86,7 @@ async function writeStatus<T extends WithStatus>(
 }
 
 /** Reads, updates and patches the scale subresource, and checks that `spec.replicas` of the object changes with it. */
-export async function checkScale(t: Assert, { client }: Hand, resource: ResourceType, name: string, size = 1): Promise<void> {
+export async function checkScale(t: Assert, { client }: WorkloadHarness, resource: ResourceType, name: string, size = 1): Promise<void> {
   const scales = resourceType<Scale & ApiObject>(
     `${resource.group ? `${resource.group}/` : ''}${resource.version}`,
     resource.resource,
@@ -105,8 +105,14 @@ export async function checkScale(t: Assert, { client }: Hand, resource: Resource
 }
 
 /** Lists the matching objects across all namespaces, then deletes them as a collection. */
-export async function checkCollection(t: Assert, hand: Hand, resource: ResourceType, labelSelector: string, count: number): Promise<void> {
-  const { client, until } = hand
+export async function checkCollection(
+  t: Assert,
+  workload: WorkloadHarness,
+  resource: ResourceType,
+  labelSelector: string,
+  count: number,
+): Promise<void> {
+  const { client, until } = workload
   t.equal((await client.list(resource, { labelSelector })).items.length, count, 'the objects are listed across namespaces')
   // Background propagation: a kind that orphans its dependents by default would otherwise wait for the garbage collector.
   await client.deleteCollection(resource, { namespace, labelSelector, gracePeriodSeconds: 1, propagationPolicy: 'Background' })
@@ -117,11 +123,11 @@ export async function checkCollection(t: Assert, hand: Hand, resource: ResourceT
 /** Checks that a new controller adopts an existing Pod that matches its selector. */
 export async function checkAdoption(
   t: Assert,
-  hand: Hand,
+  workload: WorkloadHarness,
   labels: Record<string, string>,
   create: () => Promise<ApiObject>,
 ): Promise<void> {
-  const { client, until } = hand
+  const { client, until } = workload
   const orphan = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'orphan', namespace, labels }, spec: template(labels).spec }
   await client.create(pods, orphan)
   const owner = await create()
@@ -133,12 +139,12 @@ export async function checkAdoption(
 }
 
 /** Checks that a Pod whose labels no longer match is released and replaced. */
-export async function checkRelease(t: Assert, hand: Hand, labels: Record<string, string>): Promise<void> {
-  const { client, until } = hand
+export async function checkRelease(t: Assert, workload: WorkloadHarness, labels: Record<string, string>): Promise<void> {
+  const { client, until } = workload
   const [[key, value] = ['', '']] = Object.entries(labels)
-  const [one] = await podsReady(hand, `${key}=${value}`, 1)
+  const [one] = await podsReady(workload, `${key}=${value}`, 1)
   const name = one?.metadata.name ?? ''
   await client.patch(pods, name, 'merge', { metadata: { labels: { [key]: 'not-matching' } } }, { namespace })
   await until('the pod is released', async () => !(await client.get(pods, name, { namespace })).metadata.ownerReferences?.length)
-  t.equal((await podsReady(hand, `${key}=${value}`, 1)).length, 1, 'the Pod is released and replaced')
+  t.equal((await podsReady(workload, `${key}=${value}`, 1)).length, 1, 'the Pod is released and replaced')
 }

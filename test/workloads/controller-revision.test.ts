@@ -1,14 +1,14 @@
 /** Conformance test for ControllerRevisions. */
 import t from 'tap'
 import { controllerRevisions, daemonSets } from '../../src/client/resources.js'
-import { playWorkload } from '../support/workload-world.js'
+import { withWorkload } from '../support/workload-harness.js'
 import { namespace, podsReady, template } from './common.js'
 
 t.test('ControllerRevision, resource lifecycle', async (t) => {
   const labels = { 'daemonset-name': 'ds' }
   const labelSelector = 'daemonset-name=ds'
-  await playWorkload({ controllers: ['daemonset-controller'] }, async (hand) => {
-    const { client, until } = hand
+  await withWorkload({ controllers: ['daemonset-controller'] }, async (workload) => {
+    const { client, until } = workload
     const list = async () => (await client.list(controllerRevisions, { labelSelector })).items
     const count = (wanted: number) => until(`there are ${wanted} revisions`, async () => (await list()).length === wanted)
     const set = await client.create(daemonSets, {
@@ -17,7 +17,7 @@ t.test('ControllerRevision, resource lifecycle', async (t) => {
       metadata: { name: 'ds', namespace, labels },
       spec: { selector: { matchLabels: labels }, template: template(labels) },
     })
-    await podsReady(hand, labelSelector, 2)
+    await podsReady(workload, labelSelector, 2)
     await count(1)
     const [initial] = await list()
     if (!initial) return

@@ -1,7 +1,7 @@
 /** The sig-api-machinery conformance tests for conversion webhooks (test/e2e/apimachinery/crd_conversion_webhook.go). */
 import t from 'tap'
-import { createApiStage, until } from '../support/api-stage.js'
-import type { Loose } from '../support/resource-world.js'
+import { createExtensionFixture, until } from '../support/extension-fixture.js'
+import type { Loose } from '../support/resource-harness.js'
 import { createWebhookServer } from '../support/webhook-server.js'
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
@@ -19,13 +19,13 @@ function convert({ desiredAPIVersion, objects }: Loose): Loose {
 
 t.test('Custom Resource Definition Conversion Webhook', async (t) => {
   const server = await createWebhookServer({ conversion: { '/convert': convert } }, ['converter.default.svc'])
-  const stage = await createApiStage()
+  const fixture = await createExtensionFixture()
   t.teardown(async () => {
-    await stage.close()
+    await fixture.close()
     await server.close()
   })
-  const { must, ask } = stage
-  await stage.serve('converter', 9443, server.port)
+  const { must, ask } = fixture
+  await fixture.serve('converter', 9443, server.port)
   /** Creates a CRD with versions v1 (storage) and v2. Returns a function that maps a version to its collection path. */
   const define = async (name: string): Promise<(version: string) => string> => {
     const group = `${name}.example.com`
@@ -98,7 +98,7 @@ t.test('Custom Resource Definition Conversion Webhook', async (t) => {
     t.same(await shown('v1'), ['mixed.example.com/v1 old:1', 'mixed.example.com/v1 young:2'])
     await must(200, 'DELETE', `${at('v1')}/old`)
     // Open the watch only now, because changing a CRD closes its watches.
-    const told = (await stage.events(at('v2'), 3, resourceVersion)).map(({ type, object: { host, port } }) => `${type} ${host} ${port}`)
+    const told = (await fixture.events(at('v2'), 3, resourceVersion)).map(({ type, object: { host, port } }) => `${type} ${host} ${port}`)
     t.same(told, ['ADDED old 1', 'ADDED young 2', 'DELETED old 1'], 'a watch returns objects in the requested version')
   })
 })

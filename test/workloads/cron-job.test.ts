@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { CronJob } from '../../src/api/types/batch-v1.js'
 import { cronJobs, jobs } from '../../src/client/resources.js'
-import { type Hand, playWorkload } from '../support/workload-world.js'
+import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 import { checkCollection, namespace } from './common.js'
 
 const controllers = ['cronjob-controller', 'job-controller'] as const
@@ -20,36 +20,37 @@ const cronJob = (concurrencyPolicy: string, more: Partial<CronJob['spec']> = {})
     ...more,
   },
 })
-const activeOf = async ({ client }: Hand) => (await client.get(cronJobs, 'concurrent', { namespace })).status?.active ?? []
-const jobNames = async ({ client }: Hand) => (await client.list(jobs, { namespace })).items.map(({ metadata }) => metadata.name).sort()
+const activeOf = async ({ client }: WorkloadHarness) => (await client.get(cronJobs, 'concurrent', { namespace })).status?.active ?? []
+const jobNames = async ({ client }: WorkloadHarness) =>
+  (await client.list(jobs, { namespace })).items.map(({ metadata }) => metadata.name).sort()
 
 t.test('CronJob AllowConcurrent', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(cronJobs, cronJob('Allow'))
-    await hand.until('two jobs run', async () => (await activeOf(hand)).length === 2)
-    const minute = Math.floor(hand.context.clock.now() / minuteMs)
-    t.same(await jobNames(hand), [`concurrent-${minute - 1}`, `concurrent-${minute}`], 'Jobs are named after their scheduled minute')
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(cronJobs, cronJob('Allow'))
+    await workload.until('two jobs run', async () => (await activeOf(workload)).length === 2)
+    const minute = Math.floor(workload.context.clock.now() / minuteMs)
+    t.same(await jobNames(workload), [`concurrent-${minute - 1}`, `concurrent-${minute}`], 'Jobs are named after their scheduled minute')
   })
 })
 
 t.test('CronJob ForbidConcurrent', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(cronJobs, cronJob('Forbid'))
-    await hand.until('a job runs', async () => (await activeOf(hand)).length === 1)
-    const [before] = await jobNames(hand)
-    await hand.pause(3 * minuteMs)
-    t.same(await jobNames(hand), [before], 'no second Job is started')
-    t.equal((await activeOf(hand)).length, 1)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(cronJobs, cronJob('Forbid'))
+    await workload.until('a job runs', async () => (await activeOf(workload)).length === 1)
+    const [before] = await jobNames(workload)
+    await workload.pause(3 * minuteMs)
+    t.same(await jobNames(workload), [before], 'no second Job is started')
+    t.equal((await activeOf(workload)).length, 1)
   })
 })
 
 t.test('CronJob ReplaceConcurrent', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(cronJobs, cronJob('Replace'))
-    await hand.until('a job runs', async () => (await activeOf(hand)).length === 1)
-    const [before] = await activeOf(hand)
-    await hand.until('a newer one replaces it', async () => {
-      const [now, ...others] = await activeOf(hand)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(cronJobs, cronJob('Replace'))
+    await workload.until('a job runs', async () => (await activeOf(workload)).length === 1)
+    const [before] = await activeOf(workload)
+    await workload.until('a newer one replaces it', async () => {
+      const [now, ...others] = await activeOf(workload)
       return others.length === 0 && now !== undefined && now.name !== before?.name
     })
     t.ok(true)
@@ -57,20 +58,20 @@ t.test('CronJob ReplaceConcurrent', async (t) => {
 })
 
 t.test('CronJob Suspend', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(cronJobs, cronJob('Allow', { suspend: true }))
-    await hand.pause(5 * minuteMs)
-    t.same(await jobNames(hand), [])
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(cronJobs, cronJob('Allow', { suspend: true }))
+    await workload.pause(5 * minuteMs)
+    t.same(await jobNames(workload), [])
   })
 })
 
 t.test('CronJob API Operations', async (t) => {
-  await playWorkload({ controllers: [] }, async (hand) => {
-    const { client } = hand
+  await withWorkload({ controllers: [] }, async (workload) => {
+    const { client } = workload
     const { resourceVersion } = await client.list(cronJobs, { namespace })
     const seen: string[] = []
     const events = await client.watch(cronJobs, { namespace, resourceVersion })
-    hand.context.spawn('watch', async () => {
+    workload.context.spawn('watch', async () => {
       for await (const { type } of events) seen.push(type)
     })
     for (const name of ['a', 'b', 'c']) await client.create(cronJobs, { ...cronJob('Allow'), metadata: { name, namespace, labels } })
@@ -84,8 +85,8 @@ t.test('CronJob API Operations', async (t) => {
     const patch = { status: { lastSuccessfulTime: '2026-01-01T00:01:00Z' } }
     t.match((await client.patch(cronJobs, 'a', 'merge', patch, { namespace, subresource: 'status' })).status, patch.status)
     await client.delete(cronJobs, 'a', { namespace })
-    await checkCollection(t, hand, cronJobs, 'app=cron', 2)
-    await hand.until('all of it was seen', async () => seen.filter((type) => type === 'DELETED').length === 3)
+    await checkCollection(t, workload, cronJobs, 'app=cron', 2)
+    await workload.until('all of it was seen', async () => seen.filter((type) => type === 'DELETED').length === 3)
     t.same(seen.slice(0, 5), ['ADDED', 'ADDED', 'ADDED', 'MODIFIED', 'MODIFIED'])
   })
 })

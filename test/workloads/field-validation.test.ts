@@ -1,7 +1,7 @@
 /** The sig-api-machinery conformance tests for strict field validation (field_validation.go). */
 import t, { type Test } from 'tap'
 import { type DefinitionOptions, define, objectOf } from '../support/definitions.js'
-import { createResourceWorld, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
+import { createResourceHarness, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const apply = patchHeaders('apply')
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
@@ -14,16 +14,16 @@ const ports = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-li
 const cronSpec = { ...text, pattern: '^(\\d+|\\*)(/\\d+)?(\\s+(\\d+|\\*)(/\\d+)?){4}$' }
 const keeps = { 'x-kubernetes-preserve-unknown-fields': true }
 
-async function worldOf(t: Test, definition?: DefinitionOptions): Promise<ResourceWorld> {
-  const world = await createResourceWorld()
-  t.teardown(() => world.stop())
-  if (definition) await define(world, definition)
-  return world
+async function harnessOf(t: Test, definition?: DefinitionOptions): Promise<ResourceHarness> {
+  const harness = await createResourceHarness()
+  t.teardown(() => harness.stop())
+  if (definition) await define(harness, definition)
+  return harness
 }
 
 /** Applies a Widget with these extra YAML lines and `fieldValidation=Strict`. */
-const applied = (world: ResourceWorld, lines: string) =>
-  world.ask(
+const applied = (harness: ResourceHarness, lines: string) =>
+  harness.ask(
     'PATCH',
     '/apis/example.com/v1/widgets/mytest?fieldManager=field_validation_mgr&fieldValidation=Strict',
     `\napiVersion: example.com/v1\nkind: Widget\nmetadata:\n  name: mytest\n${lines}`,
@@ -35,8 +35,8 @@ const deployment = (metadata: string, spec: string) =>
   `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"d"${metadata}},"spec":{${spec}"selector":{"matchLabels":{"app":"nginx"}},${template}}}`
 
 t.test('Server side field validation, typed object: unknown and repeated fields are refused', async (t) => {
-  const world = await worldOf(t)
-  const { code, body } = await world.ask(
+  const harness = await harnessOf(t)
+  const { code, body } = await harness.ask(
     'POST',
     `${deployments}?fieldValidation=Strict`,
     deployment('', '"unknownField":"foo","replicas":1,"replicas":2,'),
@@ -46,31 +46,31 @@ t.test('Server side field validation, typed object: unknown and repeated fields 
 })
 
 t.test('Server side field validation, typed unknown metadata: it is refused', async (t) => {
-  const world = await worldOf(t)
-  const { code, body } = await world.ask('POST', `${deployments}?fieldValidation=Strict`, deployment(',"unknownMeta":"foo"', ''))
+  const harness = await harnessOf(t)
+  const { code, body } = await harness.ask('POST', `${deployments}?fieldValidation=Strict`, deployment(',"unknownMeta":"foo"', ''))
   t.equal(code, 400)
   t.match(body.message, 'strict decoding error: unknown field "metadata.unknownMeta"')
 })
 
 t.test('Server side field validation, valid CR with validation schema: it is applied', async (t) => {
-  const world = await worldOf(t, { spec: { foo: text, cronSpec, ports } })
+  const harness = await harnessOf(t, { spec: { foo: text, cronSpec, ports } })
   const { code } = await applied(
-    world,
+    harness,
     'spec:\n  foo: foo1\n  cronSpec: "* * * * */5"\n  ports:\n  - name: x\n    containerPort: 80\n    protocol: TCP',
   )
   t.equal(code, 201)
 })
 
 t.test('Server side field validation, unknown fields CR no validation schema: they are kept', async (t) => {
-  const world = await worldOf(t, { schema: { type: 'object', ...keeps } })
-  const { code, body } = await applied(world, 'spec:\n  foo: foo1\n  unknown: 1')
+  const harness = await harnessOf(t, { schema: { type: 'object', ...keeps } })
+  const { code, body } = await applied(harness, 'spec:\n  foo: foo1\n  unknown: 1')
   t.equal(code, 201)
   t.same(body.spec, { foo: 'foo1', unknown: 1 })
 })
 
 t.test('Server side field validation, unknown fields CR fails validation: they are refused', async (t) => {
-  const world = await worldOf(t, { spec: { foo: text, cronSpec, ports } })
-  t.match((await applied(world, 'unknownField: unknown\nspec:\n  foo: foo1')).body.message, '.unknownField: field not declared in schema')
+  const harness = await harnessOf(t, { spec: { foo: text, cronSpec, ports } })
+  t.match((await applied(harness, 'unknownField: unknown\nspec:\n  foo: foo1')).body.message, '.unknownField: field not declared in schema')
 })
 
 t.test('Server side field validation, unknown metadata: it is rejected at the root and in embedded resources', async (t) => {
@@ -78,20 +78,20 @@ t.test('Server side field validation, unknown metadata: it is rejected at the ro
     ...objectOf({ metadata: objectOf({ name: text }), spec: { type: 'object' } }),
     'x-kubernetes-embedded-resource': true,
   }
-  const world = await worldOf(t, { schema: objectOf({ spec: { ...objectOf({ template: embedded, foo: text }), ...keeps } }) })
+  const harness = await harnessOf(t, { schema: objectOf({ spec: { ...objectOf({ template: embedded, foo: text }), ...keeps } }) })
   const inner = (name: string) =>
     `spec:\n  template:\n    apiversion: foo/v1\n    kind: Sub\n    metadata:\n      ${name}: x\n      name: subobject\n  foo: foo1`
   t.match(
-    (await applied(world, `  unknownMeta: unknown\n${inner('namespace')}`)).body.message,
+    (await applied(harness, `  unknownMeta: unknown\n${inner('namespace')}`)).body.message,
     '.metadata.unknownMeta: field not declared in schema',
   )
   t.match(
-    (await applied(world, inner('unknownSubMeta'))).body.message,
+    (await applied(harness, inner('unknownSubMeta'))).body.message,
     '.spec.template.metadata.unknownSubMeta: field not declared in schema',
   )
 })
 
 t.test('Server side field validation, CR duplicates: they are refused even where unknown fields are kept', async (t) => {
-  const world = await worldOf(t, { schema: objectOf({ spec: { ...objectOf({ foo: text, cronSpec, ports }), ...keeps } }) })
-  t.match((await applied(world, 'spec:\n  unknown: uk1\n  foo: foo1\n  foo: foo2')).body.message, 'line 9: key "foo" already set in map')
+  const harness = await harnessOf(t, { schema: objectOf({ spec: { ...objectOf({ foo: text, cronSpec, ports }), ...keeps } }) })
+  t.match((await applied(harness, 'spec:\n  unknown: uk1\n  foo: foo1\n  foo: foo2')).body.message, 'line 9: key "foo" already set in map')
 })

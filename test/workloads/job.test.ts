@@ -3,8 +3,8 @@ import t, { type Test } from 'tap'
 import type { Job, JobSpec } from '../../src/api/types/batch-v1.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { jobs, pods, resourceType } from '../../src/client/resources.js'
-import type { Fate } from '../support/played-nodes.js'
-import { type Hand, playWorkload } from '../support/workload-world.js'
+import type { Fate } from '../support/fake-nodes.js'
+import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 import { checkCollection, namespace, podsOf } from './common.js'
 
 const controllers = ['job-controller'] as const
@@ -19,17 +19,18 @@ const job = (spec: Partial<JobSpec>, restartPolicy = 'Never'): Job => ({
 })
 const indexed = (spec: Partial<JobSpec>) => job({ completionMode: 'Indexed', ...spec })
 const indexOf = ({ metadata }: Pod) => Number(metadata.annotations?.[indexKey])
-const get = ({ client }: Hand) => client.get(jobs, 'job', { namespace })
-const conditions = async (hand: Hand) =>
-  Object.fromEntries(((await get(hand)).status?.conditions ?? []).map(({ type, reason }) => [type, reason ?? '']))
-const met = (hand: Hand, type: string) => hand.until(`the Job is ${type}`, async () => type in (await conditions(hand)))
+const get = ({ client }: WorkloadHarness) => client.get(jobs, 'job', { namespace })
+const conditions = async (workload: WorkloadHarness) =>
+  Object.fromEntries(((await get(workload)).status?.conditions ?? []).map(({ type, reason }) => [type, reason ?? '']))
+const met = (workload: WorkloadHarness, type: string) =>
+  workload.until(`the Job is ${type}`, async () => type in (await conditions(workload)))
 
 /** Creates a Job, waits until it has the condition `end`, and then runs the checks in `look`. */
-async function play(spec: Job, fate: (pod: Pod) => Fate, end: string, look: (hand: Hand) => Promise<void>): Promise<void> {
-  await playWorkload({ controllers, fate }, async (hand) => {
-    await hand.client.create(jobs, spec)
-    await met(hand, end)
-    await look(hand)
+async function play(spec: Job, fate: (pod: Pod) => Fate, end: string, look: (workload: WorkloadHarness) => Promise<void>): Promise<void> {
+  await withWorkload({ controllers, fate }, async (workload) => {
+    await workload.client.create(jobs, spec)
+    await met(workload, end)
+    await look(workload)
   })
 }
 
@@ -41,9 +42,9 @@ t.test('Jobs, completion after task failure', (t) => {
     seen.set(metadata.name, looks)
     return looks < 4 ? 'unready' : 'succeeded'
   }
-  return play(job({ completions: 4, parallelism: 2 }, 'OnFailure'), fate, 'Complete', async (hand) => {
-    t.match((await get(hand)).status, { succeeded: 4 })
-    t.equal((await podsOf(hand, selector)).length, 4)
+  return play(job({ completions: 4, parallelism: 2 }, 'OnFailure'), fate, 'Complete', async (workload) => {
+    t.match((await get(workload)).status, { succeeded: 4 })
+    t.equal((await podsOf(workload, selector)).length, 4)
   })
 })
 
@@ -52,15 +53,15 @@ t.test('Ensure Pods of an Indexed Job get a unique index.', (t) =>
     indexed({ completions: 4, parallelism: 2 }),
     () => 'succeeded',
     'Complete',
-    async (hand) => {
-      const found = await podsOf(hand, selector)
+    async (workload) => {
+      const found = await podsOf(workload, selector)
       t.same(found.map(indexOf).sort(), [0, 1, 2, 3])
       t.ok(
         found.every((pod) => pod.spec?.hostname === `job-${indexOf(pod)}`),
         'each hostname contains the index',
       )
       t.ok(found.every(({ spec }) => spec?.containers[0]?.env?.some(({ name }) => name === 'JOB_COMPLETION_INDEX')))
-      t.equal((await get(hand)).status?.completedIndexes, '0-3')
+      t.equal((await get(workload)).status?.completedIndexes, '0-3')
     },
   ),
 )
@@ -72,50 +73,50 @@ t.test('Verify Pod Failure policy allows to fail job early on exit code.', (t) =
     spec,
     () => ({ exitCode: 1 }),
     'Failed',
-    async (hand) => {
-      t.match(await conditions(hand), { Failed: 'PodFailurePolicy', FailureTarget: 'PodFailurePolicy' })
+    async (workload) => {
+      t.match(await conditions(workload), { Failed: 'PodFailurePolicy', FailureTarget: 'PodFailurePolicy' })
     },
   )
 })
 
 t.test('Ensure pod failure policy allows to ignore failure matching on the DisruptionTarget condition', async (t) => {
   let isDone = false
-  await playWorkload({ controllers, fate: () => (isDone ? 'succeeded' : 'ready') }, async (hand) => {
+  await withWorkload({ controllers, fate: () => (isDone ? 'succeeded' : 'ready') }, async (workload) => {
     const podFailurePolicy = {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     }
-    await hand.client.create(jobs, indexed({ completions: 2, parallelism: 2, backoffLimit: 0, podFailurePolicy }))
-    await hand.until('both run', async () => (await get(hand)).status?.ready === 2)
+    await workload.client.create(jobs, indexed({ completions: 2, parallelism: 2, backoffLimit: 0, podFailurePolicy }))
+    await workload.until('both run', async () => (await get(workload)).status?.ready === 2)
     const evictions = resourceType('v1', 'pods', 'Eviction')
-    const before = await podsOf(hand, selector)
+    const before = await podsOf(workload, selector)
     for (const { metadata } of before) {
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: metadata.name, namespace } }
-      await hand.client.create(evictions, eviction, { name: metadata.name, subresource: 'eviction' })
+      await workload.client.create(evictions, eviction, { name: metadata.name, subresource: 'eviction' })
     }
-    await hand.until(
+    await workload.until(
       'both are replaced',
       async () =>
-        (await podsOf(hand, selector)).filter(({ metadata }) => !before.some((one) => one.metadata.uid === metadata.uid)).length === 2,
+        (await podsOf(workload, selector)).filter(({ metadata }) => !before.some((one) => one.metadata.uid === metadata.uid)).length === 2,
     )
     isDone = true
-    await met(hand, 'Complete')
-    t.notOk((await get(hand)).status?.failed, 'evictions do not count as failures')
+    await met(workload, 'Complete')
+    t.notOk((await get(workload)).status?.failed, 'evictions do not count as failures')
   })
 })
 
 t.test('Ensure that all indexes are executed for an indexed job with backoffLimitPerIndex despite some failing', (t) => {
   const fate = (pod: Pod): Fate => (indexOf(pod) % 2 === 1 ? { exitCode: 1 } : 'succeeded')
-  return play(indexed({ completions: 4, parallelism: 2, backoffLimitPerIndex: 1 }), fate, 'Failed', async (hand) => {
-    t.match((await get(hand)).status, { completedIndexes: '0,2', failedIndexes: '1,3', failed: 4, succeeded: 2 })
-    t.equal((await conditions(hand))['Failed'], 'FailedIndexes')
+  return play(indexed({ completions: 4, parallelism: 2, backoffLimitPerIndex: 1 }), fate, 'Failed', async (workload) => {
+    t.match((await get(workload)).status, { completedIndexes: '0,2', failedIndexes: '1,3', failed: 4, succeeded: 2 })
+    t.equal((await conditions(workload))['Failed'], 'FailedIndexes')
   })
 })
 
 t.test('Mark indexes as failed when the FailIndex action is matched in podFailurePolicy', (t) => {
   const podFailurePolicy = { rules: [{ action: 'FailIndex', onExitCodes: { operator: 'In', values: [42] } }] }
   const fate = (pod: Pod): Fate => (indexOf(pod) === 0 ? { exitCode: 42 } : 'succeeded')
-  return play(indexed({ completions: 2, parallelism: 2, backoffLimitPerIndex: 1, podFailurePolicy }), fate, 'Failed', async (hand) => {
-    t.match((await get(hand)).status, { completedIndexes: '1', failedIndexes: '0', failed: 1, succeeded: 1 })
+  return play(indexed({ completions: 2, parallelism: 2, backoffLimitPerIndex: 1, podFailurePolicy }), fate, 'Failed', async (workload) => {
+    t.match((await get(workload)).status, { completedIndexes: '1', failedIndexes: '0', failed: 1, succeeded: 1 })
   })
 })
 
@@ -125,9 +126,9 @@ t.test('Terminate job execution when the maxFailedIndexes is exceeded', (t) => {
     spec,
     () => ({ exitCode: 1 }),
     'Failed',
-    async (hand) => {
-      t.equal((await conditions(hand))['Failed'], 'MaxFailedIndexesExceeded')
-      t.match((await get(hand)).status, { failedIndexes: '0', failed: 1 })
+    async (workload) => {
+      t.equal((await conditions(workload))['Failed'], 'MaxFailedIndexesExceeded')
+      t.match((await get(workload)).status, { failedIndexes: '0', failed: 1 })
     },
   )
 })
@@ -138,9 +139,9 @@ t.test('Terminate job execution when the maxFailedIndexes is exceeded', (t) => {
  */
 const succeedsBy = (rule: object, pending: readonly number[]) => (t: Test) => {
   const fate = (pod: Pod): Fate => (pending.includes(indexOf(pod)) ? 'ready' : 'succeeded')
-  return play(indexed({ completions: 2, parallelism: 2, successPolicy: { rules: [rule] } }), fate, 'Complete', async (hand) => {
-    t.match(await conditions(hand), { SuccessCriteriaMet: 'SuccessPolicy' })
-    t.equal((await get(hand)).status?.succeeded, 2 - pending.length)
+  return play(indexed({ completions: 2, parallelism: 2, successPolicy: { rules: [rule] } }), fate, 'Complete', async (workload) => {
+    t.match(await conditions(workload), { SuccessCriteriaMet: 'SuccessPolicy' })
+    t.equal((await get(workload)).status?.succeeded, 2 - pending.length)
   })
 }
 t.test('Ensure that job with successPolicy succeeded when all indexes succeeded', succeedsBy({ succeededIndexes: '0-1' }, []))
@@ -154,39 +155,40 @@ t.test(
 )
 
 t.test('Jobs, orphan pods, re-adoption', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(jobs, job({ parallelism: 2, completions: 4 }))
-    const running = (count: number) => hand.until(`${count} run`, async () => (await get(hand)).status?.ready === count)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(jobs, job({ parallelism: 2, completions: 4 }))
+    const running = (count: number) => workload.until(`${count} run`, async () => (await get(workload)).status?.ready === count)
     await running(2)
-    const name = (await podsOf(hand, selector))[0]?.metadata.name ?? ''
-    const owners = async () => (await hand.client.get(pods, name, { namespace })).metadata.ownerReferences?.map(({ kind }) => kind) ?? []
-    await hand.client.patch(pods, name, 'merge', { metadata: { ownerReferences: null } }, { namespace })
-    await hand.until('the pod is adopted again', async () => `${await owners()}` === 'Job')
-    await hand.client.patch(pods, name, 'merge', { metadata: { labels: null } }, { namespace })
-    await hand.until('a pod without labels is released', async () => (await owners()).length === 0)
+    const name = (await podsOf(workload, selector))[0]?.metadata.name ?? ''
+    const owners = async () =>
+      (await workload.client.get(pods, name, { namespace })).metadata.ownerReferences?.map(({ kind }) => kind) ?? []
+    await workload.client.patch(pods, name, 'merge', { metadata: { ownerReferences: null } }, { namespace })
+    await workload.until('the pod is adopted again', async () => `${await owners()}` === 'Job')
+    await workload.client.patch(pods, name, 'merge', { metadata: { labels: null } }, { namespace })
+    await workload.until('a pod without labels is released', async () => (await owners()).length === 0)
     await running(2)
     t.ok(true)
   })
 })
 
 t.test('Jobs, active pods, graceful termination', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(jobs, job({ parallelism: 2, completions: 4 }))
-    await hand.until('two run', async () => (await get(hand)).status?.active === 2)
-    await hand.client.delete(jobs, 'job', { namespace, propagationPolicy: 'Background' })
-    t.same((await hand.client.list(jobs, { namespace })).items, [])
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(jobs, job({ parallelism: 2, completions: 4 }))
+    await workload.until('two run', async () => (await get(workload)).status?.active === 2)
+    await workload.client.delete(jobs, 'job', { namespace, propagationPolicy: 'Background' })
+    t.same((await workload.client.list(jobs, { namespace })).items, [])
   })
 })
 
 t.test('Jobs, apply changes to status', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    const { client } = hand
+  await withWorkload({ controllers }, async (workload) => {
+    const { client } = workload
     await client.create(jobs, job({ parallelism: 2, completions: 4 }))
-    await hand.until('two run', async () => (await get(hand)).status?.ready === 2)
+    await workload.until('two run', async () => (await get(workload)).status?.ready === 2)
     const options = { namespace, subresource: 'status' }
     const patch = { metadata: { annotations: { patchedstatus: 'true' } } }
     t.equal((await client.patch(jobs, 'job', 'merge', patch, options)).metadata.annotations?.['patchedstatus'], 'true')
-    const found = await get(hand)
+    const found = await get(workload)
     const condition = { type: 'StatusUpdate', status: 'True', reason: 'E2E', message: 'Set from e2e test' }
     const updated = await client.updateStatus(jobs, { ...found, status: { ...found.status, conditions: [condition] } })
     t.match(updated.status?.conditions, [condition])
@@ -195,14 +197,14 @@ t.test('Jobs, apply changes to status', async (t) => {
 })
 
 t.test('Jobs, manage lifecycle', async (t) => {
-  await playWorkload({ controllers, fate: () => 'succeeded' }, async (hand) => {
-    const { client } = hand
+  await withWorkload({ controllers, fate: () => 'succeeded' }, async (workload) => {
+    const { client } = workload
     await client.create(jobs, job({ suspend: true, parallelism: 1, completions: 1 }))
-    await met(hand, 'Suspended')
-    t.same(await podsOf(hand, selector), [])
+    await met(workload, 'Suspended')
+    t.same(await podsOf(workload, selector), [])
     const patched = await client.patch(jobs, 'job', 'strategic', { metadata: { labels: { job: 'patched' } } }, { namespace })
     t.equal(patched.metadata.labels?.['job'], 'patched')
-    const found = await get(hand)
+    const found = await get(workload)
     const annotations = { updated: 'true' }
     const updated = await client.update(jobs, {
       ...found,
@@ -210,7 +212,7 @@ t.test('Jobs, manage lifecycle', async (t) => {
       spec: { ...found.spec, suspend: false } as JobSpec,
     })
     t.match(updated.metadata.annotations, annotations)
-    await met(hand, 'Complete')
-    await checkCollection(t, hand, jobs, 'job=patched', 1)
+    await met(workload, 'Complete')
+    await checkCollection(t, workload, jobs, 'job=patched', 1)
   })
 })

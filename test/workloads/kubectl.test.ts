@@ -15,14 +15,14 @@ import { runController } from '../../src/controllers/framework/controller.js'
 import { loadController } from '../../src/controllers/loader.js'
 import { createRequest } from '../support/certificate-request.js'
 import { until } from '../support/cluster.js'
-import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
+import { startFakeNodes } from '../support/fake-nodes.js'
 import { kubectlMinor, noKubectl, shellFor, startKubectl } from '../support/kubectl.js'
-import { playNodes } from '../support/played-nodes.js'
+import { createServerHarness, type ServerHarness } from '../support/server-harness.js'
 
 t.setTimeout(280_000)
 
 /** Starts a simulated node and the controllers that the tests need. */
-async function playCluster({ context, pki, port }: FrontWorld): Promise<void> {
+async function playCluster({ context, pki, port }: ServerHarness): Promise<void> {
   const transport = createHttpTransport({
     server: `https://127.0.0.1:${port}`,
     ca: pki.caCertificate,
@@ -30,7 +30,7 @@ async function playCluster({ context, pki, port }: FrontWorld): Promise<void> {
     key: pki.adminKey,
   })
   const client = createClient({ transport, clock: context.clock, userAgent: 'controllers' })
-  await playNodes({ context, client }, { nodes: ['node-1'] })
+  await startFakeNodes({ context, client }, { nodes: ['node-1'] })
   const settings = { signing: { certificate: pki.caCertificate, key: pki.caKey } }
   const ports = { crypto: async () => controllerCrypto }
   for (const name of [
@@ -62,15 +62,15 @@ const controller = (name: string, replicas: number): string =>
   })
 
 t.test('kubectl', { skip: noKubectl() }, async (t) => {
-  const world = await createFrontWorld()
-  t.teardown(() => world.close())
+  const harness = await createServerHarness()
+  t.teardown(() => harness.close())
   const directory = mkdtempSync(join(tmpdir(), 'troupe-kubectl-'))
   t.teardown(async () => rmSync(directory, { recursive: true, force: true }))
   const file = (name: string): string => join(directory, name)
-  const shell = shellFor(world.kubeconfig)
+  const shell = shellFor(harness.kubeconfig)
   const { ok, refused } = shell
   const podsOf = async (app: string) => (await ok(`get pods -l app=${app} -o name`)).split('\n').filter(Boolean)
-  await playCluster(world)
+  await playCluster(harness)
 
   await t.test('Kubectl, run pod', async (t) => {
     t.match(await ok('run web --image=busybox --restart=Never --labels=app=web --command -- sleep 3600'), /pod\/web created/)
@@ -112,7 +112,7 @@ t.test('kubectl', { skip: noKubectl() }, async (t) => {
     t.match(stdout, /-.*image: httpd:2.4\n\+.*image: busybox:1.29/)
   })
   const viaProxy = async (t: { match: typeof import('tap').t.match }, args: string[], target: (line: string) => object) => {
-    const child = startKubectl(['proxy', ...args], { kubeconfig: world.kubeconfig })
+    const child = startKubectl(['proxy', ...args], { kubeconfig: harness.kubeconfig })
     try {
       const line = await new Promise<string>((resolve) => child.stdout?.once('data', (chunk: Buffer) => resolve(chunk.toString())))
       const text = await new Promise<string>((resolve, reject) => {

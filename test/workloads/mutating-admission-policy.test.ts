@@ -1,6 +1,6 @@
 /** The sig-api-machinery conformance tests for MutatingAdmissionPolicy (test/e2e/apimachinery/mutatingadmissionpolicy.go). */
 import t from 'tap'
-import { deployment, deploymentsPath, enact, policyWorld, rulesFor } from '../support/policies.js'
+import { deployment, deploymentsPath, enact, policyHarness, rulesFor } from '../support/policies.js'
 import { checkPolicyApi } from './admission-policy-api.js'
 
 const matchConstraints = rulesFor('apps', 'deployments')
@@ -10,9 +10,9 @@ const applying = (expression: string) => ({
 })
 
 t.test('MutatingAdmissionPolicy: a Deployment is given annotations', async (t) => {
-  const world = await policyWorld()
+  const harness = await policyHarness()
   await enact(
-    world,
+    harness,
     'mutating',
     'annotate',
     applying(`
@@ -24,14 +24,14 @@ t.test('MutatingAdmissionPolicy: a Deployment is given annotations', async (t) =
         }
       }`),
   )
-  const made = await world.must(201, 'POST', deploymentsPath, deployment('marker', 1))
+  const made = await harness.must(201, 'POST', deploymentsPath, deployment('marker', 1))
   t.same(made.metadata.annotations, { 'mutated-by': 'admission-policy' })
 })
 
 t.test('MutatingAdmissionPolicy: a Deployment is mutated as the policy says', async (t) => {
-  const world = await policyWorld()
-  await enact(world, 'mutating', 'scale', applying('Object{spec: Object.spec{replicas: 1337}}'))
-  t.equal((await world.must(201, 'POST', deploymentsPath, deployment('marker', 1))).spec.replicas, 1337)
+  const harness = await policyHarness()
+  await enact(harness, 'mutating', 'scale', applying('Object{spec: Object.spec{replicas: 1337}}'))
+  t.equal((await harness.must(201, 'POST', deploymentsPath, deployment('marker', 1))).spec.replicas, 1337)
 })
 
 t.test('MutatingAdmissionPolicy API: discovery, all verbs', (t) => {

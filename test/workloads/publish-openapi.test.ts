@@ -4,18 +4,18 @@
  */
 import t, { type Test } from 'tap'
 import { conditionOf, type DefinitionOptions, definitionOf, definitionsPath, objectOf } from '../support/definitions.js'
-import { createFrontWorld } from '../support/front-world.js'
 import { noKubectl, run } from '../support/kubectl.js'
-import type { Loose } from '../support/resource-world.js'
+import type { Loose } from '../support/resource-harness.js'
+import { createServerHarness } from '../support/server-harness.js'
 import { until } from '../support/until.js'
 
 const text = { type: 'string' }
 const keeps = { 'x-kubernetes-preserve-unknown-fields': true }
-const world = await createFrontWorld()
-t.teardown(() => world.close())
+const harness = await createServerHarness()
+t.teardown(() => harness.close())
 
 const ask = async (method: string, path: string, body?: unknown, type = 'application/json'): Promise<{ status: number; json: Loose }> =>
-  world.request(method, path, { headers: { 'content-type': type }, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
+  harness.request(method, path, { headers: { 'content-type': type }, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
 
 async function publish(options: DefinitionOptions): Promise<Loose> {
   const definition = definitionOf(options)
@@ -79,10 +79,10 @@ t.test('Custom Resource OpenAPI Publish, stop serving version: the version is no
 /** Applies a manifest with kubectl, which requests strict validation. Returns kubectl's stderr, which is empty on success. */
 async function apply(group: string, lines: string): Promise<string> {
   const input = `apiVersion: ${group}/v1\nkind: Widget\nmetadata: {name: test-cr}\n${lines}\n`
-  return (await run(['apply', '-f', '-'], { kubeconfig: world.kubeconfig, input })).stderr
+  return (await run(['apply', '-f', '-'], { kubeconfig: harness.kubeconfig, input })).stderr
 }
 const explain = async (path: string, group: string): Promise<string> => {
-  const { stdout, stderr } = await run(['explain', path, `--api-version=${group}/v1`], { kubeconfig: world.kubeconfig })
+  const { stdout, stderr } = await run(['explain', path, `--api-version=${group}/v1`], { kubeconfig: harness.kubeconfig })
   return stdout + stderr
 }
 

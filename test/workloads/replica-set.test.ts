@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { ReplicaSet } from '../../src/api/types/apps-v1.js'
 import { replicaSets } from '../../src/client/resources.js'
-import { playWorkload } from '../support/workload-world.js'
+import { withWorkload } from '../support/workload-harness.js'
 import { checkAdoption, checkCollection, checkRelease, checkScale, checkStatus, namespace, podsReady, template } from './common.js'
 
 const labels = { name: 'rs' }
@@ -16,61 +16,61 @@ const replicaSet = (replicas: number): ReplicaSet => ({
 })
 
 t.test('Replica Set, run basic image', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(replicaSets, replicaSet(2))
-    t.equal((await podsReady(hand, selector, 2))[0]?.metadata.ownerReferences?.[0]?.kind, 'ReplicaSet')
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(replicaSets, replicaSet(2))
+    t.equal((await podsReady(workload, selector, 2))[0]?.metadata.ownerReferences?.[0]?.kind, 'ReplicaSet')
   })
 })
 
 t.test('Replica Set, adopt matching pods and release non matching pods', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await checkAdoption(t, hand, labels, () => hand.client.create(replicaSets, replicaSet(1)))
-    await checkRelease(t, hand, labels)
+  await withWorkload({ controllers }, async (workload) => {
+    await checkAdoption(t, workload, labels, () => workload.client.create(replicaSets, replicaSet(1)))
+    await checkRelease(t, workload, labels)
   })
 })
 
 t.test('ReplicaSet, completes the scaling of a ReplicaSet subresource', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(replicaSets, replicaSet(1))
-    await podsReady(hand, selector, 1)
-    await hand.until('the pod counts', async () => (await hand.client.get(replicaSets, 'rs', { namespace })).status?.replicas === 1)
-    await checkScale(t, hand, replicaSets, 'rs')
-    await podsReady(hand, selector, 4)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(replicaSets, replicaSet(1))
+    await podsReady(workload, selector, 1)
+    await workload.until('the pod counts', async () => (await workload.client.get(replicaSets, 'rs', { namespace })).status?.replicas === 1)
+    await checkScale(t, workload, replicaSets, 'rs')
+    await podsReady(workload, selector, 4)
   })
 })
 
 t.test('ReplicaSet, is created, Replaced and Patched', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(replicaSets, replicaSet(1))
-    await podsReady(hand, selector, 1)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(replicaSets, replicaSet(1))
+    await podsReady(workload, selector, 1)
     const scale = { spec: { replicas: 2 } }
-    await hand.client.patch(replicaSets, 'rs', 'merge', scale, { namespace })
-    await podsReady(hand, selector, 2)
+    await workload.client.patch(replicaSets, 'rs', 'merge', scale, { namespace })
+    await podsReady(workload, selector, 2)
     const containers = [{ name: 'webserver', image: 'pause:3' }]
     const patch = { metadata: { labels: { 'test-rs': 'patched' } }, spec: { replicas: 3, template: { spec: { containers } } } }
-    const patched = await hand.client.patch(replicaSets, 'rs', 'strategic', patch, { namespace })
+    const patched = await workload.client.patch(replicaSets, 'rs', 'strategic', patch, { namespace })
     t.match(patched, patch)
-    const ready = await podsReady(hand, selector, 3)
+    const ready = await podsReady(workload, selector, 3)
     t.equal(ready.filter(({ spec }) => spec?.containers[0]?.image === 'pause:3').length, 1, 'only the new Pod uses the new template')
   })
 })
 
 t.test('ReplicaSet, list and delete a collection of ReplicaSets', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(replicaSets, replicaSet(3))
-    await podsReady(hand, selector, 3)
-    await checkCollection(t, hand, replicaSets, selector, 1)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(replicaSets, replicaSet(3))
+    await podsReady(workload, selector, 3)
+    await checkCollection(t, workload, replicaSets, selector, 1)
   })
 })
 
 t.test('ReplicaSet, status sub-resource', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(replicaSets, replicaSet(1))
-    await podsReady(hand, selector, 1)
-    await hand.until(
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(replicaSets, replicaSet(1))
+    await podsReady(workload, selector, 1)
+    await workload.until(
       'the pod counts',
-      async () => (await hand.client.get(replicaSets, 'rs', { namespace })).status?.availableReplicas === 1,
+      async () => (await workload.client.get(replicaSets, 'rs', { namespace })).status?.availableReplicas === 1,
     )
-    await checkStatus(t, hand, replicaSets, 'rs')
+    await checkStatus(t, workload, replicaSets, 'rs')
   })
 })

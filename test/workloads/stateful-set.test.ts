@@ -3,7 +3,7 @@ import t from 'tap'
 import type { StatefulSet } from '../../src/api/types/apps-v1.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { pods, statefulSets } from '../../src/client/resources.js'
-import { type Hand, playWorkload } from '../support/workload-world.js'
+import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 import { type Assert, checkCollection, checkScale, checkStatus, isReady, namespace, podsOf, podsReady, template } from './common.js'
 
 const labels = { baz: 'blah', foo: 'bar' }
@@ -23,7 +23,7 @@ const images = (found: readonly Pod[]) => found.map(({ spec }) => spec?.containe
 const revisions = (found: readonly Pod[]) => found.map(({ metadata }) => metadata.labels?.['controller-revision-hash'])
 
 /** Waits until the controller has observed the current generation, and returns the status. */
-async function observed({ client, until }: Hand): Promise<NonNullable<StatefulSet['status']>> {
+async function observed({ client, until }: WorkloadHarness): Promise<NonNullable<StatefulSet['status']>> {
   let set: StatefulSet | undefined
   await until('the spec is observed', async () => {
     set = await client.get(statefulSets, 'ss', { namespace })
@@ -32,11 +32,11 @@ async function observed({ client, until }: Hand): Promise<NonNullable<StatefulSe
   return set?.status ?? { replicas: 0 }
 }
 
-const change = ({ client }: Hand, spec: object) => client.patch(statefulSets, 'ss', 'strategic', { spec }, { namespace })
+const change = ({ client }: WorkloadHarness, spec: object) => client.patch(statefulSets, 'ss', 'strategic', { spec }, { namespace })
 const toImage = (image: string) => ({ template: { spec: { containers: [{ name: 'webserver', image }] } } })
 
 /** Records the names of Pods as they are created and deleted. */
-async function registry({ client, context }: Hand): Promise<{ made: string[]; gone: string[] }> {
+async function registry({ client, context }: WorkloadHarness): Promise<{ made: string[]; gone: string[] }> {
   const seen = { made: [] as string[], gone: [] as string[] }
   const { resourceVersion } = await client.list(pods, { namespace })
   const events = await client.watch(pods, { namespace, resourceVersion })
@@ -50,25 +50,25 @@ async function registry({ client, context }: Hand): Promise<{ made: string[]; go
 
 t.test('StatefulSet, Rolling Update', async (t) => {
   let broken = ''
-  await playWorkload({ controllers, fate: ({ metadata }) => (metadata.name === broken ? 'unready' : 'ready') }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(3))
-    const first = await podsReady(hand, selector, 3)
-    const begun = await observed(hand)
+  await withWorkload({ controllers, fate: ({ metadata }) => (metadata.name === broken ? 'unready' : 'ready') }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(3))
+    const first = await podsReady(workload, selector, 3)
+    const begun = await observed(workload)
     t.equal(begun.currentRevision, begun.updateRevision, 'one revision at first')
     t.same(revisions(first), Array(3).fill(begun.currentRevision))
 
     const roll = async (to: string): Promise<string | undefined> => {
       broken = 'ss-1'
-      await hand.until('ss-1 is not ready', async () => (await observed(hand)).readyReplicas === 2)
-      const seen = await registry(hand)
-      await change(hand, toImage(to))
-      const { currentRevision, updateRevision } = await observed(hand)
+      await workload.until('ss-1 is not ready', async () => (await observed(workload)).readyReplicas === 2)
+      const seen = await registry(workload)
+      await change(workload, toImage(to))
+      const { currentRevision, updateRevision } = await observed(workload)
       t.not(currentRevision, updateRevision, 'two revisions during the update')
-      await hand.pause(5_000)
+      await workload.pause(5_000)
       t.same(seen.gone, [], 'an unhealthy Pod blocks the update')
       broken = ''
-      await hand.until('the update is complete', async () => (await observed(hand)).currentRevision === updateRevision)
-      const all = await podsReady(hand, selector, 3)
+      await workload.until('the update is complete', async () => (await observed(workload)).currentRevision === updateRevision)
+      const all = await podsReady(workload, selector, 3)
       t.same(images(all), Array(3).fill(to))
       t.same(revisions(all), Array(3).fill(updateRevision))
       t.same(seen.gone, ['ss-2', 'ss-1', 'ss-0'], 'Pods are replaced in reverse ordinal order')
@@ -80,38 +80,38 @@ t.test('StatefulSet, Rolling Update', async (t) => {
 })
 
 t.test('StatefulSet, Rolling Update with Partition', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
+  await withWorkload({ controllers }, async (workload) => {
     const partition = (at: number) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: at } } })
-    await hand.client.create(statefulSets, statefulSet(3, partition(3)))
-    await podsReady(hand, selector, 3)
-    await change(hand, toImage(newImage))
-    const { currentRevision, updateRevision } = await observed(hand)
+    await workload.client.create(statefulSets, statefulSet(3, partition(3)))
+    await podsReady(workload, selector, 3)
+    await change(workload, toImage(newImage))
+    const { currentRevision, updateRevision } = await observed(workload)
     t.not(currentRevision, updateRevision)
-    await hand.pause(5_000)
+    await workload.pause(5_000)
     t.same(
-      images(await podsReady(hand, selector, 3)),
+      images(await podsReady(workload, selector, 3)),
       [oldImage, oldImage, oldImage],
       'a partition above the highest ordinal updates no Pod',
     )
     const reached = async (at: number) => {
       const wanted = [0, 1, 2].map((ordinal) => (ordinal < at ? oldImage : newImage))
-      await hand.until(`the update has reached ${at}`, async () => `${images(await podsOf(hand, selector))}` === `${wanted}`)
-      return podsReady(hand, selector, 3)
+      await workload.until(`the update has reached ${at}`, async () => `${images(await podsOf(workload, selector))}` === `${wanted}`)
+      return podsReady(workload, selector, 3)
     }
-    await change(hand, partition(2))
+    await change(workload, partition(2))
     t.same(revisions(await reached(2)), [currentRevision, currentRevision, updateRevision], 'only the canary Pod is updated')
-    for (const name of ['ss-0', 'ss-2']) await hand.client.delete(pods, name, { namespace })
-    await hand.pause(1_000)
+    for (const name of ['ss-0', 'ss-2']) await workload.client.delete(pods, name, { namespace })
+    await workload.pause(1_000)
     t.same(
       revisions(await reached(2)),
       [currentRevision, currentRevision, updateRevision],
       'deleted Pods are recreated at the same revision',
     )
-    await change(hand, partition(1))
+    await change(workload, partition(1))
     await reached(1)
-    await change(hand, partition(0))
+    await change(workload, partition(0))
     await reached(0)
-    await hand.until('the update is complete', async () => (await observed(hand)).currentRevision === updateRevision)
+    await workload.until('the update is complete', async () => (await observed(workload)).currentRevision === updateRevision)
   })
 })
 
@@ -122,27 +122,30 @@ t.test('StatefulSet, Rolling Update with Partition', async (t) => {
 async function scale(t: Assert, isHalted: boolean): Promise<void> {
   let broken = false
   const policy = isHalted ? {} : { podManagementPolicy: 'Parallel' }
-  await playWorkload({ controllers, fate: () => (broken ? 'unready' : 'ready') }, async (hand) => {
-    const seen = await registry(hand)
-    const size = (replicas: number) => change(hand, { replicas })
-    await hand.client.create(statefulSets, statefulSet(1, policy))
-    await podsReady(hand, selector, 1)
-    const unhealthy = () => hand.until('no pod is ready', async () => !(await observed(hand)).readyReplicas)
+  await withWorkload({ controllers, fate: () => (broken ? 'unready' : 'ready') }, async (workload) => {
+    const seen = await registry(workload)
+    const size = (replicas: number) => change(workload, { replicas })
+    await workload.client.create(statefulSets, statefulSet(1, policy))
+    await podsReady(workload, selector, 1)
+    const unhealthy = () => workload.until('no pod is ready', async () => !(await observed(workload)).readyReplicas)
     broken = true
     await unhealthy()
     await size(3)
-    await hand.pause(10_000)
-    t.equal((await podsOf(hand, selector)).length, isHalted ? 1 : 3, isHalted ? 'scaling up halts' : 'scaling up goes on')
+    await workload.pause(10_000)
+    t.equal((await podsOf(workload, selector)).length, isHalted ? 1 : 3, isHalted ? 'scaling up halts' : 'scaling up goes on')
     broken = false
-    await podsReady(hand, selector, 3)
+    await podsReady(workload, selector, 3)
     if (isHalted) t.same(seen.made, ['ss-0', 'ss-1', 'ss-2'], 'in order')
     broken = true
     await unhealthy()
     await size(0)
-    await hand.pause(10_000)
-    t.equal((await podsOf(hand, selector)).length, isHalted ? 3 : 0, isHalted ? 'scaling down halts' : 'scaling down goes on')
+    await workload.pause(10_000)
+    t.equal((await podsOf(workload, selector)).length, isHalted ? 3 : 0, isHalted ? 'scaling down halts' : 'scaling down goes on')
     broken = false
-    await hand.until('all are gone', async () => (await podsOf(hand, selector)).length === 0 && (await observed(hand)).replicas === 0)
+    await workload.until(
+      'all are gone',
+      async () => (await podsOf(workload, selector)).length === 0 && (await observed(workload)).replicas === 0,
+    )
     if (isHalted) t.same(seen.gone, ['ss-2', 'ss-1', 'ss-0'], 'in reverse order')
   })
 }
@@ -153,40 +156,40 @@ t.test('StatefulSet, Burst Scaling', (t) => scale(t, false))
 
 t.test('StatefulSet, Recreate Failed Pod', async (t) => {
   let taken = true
-  await playWorkload({ controllers, fate: () => (taken ? { exitCode: 1 } : 'ready') }, async (hand) => {
-    const seen = await registry(hand)
-    await hand.client.create(statefulSets, statefulSet(1))
-    await hand.until('the pod was deleted and made again', async () => seen.gone.length > 0 && seen.made.length > 1)
+  await withWorkload({ controllers, fate: () => (taken ? { exitCode: 1 } : 'ready') }, async (workload) => {
+    const seen = await registry(workload)
+    await workload.client.create(statefulSets, statefulSet(1))
+    await workload.until('the pod was deleted and made again', async () => seen.gone.length > 0 && seen.made.length > 1)
     taken = false
-    t.same(names(await podsReady(hand, selector, 1)), ['ss-0'], 'the Pod runs once it stops failing')
+    t.same(names(await podsReady(workload, selector, 1)), ['ss-0'], 'the Pod runs once it stops failing')
   })
 })
 
 t.test('StatefulSet resource Replica scaling', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(1))
-    await hand.until('the scale is one', async () => (await observed(hand)).readyReplicas === 1)
-    await checkScale(t, hand, statefulSets, 'ss')
-    t.ok((await podsReady(hand, selector, 4)).every(isReady), 'the Pods are scaled to match')
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(1))
+    await workload.until('the scale is one', async () => (await observed(workload)).readyReplicas === 1)
+    await checkScale(t, workload, statefulSets, 'ss')
+    t.ok((await podsReady(workload, selector, 4)).every(isReady), 'the Pods are scaled to match')
   })
 })
 
 t.test('StatefulSet, list, patch and delete a collection of StatefulSets', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(1))
-    await podsReady(hand, selector, 1)
-    await change(hand, { replicas: 2, ...toImage(newImage) })
-    await hand.client.patch(statefulSets, 'ss', 'merge', { metadata: { labels: { 'test-ss': 'patched' } } }, { namespace })
-    await hand.until('the patch is carried out', async () => (await observed(hand)).updatedReplicas === 2)
-    t.same(images(await podsReady(hand, selector, 2)), [newImage, newImage])
-    await checkCollection(t, hand, statefulSets, 'test-ss=patched', 1)
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(1))
+    await podsReady(workload, selector, 1)
+    await change(workload, { replicas: 2, ...toImage(newImage) })
+    await workload.client.patch(statefulSets, 'ss', 'merge', { metadata: { labels: { 'test-ss': 'patched' } } }, { namespace })
+    await workload.until('the patch is carried out', async () => (await observed(workload)).updatedReplicas === 2)
+    t.same(images(await podsReady(workload, selector, 2)), [newImage, newImage])
+    await checkCollection(t, workload, statefulSets, 'test-ss=patched', 1)
   })
 })
 
 t.test('StatefulSet, status sub-resource', async (t) => {
-  await playWorkload({ controllers }, async (hand) => {
-    await hand.client.create(statefulSets, statefulSet(1))
-    await hand.until('the pod is ready', async () => (await observed(hand)).readyReplicas === 1)
-    await checkStatus(t, hand, statefulSets, 'ss')
+  await withWorkload({ controllers }, async (workload) => {
+    await workload.client.create(statefulSets, statefulSet(1))
+    await workload.until('the pod is ready', async () => (await observed(workload)).readyReplicas === 1)
+    await checkStatus(t, workload, statefulSets, 'ss')
   })
 })

@@ -3,8 +3,8 @@ import t from 'tap'
 import type { ValidatingAdmissionPolicy, ValidatingAdmissionPolicySpec, Validation } from '../../src/api/types/admissionregistration-v1.js'
 import { resourceType, validatingAdmissionPolicies } from '../../src/client/resources.js'
 import { conditionOf, definitionOf } from '../support/definitions.js'
-import { deployment, deploymentsPath, enact, policyWorld, rulesFor } from '../support/policies.js'
-import { playWorkload } from '../support/workload-world.js'
+import { deployment, deploymentsPath, enact, policyHarness, rulesFor } from '../support/policies.js'
+import { withWorkload } from '../support/workload-harness.js'
 import { checkPolicyApi } from './admission-policy-api.js'
 
 const matchConstraints = rulesFor('apps', 'deployments')
@@ -12,26 +12,26 @@ const definitions = resourceType('apiextensions.k8s.io/v1', 'customresourcedefin
 const replicaSets = deploymentsPath.replace('deployments', 'replicasets')
 
 t.test('ValidatingAdmissionPolicy: a Deployment is validated as the policy says', async (t) => {
-  const world = await policyWorld()
-  await enact(world, 'validating', 'replicas', {
+  const harness = await policyHarness()
+  await enact(harness, 'validating', 'replicas', {
     matchConstraints,
     validations: [
       { expression: 'object.spec.replicas > 1', messageExpression: "'wants replicas > 1, got ' + object.spec.replicas" },
       { expression: "namespaceObject.metadata.name == 'marked'", message: 'Internal error! Other namespace should not be allowed.' },
     ],
   })
-  t.match(await world.must(422, 'POST', deploymentsPath, deployment('marker', 1)), {
+  t.match(await harness.must(422, 'POST', deploymentsPath, deployment('marker', 1)), {
     reason: 'Invalid',
     message: /replicas' denied request/,
   })
-  await world.must(201, 'POST', deploymentsPath, deployment('replicated', 2))
-  await world.must(201, 'POST', replicaSets, deployment('single', 1))
-  await world.must(201, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment('elsewhere', 1))
+  await harness.must(201, 'POST', deploymentsPath, deployment('replicated', 2))
+  await harness.must(201, 'POST', replicaSets, deployment('single', 1))
+  await harness.must(201, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment('elsewhere', 1))
 })
 
 t.test('ValidatingAdmissionPolicy: expressions refer to variables', async () => {
-  const world = await policyWorld()
-  await enact(world, 'validating', 'odd', {
+  const harness = await policyHarness()
+  await enact(harness, 'validating', 'odd', {
     matchConstraints,
     variables: [
       { name: 'replicas', expression: 'object.spec.replicas' },
@@ -39,10 +39,10 @@ t.test('ValidatingAdmissionPolicy: expressions refer to variables', async () => 
     ],
     validations: [{ expression: 'variables.replicas > 1' }, { expression: 'variables.oddReplicas' }],
   })
-  await world.must(422, 'POST', deploymentsPath, deployment('marker', 1))
-  await world.must(422, 'POST', deploymentsPath, deployment('even', 2))
-  await world.must(201, 'POST', deploymentsPath, deployment('replicated', 3))
-  await world.must(201, 'POST', replicaSets, deployment('single', 1))
+  await harness.must(422, 'POST', deploymentsPath, deployment('marker', 1))
+  await harness.must(422, 'POST', deploymentsPath, deployment('even', 2))
+  await harness.must(201, 'POST', deploymentsPath, deployment('replicated', 3))
+  await harness.must(201, 'POST', replicaSets, deployment('single', 1))
 })
 
 t.test('ValidatingAdmissionPolicy API: discovery, all verbs, status', (t) => {
@@ -60,7 +60,7 @@ t.test('ValidatingAdmissionPolicy: expressions are type checked', async (t) => {
     matchConstraints: rulesFor(apiGroup, resource, ['CREATE']),
     validations,
   })
-  await playWorkload({ controllers: ['validatingadmissionpolicy-status-controller'] }, async ({ client, until }) => {
+  await withWorkload({ controllers: ['validatingadmissionpolicy-status-controller'] }, async ({ client, until }) => {
     const checked = async (name: string, made: ValidatingAdmissionPolicySpec) => {
       const { apiVersion, kind } = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingAdmissionPolicy' }
       await client.create(validatingAdmissionPolicies, { apiVersion, kind, metadata: { name }, spec: made })

@@ -9,7 +9,7 @@ import { dynType } from '../../../src/api/cel/types.js'
 import { CelError } from '../../../src/api/cel/values.js'
 import type { Schema } from '../../../src/api/validation/apiextensions/schema-parts.js'
 import { definitionOf, definitionsPath } from '../../support/definitions.js'
-import { policiesPath, policyWorld, rulesFor } from '../../support/policies.js'
+import { policiesPath, policyHarness, rulesFor } from '../../support/policies.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)
@@ -153,7 +153,7 @@ t.test('very deep nesting does not overflow the stack', async (t) => {
 })
 
 t.test('no expression in a CRD or policy causes a 500', async (t) => {
-  const server = await policyWorld()
+  const server = await policyHarness()
   const matchConstraints = rulesFor('', 'configmaps')
   const codes = new Set<number>()
   let i = 0

@@ -23,7 +23,7 @@ import { parentManagedFields, scaleManagedFields } from '../../../src/api/patch/
 import { type ApplyResult, serverSideApply } from '../../../src/api/patch/server-side-apply.js'
 import { trackUpdate } from '../../../src/api/patch/track-update.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
-import { createResourceWorld, patchHeaders } from '../../support/resource-world.js'
+import { createResourceHarness, patchHeaders } from '../../support/resource-harness.js'
 import { noReference, referenceLines } from '../reference.js'
 
 fc.configureGlobal({ seed: Number(process.env['TROUPE_SEED'] ?? 1) })
@@ -469,7 +469,7 @@ interface Row {
 }
 
 t.test('recorded applies give the recorded results', { skip: noReference }, async (t) => {
-  const server = await createResourceWorld()
+  const server = await createResourceHarness()
   t.teardown(server.stop)
   let live: KubeObject | undefined
   for (const row of referenceLines<Row>('golden-1.26', 'answers.ndjson').filter(({ id }) => id.startsWith('apply/'))) {

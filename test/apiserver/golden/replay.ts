@@ -4,7 +4,7 @@
  */
 import { parseApiVersion } from '../../../src/api/meta/object.js'
 import { keyOf } from '../../../src/apiserver/resource/keys.js'
-import { createFrontWorld, type FrontWorld } from '../../support/front-world.js'
+import { createServerHarness, type ServerHarness } from '../../support/server-harness.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: bodies of every kind pass through here
 export type Loose = any
@@ -32,21 +32,21 @@ export const tableOnly = 'application/json;as=Table;v=v1;g=meta.k8s.io,applicati
 
 export async function replay(recorded: readonly Row[]): Promise<Replayed[]> {
   const rows = recorded.map(asServed)
-  const world = await createFrontWorld()
+  const harness = await createServerHarness()
   try {
-    return await new Replay(world).all(rows)
+    return await new Replay(harness).all(rows)
   } finally {
-    await world.close()
+    await harness.close()
   }
 }
 
 class Replay {
-  readonly #world: FrontWorld
+  readonly #harness: ServerHarness
   readonly #out: Replayed[] = []
   readonly #versions = new Map<string, string>()
 
-  constructor(world: FrontWorld) {
-    this.#world = world
+  constructor(harness: ServerHarness) {
+    this.#harness = harness
   }
 
   async all(rows: readonly Row[]): Promise<Replayed[]> {
@@ -85,13 +85,13 @@ class Replay {
   /** Returns false if the object is not in its kind's storage version. */
   async #store(object: Loose): Promise<boolean> {
     const gv = parseApiVersion(object.apiVersion)
-    const kind = gv && this.#world.registry.findKind({ ...gv, kind: object.kind })
+    const kind = gv && this.#harness.registry.findKind({ ...gv, kind: object.kind })
     if (!kind || kind.storedAs.group !== kind.group || kind.storedAs.version !== kind.version) return false
     const { namespace = '', name } = object.metadata
-    const uid = object.spec?.selector?.matchLabels?.['controller-uid'] ?? this.#world.context.ids.uid()
+    const uid = object.spec?.selector?.matchLabels?.['controller-uid'] ?? this.#harness.context.ids.uid()
     const value = JSON.stringify({ ...object, metadata: { ...object.metadata, uid, creationTimestamp: '2026-01-01T00:00:00Z' } })
     const key = keyOf(kind, kind.namespaced ? namespace : '', name)
-    await this.#world.store.txn({ compare: [], success: [{ type: 'put', key, value: new TextEncoder().encode(value) }], failure: [] })
+    await this.#harness.store.txn({ compare: [], success: [{ type: 'put', key, value: new TextEncoder().encode(value) }], failure: [] })
     return true
   }
 
@@ -122,7 +122,7 @@ class Replay {
   ): Promise<Outcome> {
     const bytes = body === undefined ? new Uint8Array() : new TextEncoder().encode(typeof body === 'string' ? body : JSON.stringify(body))
     const headers = { accept, 'content-type': contentType }
-    const response = await this.#world.pipeline.serveAs(user, {
+    const response = await this.#harness.pipeline.serveAs(user, {
       method,
       url: path,
       headers,
@@ -130,7 +130,7 @@ class Replay {
       body: async () => bytes,
       bodyStream: async function* () {},
       remote: '127.0.0.1:1',
-      local: `127.0.0.1:${this.#world.port}`,
+      local: `127.0.0.1:${this.#harness.port}`,
       signal: new AbortController().signal,
       abort() {},
     })

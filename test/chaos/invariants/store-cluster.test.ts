@@ -13,7 +13,7 @@ import { createRaftMonitor, observationOf, raftInvariants } from '../../../src/c
 import { recordStore, type StoreRecorder } from '../../../src/chaos/invariants/recorded-store.js'
 import type { StoreClient } from '../../../src/store/client.js'
 import type { StoreProtocol } from '../../../src/store/protocol.js'
-import { bytes, type StoreWorld, storeWorld } from '../../support/store-world.js'
+import { bytes, type StoreHarness, withStore } from '../../support/store-harness.js'
 
 const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? [1, 2] : [Number(only)]
@@ -23,7 +23,7 @@ t.setTimeout(300_000)
 type Store = Pick<StoreClient, 'range' | 'txn' | 'watch'>
 
 /** Runs random reads, writes and compare-and-swaps. */
-async function work(store: Store, { clock }: StoreWorld, random: Random, until: () => boolean): Promise<void> {
+async function work(store: Store, { clock }: StoreHarness, random: Random, until: () => boolean): Promise<void> {
   for (let i = 0; !until(); i++) {
     const key = `k/${random.below(4)}`
     try {
@@ -52,8 +52,8 @@ async function work(store: Store, { clock }: StoreWorld, random: Random, until: 
   }
 }
 
-async function runWithCrashes(world: StoreWorld, wrap: (store: StoreClient, client: string, recorder: StoreRecorder) => Store) {
-  const { clock, client, random, names, kill, start, powerCut, running, status, context } = world
+async function runWithCrashes(harness: StoreHarness, wrap: (store: StoreClient, client: string, recorder: StoreRecorder) => Store) {
+  const { clock, client, random, names, kill, start, powerCut, running, status, context } = harness
   const recorder: StoreRecorder = createHistoryRecorder(() => clock.monotonic())
   const raft = createRaftMonitor()
   const starts = new Map(names.map((name) => [name, 1]))
@@ -81,7 +81,7 @@ async function runWithCrashes(world: StoreWorld, wrap: (store: StoreClient, clie
       }
   })
   const clients = Array.from({ length: 5 }, (_, at) =>
-    work(wrap(client, `client ${at}`, recorder), world, random.fork(`client ${at}`), () => over),
+    work(wrap(client, `client ${at}`, recorder), harness, random.fork(`client ${at}`), () => over),
   )
   const restart = async (name: string): Promise<void> => {
     starts.set(name, (starts.get(name) ?? 0) + 1)
@@ -108,7 +108,7 @@ async function runWithCrashes(world: StoreWorld, wrap: (store: StoreClient, clie
 
 t.test('the store keeps its guarantees when replicas crash', { timeout: 300_000 }, async (t) => {
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed: `judged ${seed}` }, (world) => runWithCrashes(world, recordStore))
+    const { result } = await withStore({ seed: `judged ${seed}` }, (harness) => runWithCrashes(harness, recordStore))
     const { linearizability, violations } = checkStoreHistory(result.history)
     const events = result.history.watches.flatMap(({ batches }) => batches.flatMap(({ events }) => events)).length
     t.equal(linearizability.verdict, 'ok', `seed ${seed}: ${result.history.operations.length} operations, ${linearizability.steps} steps`)
@@ -119,7 +119,7 @@ t.test('the store keeps its guarantees when replicas crash', { timeout: 300_000 
 })
 
 /** A planted bug: a random replica serves each read from its applied state, and the read is recorded as linearizable. */
-function staleReads({ context, names, random }: StoreWorld) {
+function staleReads({ context, names, random }: StoreHarness) {
   const chance = random.fork('stale')
   return (store: StoreClient, client: string, recorder: StoreRecorder): Store =>
     recordStore(
@@ -138,7 +138,7 @@ function staleReads({ context, names, random }: StoreWorld) {
 t.test('stale reads are detected', { timeout: 300_000 }, async (t) => {
   const caught: string[] = []
   for (const seed of seeds) {
-    const { result } = await storeWorld({ seed: `stale ${seed}` }, (world) => runWithCrashes(world, staleReads(world)))
+    const { result } = await withStore({ seed: `stale ${seed}` }, (harness) => runWithCrashes(harness, staleReads(harness)))
     const { violations } = checkStoreHistory(result.history, { stepsMax: 200_000 })
     if (violations.some(({ invariant }) => invariant === 'Linearizable')) caught.push(`seed ${seed}`)
   }

@@ -5,7 +5,7 @@ import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node
 import { volumeContent } from '../../../src/node/kubelet/volumes.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedMachine, createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
-import { createWorld, writeWithStatus } from '../../support/controller-world.js'
+import { createControllerHarness, writeWithStatus } from '../../support/controller-harness.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
 
 const mounted = { volumeMounts: [{ name: 'v', mountPath: '/v' }] }
@@ -16,12 +16,12 @@ const on = (node) => ({
 })
 
 async function startNode(t, volumeSpec = {}) {
-  const world = createWorld(1)
-  t.teardown(() => world.stop())
-  const { api, clock, random } = world
+  const harness = createControllerHarness(1)
+  t.teardown(() => harness.stop())
+  const { api, clock, random } = harness
   const machine = createSimulatedMachine()
   await kubeletActor.init(
-    world.actor('kubelet-n1').context,
+    harness.actor('kubelet-n1').context,
     { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24' },
     {
       runtime: () => createSimulatedRuntime({ clock, random, node: 'n1', machine }),
@@ -42,10 +42,10 @@ async function startNode(t, volumeSpec = {}) {
   async function run(name, volume = claimed, use = mounted) {
     const spec = { nodeName: 'n1', containers: [{ name: 'c', image: 'nginx', ...use }], volumes: [{ name: 'v', ...volume }] }
     api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec })
-    await world.until('the pod runs or is refused', () => isRunning(name) || warning(name) !== undefined)
+    await harness.until('the pod runs or is refused', () => isRunning(name) || warning(name) !== undefined)
     return isRunning(name) ? 'Running' : `${warning(name).reason}: ${warning(name).message}`
   }
-  return { world, run, isRunning }
+  return { harness, run, isRunning }
 }
 
 const cases = {
@@ -80,11 +80,11 @@ for (const [title, [spec, volume, use, expected]] of Object.entries(cases))
   t.test(title, async (t) => t.match(await (await startNode(t, spec)).run('p', volume, use), expected))
 
 t.test('a second pod gets a ReadWriteOncePod volume only after the first is gone', async (t) => {
-  const { world, run, isRunning } = await startNode(t, { accessModes: ['ReadWriteOncePod'] })
+  const { harness, run, isRunning } = await startNode(t, { accessModes: ['ReadWriteOncePod'] })
   t.equal(await run('first'), 'Running')
   t.match(await run('second'), /ReadWriteOncePod access mode and is already in use by another pod$/)
-  void world.api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/first' })
-  await world.until('the second pod runs', () => isRunning('second'))
+  void harness.api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/first' })
+  await harness.until('the second pod runs', () => isRunning('second'))
 })
 
 t.test("a memory-backed emptyDir is no larger than the pod's memory limit", async (t) => {

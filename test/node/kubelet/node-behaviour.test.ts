@@ -8,19 +8,19 @@ import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { featuresOf } from '../../../src/node/runtime/drivers/process/features.js'
 import { createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
-import { createWorld } from '../../support/controller-world.js'
+import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/memory-api.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
-  const world = createWorld(1)
-  t.teardown(() => world.stop())
-  const { api, clock, random } = world
+  const harness = createControllerHarness(1)
+  t.teardown(() => harness.stop())
+  const { api, clock, random } = harness
   const base = createSimulatedRuntime({ clock, random, node: 'n1' })
   const runtime = { ...base, info: async () => ({ ...(await base.info()), ...info }) }
   const prober = { ...createSimulatedProber(), alwaysSucceeds: false }
   await kubeletActor.init(
-    world.actor('kubelet-n1').context,
+    harness.actor('kubelet-n1').context,
     { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24', ...config },
     {
       runtime: () => runtime,
@@ -30,10 +30,10 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
       transport: () => nodeTransport(api),
     },
   )
-  await world.run(100)
+  await harness.run(100)
   const status = (name: string) => api.get('pods', `default/${name}`)?.status
   return {
-    ...{ world, api, base, runtime, prober, status },
+    ...{ harness, api, base, runtime, prober, status },
     async add(name: string, container: Loose = {}, spec: Loose = {}) {
       const containers = [{ name: 'c', image: 'example.test/app:1', ...container }]
       api.put('pods', {
@@ -42,7 +42,7 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
         metadata: { name, namespace: 'default' },
         spec: { nodeName: 'n1', containers, ...spec },
       })
-      await world.run(1_000)
+      await harness.run(1_000)
       return status(name)
     },
     remove: (name: string) => void api.transport.request({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/${name}` }),
@@ -52,15 +52,15 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
 const condition = (status: Loose, type: string) => status.conditions.find((each: Loose) => each.type === type)
 
 t.test('node status is written only when the API disagrees with the kubelet', async (t) => {
-  const { world, api } = await startNode(t)
-  await world.run(60_000)
+  const { harness, api } = await startNode(t)
+  await harness.run(60_000)
   t.equal(api.writes.filter((write) => write.includes('nodes/status')).length, 1)
   const node = structuredClone(api.get('nodes', 'n1'))
   t.match(api.get('leases.coordination.k8s.io', 'kube-node-lease/n1').metadata.ownerReferences, [{ kind: 'Node', uid: node.metadata.uid }])
   condition(node.status, 'Ready').status = 'Unknown'
   node.status.capacity['example.test/dongle'] = '4'
   api.putStatus('nodes', node)
-  await world.run(11_000)
+  await harness.run(11_000)
   const { status } = api.get('nodes', 'n1')
   t.equal(condition(status, 'Ready').status, 'True')
   t.equal(status.allocatable['example.test/dongle'], '4')
@@ -92,7 +92,7 @@ t.test('an unsupported field is reported, and a security field blocks the pod on
 })
 
 t.test('pulls use the policy and pull secrets, and do not delay deletion', async (t) => {
-  const { world, api, runtime, add, remove, status, events } = await startNode(t)
+  const { harness, api, runtime, add, remove, status, events } = await startNode(t)
   const pulls: Loose[] = []
   runtime.pullImage = async (_image, _command, options) => {
     if (options?.policy === 'Never') throw new CodedError('ErrImageNeverPull', 'absent')
@@ -105,7 +105,7 @@ t.test('pulls use the policy and pull secrets, and do not delay deletion', async
   t.match(pulls, [{ credentials: [{ username: 'u', password: 'p' }] }])
   t.match(events('FailedToRetrieveImagePullSecret'), [/\(absent\)/])
   remove('slow')
-  await world.run(1_000)
+  await harness.run(1_000)
   t.equal(status('slow'), undefined)
 })
 
@@ -124,31 +124,31 @@ t.test('a new pod sees the ConfigMap as it is, not as an earlier pod cached it',
 })
 
 t.test('a terminating pod is probed for readiness but not for liveness', async (t) => {
-  const { world, prober, add, remove, status, events } = await startNode(t)
+  const { harness, prober, add, remove, status, events } = await startNode(t)
   const probe = { tcpSocket: { port: 80 }, periodSeconds: 1 }
   await add('p', { readinessProbe: probe, livenessProbe: probe, lifecycle: { preStop: { sleep: { seconds: 20 } } } })
   remove('p')
-  await world.run(1_000)
+  await harness.run(1_000)
   t.equal(condition(status('p'), 'Ready').status, 'True')
   prober.tcp = async () => ({ ok: false, message: 'draining' })
-  await world.run(5_000)
+  await harness.run(5_000)
   t.equal(condition(status('p'), 'Ready').status, 'False')
   t.same(events('Unhealthy'), ['Readiness probe failed: draining'])
 })
 
 t.test('memory pressure evicts the pod of lowest priority and rejects BestEffort pods', async (t) => {
   const machine = { availableMemoryBytes: 2 ** 30 }
-  const { world, api, add, status } = await startNode(t, { evictionHard: { 'memory.available': '100Mi' } }, machine)
+  const { harness, api, add, status } = await startNode(t, { evictionHard: { 'memory.available': '100Mi' } }, machine)
   await add('high', {}, { priority: 10 })
   await add('low')
   machine.availableMemoryBytes = 2 ** 20
-  await world.until('a pod is evicted', () => status('low').phase === 'Failed')
+  await harness.until('a pod is evicted', () => status('low').phase === 'Failed')
   machine.availableMemoryBytes = 2 ** 30
   t.equal(condition(status('low'), 'DisruptionTarget').reason, 'TerminationByKubelet')
   t.match(await add('late'), { reason: 'Evicted', message: /\[MemoryPressure\]/ })
-  await world.run(20_000)
+  await harness.run(20_000)
   t.equal(condition(api.get('nodes', 'n1').status, 'MemoryPressure').status, 'True')
-  await world.run(300_000)
+  await harness.run(300_000)
   t.equal(condition(api.get('nodes', 'n1').status, 'MemoryPressure').status, 'False')
   t.equal(status('high').phase, 'Running')
 })
@@ -164,9 +164,9 @@ t.test('kubelet configuration is read and checked', async (t) => {
   t.throws(() => read({ evictionHard: { 'pid.available': '5' } }), /pid.available<5/)
   t.throws(() => read({ allowedUnsafeSysctls: ['vm.*'] }), /not a namespaced sysctl/)
   t.throws(() => read({ crashLoopBackOff: { maxContainerRestartPeriod: '1h' } }), /between 1s and 300s/)
-  const { world, add, status } = await startNode(t, settings)
+  const { harness, add, status } = await startNode(t, settings)
   await add('p', { command: ['false'] }, { securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '1' }] } })
-  await world.run(20_000)
+  await harness.run(20_000)
   t.ok(status('p').containerStatuses[0].restartCount > 5)
 })
 

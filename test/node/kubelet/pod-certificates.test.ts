@@ -11,9 +11,9 @@ import { createPodKey } from '../../../src/node/kubelet/drivers/pod-keys.js'
 import { createObjectCache } from '../../../src/node/kubelet/object-cache.js'
 import { createPodCertificates } from '../../../src/node/kubelet/pod-certificates.js'
 import { type VolumeSources, volumeContent } from '../../../src/node/kubelet/volumes.js'
-import { createWorld } from '../../support/controller-world.js'
+import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/memory-api.js'
-import { createResourceWorld } from '../../support/resource-world.js'
+import { createResourceHarness } from '../../support/resource-harness.js'
 
 const requests = 'podcertificaterequests.certificates.k8s.io'
 const projection = { signerName: 'example.com/s', keyType: 'ED25519', credentialBundlePath: 'all.pem', keyPath: 'key.pem' }
@@ -26,7 +26,7 @@ const pod = {
 const minute = 60_000
 
 t.test('a volume gets the issued certificate, which is refreshed when due', async (t) => {
-  const harness = createWorld('pod certificates')
+  const harness = createControllerHarness('pod certificates')
   harness.api.put('serviceaccounts', { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: 'default' } })
   const { context, client } = harness.actor('kubelet-n1')
   const events: string[] = []
@@ -102,7 +102,7 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
 
 t.test('the API server accepts every key type, and drops the projections when their APIs are off', async (t) => {
   const registry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
-  const harness = await createResourceWorld({ registry, verify: verifySignature })
+  const harness = await createResourceHarness({ registry, verify: verifySignature })
   for (const type of ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519']) {
     const { key, request } = await createPodKey(type)
     t.ok(createPublicKey(key))
@@ -123,7 +123,7 @@ t.test('the API server accepts every key type, and drops the projections when th
   await t.rejects(createPodKey('constructor'), { message: 'unknown key type "constructor"' })
   harness.stop()
 
-  const plain = await createResourceWorld()
+  const plain = await createResourceHarness()
   await plain.must(201, 'POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   const sources = [{ podCertificate: projection }, { clusterTrustBundle: { name: 'b', path: 'b' } }, { configMap: { name: 'c' } }]
   const spec = { containers: [{ name: 'c', image: 'i' }], volumes: [{ name: 'v', projected: { sources } }] }

@@ -5,15 +5,15 @@ import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/simulated-plan.js'
-import { createWorld } from '../../support/controller-world.js'
+import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/memory-api.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function simulate(
   seed: number,
-  scenario: (harness: ReturnType<typeof createWorld>, start, machine: SimulatedMachine) => Promise<void>,
+  scenario: (harness: ReturnType<typeof createControllerHarness>, start, machine: SimulatedMachine) => Promise<void>,
 ): Promise<string[]> {
-  const harness = createWorld(seed)
+  const harness = createControllerHarness(seed)
   const machine = createSimulatedMachine()
   const random = harness.random.fork('runtime')
   const history: string[] = []
@@ -46,7 +46,7 @@ const pod = (name: string, spec: Loose, annotations: Loose = {}): Loose => ({
   spec: { nodeName: 'n1', restartPolicy: 'Always', containers: [{ name: 'c', image: 'nginx' }], ...spec },
 })
 
-const phases = (harness: ReturnType<typeof createWorld>, wanted: string) =>
+const phases = (harness: ReturnType<typeof createControllerHarness>, wanted: string) =>
   harness.api.all('pods').filter(({ status }) => status?.phase === wanted)
 
 /** Starts fifteen pods, three of which run to completion, and deletes them. */

@@ -14,9 +14,9 @@ import { spdyDictionary } from '../../src/http/spdy-dictionary.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { serveConnection } from '../../src/node/kubelet/stream-relay.js'
 import { connectionOf } from '../../src/node/runtime/drivers/client.js'
-import { adminToken, createFrontWorld, type FrontWorld } from '../support/front-world.js'
+import { fakeKubelet } from '../support/fake-kubelet.js'
 import { kubectlPath, noKubectl } from '../support/kubectl.js'
-import { playKubelet } from '../support/played-kubelet.js'
+import { adminToken, createServerHarness, type ServerHarness } from '../support/server-harness.js'
 
 const encoder = new TextEncoder()
 
@@ -58,7 +58,7 @@ for (const server of [web, bare]) {
 /** Resolves when the kubelet has closed its latest connection to one of these servers. */
 let released: Promise<string>
 
-const kubelet = playKubelet({
+const kubelet = fakeKubelet({
   async dial({ port }, stream) {
     if (port in podServers) {
       const socket = connect({ host: '127.0.0.1', port: podServers[port].address().port, allowHalfOpen: true })
@@ -80,21 +80,21 @@ const kubelet = playKubelet({
   },
 })
 
-async function start(): Promise<FrontWorld> {
-  const world = await createFrontWorld({ actors: { 'kubelet-n1': kubelet as never } })
+async function start(): Promise<ServerHarness> {
+  const harness = await createServerHarness({ actors: { 'kubelet-n1': kubelet as never } })
   const body = JSON.stringify({ metadata: { name: 'p' }, spec: { nodeName: 'n1', containers: [{ name: 'c', image: 'i' }] } })
-  const { status, text } = await world.request('POST', '/api/v1/namespaces/default/pods', {
+  const { status, text } = await harness.request('POST', '/api/v1/namespaces/default/pods', {
     body,
     headers: { 'content-type': 'application/json' },
   })
   if (status !== 201) throw new Error(text)
   const running = JSON.stringify({ status: { phase: 'Running', podIP: '10.0.0.9' } })
-  const patched = await world.request('PATCH', '/api/v1/namespaces/default/pods/p/status', {
+  const patched = await harness.request('PATCH', '/api/v1/namespaces/default/pods/p/status', {
     body: running,
     headers: { 'content-type': 'application/merge-patch+json' },
   })
   if (patched.status !== 200) throw new Error(patched.text)
-  return world
+  return harness
 }
 
 /** Sends text to a forwarded port and returns the reply. */
@@ -161,11 +161,11 @@ t.test('SPDY headers stop being inflated at their limit', async (t) => {
 })
 
 t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
-  const world = await start()
-  t.teardown(() => world.close())
+  const harness = await start()
+  t.teardown(() => harness.close())
 
   t.test('kubectl port-forward tunnels SPDY through a WebSocket', async (t) => {
-    const stderr = await forwarded(kubectlPath() as string, world.kubeconfig, async (port) => {
+    const stderr = await forwarded(kubectlPath() as string, harness.kubeconfig, async (port) => {
       t.equal(await talk(port, 'hello'), 'HELLO')
       t.equal((await talk(port, 'x'.repeat(300_000))).length, 300_000)
       t.strictSame(await Promise.all([talk(port, 'a'), talk(port, 'b'), talk(port, 'c')]), ['A', 'B', 'C'])
@@ -178,7 +178,7 @@ t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
       process.env[name] = 'false'
       t.teardown(() => delete process.env[name])
     }
-    const stderr = await forwarded(kubectlPath() as string, world.kubeconfig, async (port) => {
+    const stderr = await forwarded(kubectlPath() as string, harness.kubeconfig, async (port) => {
       t.equal(await talk(port, 'hello'), 'HELLO')
     })
     t.match(stderr, /connection refused/)
@@ -187,7 +187,7 @@ t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
         const child = execFile(
           kubectlPath() as string,
           args,
-          { env: { ...process.env, KUBECONFIG: world.kubeconfig }, timeout: 30_000, maxBuffer: 1e7 },
+          { env: { ...process.env, KUBECONFIG: harness.kubeconfig }, timeout: 30_000, maxBuffer: 1e7 },
           (error, stdout, stderr) => resolve({ code: error?.code ?? 0, stdout, stderr }),
         )
         child.stdin?.end(input)
@@ -199,7 +199,7 @@ t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
   })
 
   t.test('a connection that the pod keeps open ends with kubectl', async (t) => {
-    const { child, client, pod } = await connectThrough(t, world.kubeconfig, 8082)
+    const { child, client, pod } = await connectThrough(t, harness.kubeconfig, 8082)
     client.end('request')
     t.equal(await text(pod.iterator({ destroyOnReturn: false })), 'request')
     pod.write('reply')
@@ -210,7 +210,7 @@ t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
 
   t.test('the official client forwards over numbered channels', async (t) => {
     const config = new KubeConfig()
-    config.loadFromFile(world.kubeconfig)
+    config.loadFromFile(harness.kubeconfig)
     const forward = new PortForward(config)
     const input = new PassThrough()
     let output = ''
@@ -233,16 +233,16 @@ t.test('port-forward and exec', { skip: noKubectl() }, async (t) => {
 })
 
 t.test('proxies', async (t) => {
-  const world = await start()
-  t.teardown(() => world.close())
+  const harness = await start()
+  t.teardown(() => harness.close())
   const pods = '/api/v1/namespaces/default/pods'
   const post = (path: string, object: object) =>
-    world.request('POST', path, { body: JSON.stringify(object), headers: { 'content-type': 'application/json' } })
+    harness.request('POST', path, { body: JSON.stringify(object), headers: { 'content-type': 'application/json' } })
 
   t.test('every method reaches the pod, with its path, query and body', async (t) => {
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']) {
       const body = method === 'GET' || method === 'OPTIONS' ? undefined : 'sent'
-      const answer = await world.request(method, `${pods}/p:8080/proxy/some/pa%20th/?a=b&method=${method}`, {
+      const answer = await harness.request(method, `${pods}/p:8080/proxy/some/pa%20th/?a=b&method=${method}`, {
         ...(body ? { body } : {}),
         headers: { authorization: `Bearer ${adminToken}` },
       })
@@ -256,21 +256,21 @@ t.test('proxies', async (t) => {
       )
       t.strictSame(answer.headers['set-cookie'], ['a=1', 'b=2'])
     }
-    t.match(await world.request('HEAD', `${pods}/http:p:8080/proxy/`), { status: 200, text: '' })
+    t.match(await harness.request('HEAD', `${pods}/http:p:8080/proxy/`), { status: 200, text: '' })
   })
 
   t.test('a malformed response causes a 503', async (t) => {
-    t.match(await world.request('GET', `${pods}/p:8081/proxy/`), {
+    t.match(await harness.request('GET', `${pods}/p:8081/proxy/`), {
       status: 503,
       json: { message: /^error trying to reach service: Cannot read the response: Parse Error: .*header/i },
     })
   })
 
   t.test('redirects and links are rewritten to go through the proxy', async (t) => {
-    const bare = await world.request('GET', `${pods}/p:8080/proxy?x=1`)
+    const bare = await harness.request('GET', `${pods}/p:8080/proxy?x=1`)
     t.match(bare, { status: 301, headers: { location: `${pods}/p:8080/proxy/?x=1` } })
-    t.match(await world.request('GET', `${pods}/p:8080/proxy/away`), { status: 302, headers: { location: `${pods}/p:8080/proxy/page` } })
-    const page = await world.request('GET', `${pods}/p:8080/proxy/page`)
+    t.match(await harness.request('GET', `${pods}/p:8080/proxy/away`), { status: 302, headers: { location: `${pods}/p:8080/proxy/page` } })
+    const page = await harness.request('GET', `${pods}/p:8080/proxy/page`)
     t.equal(
       page.text,
       `<a class="x" href="${pods}/p:8080/proxy/rewriteme">test</a><img src='${pods}/p:8080/proxy/i.png'><a href="//other/x">`,
@@ -280,7 +280,7 @@ t.test('proxies', async (t) => {
   t.test('a Service proxy reaches one of its Pods', async (t) => {
     const services = '/api/v1/namespaces/default/services'
     t.equal((await post(services, { metadata: { name: 's' }, spec: { ports: [{ name: 'web', port: 80, targetPort: 8080 }] } })).status, 201)
-    t.match((await world.request('GET', `${services}/s:web/proxy/`)).json, {
+    t.match((await harness.request('GET', `${services}/s:web/proxy/`)).json, {
       code: 503,
       message: 'no endpoints available for service "s:web"',
     })
@@ -292,23 +292,23 @@ t.test('proxies', async (t) => {
     }
     t.equal((await post('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', slice)).status, 201)
     for (const name of ['s', 's:web', 's:80', 'http:s:web:'.slice(0, -1)])
-      t.match((await world.request('GET', `${services}/${name}/proxy/x`)).json, { url: '/x' }, name)
-    t.match((await world.request('GET', `${services}/s:81/proxy/`)).json, {
+      t.match((await harness.request('GET', `${services}/${name}/proxy/x`)).json, { url: '/x' }, name)
+    t.match((await harness.request('GET', `${services}/s:81/proxy/`)).json, {
       code: 503,
       message: 'no service port 81 found for service "s"',
     })
     for (const path of [`${services}/none/proxy/`, `${services}/none/proxy`, '/api/v1/nodes/none/proxy/'])
-      t.match((await world.request('GET', path)).json, { code: 404, details: { name: 'none' } }, path)
-    t.match((await world.request('GET', `${pods}/p:81/proxy/`)).json, { code: 503, message: /^error trying to reach service: / })
+      t.match((await harness.request('GET', path)).json, { code: 404, details: { name: 'none' } }, path)
+    t.match((await harness.request('GET', `${pods}/p:81/proxy/`)).json, { code: 503, message: /^error trying to reach service: / })
   })
 
   t.test('an upgrade is proxied, and closes when its client does', async (t) => {
     const answer = await new Promise<string>((resolve, reject) => {
       const request = https.request({
         host: '127.0.0.1',
-        port: world.port,
+        port: harness.port,
         path: `${pods}/p:8080/proxy/up`,
-        ca: world.pki.caCertificate,
+        ca: harness.pki.caCertificate,
         agent: false,
         headers: { authorization: `Bearer ${adminToken}`, connection: 'Upgrade', upgrade: 'echo' },
       })

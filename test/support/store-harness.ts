@@ -20,7 +20,7 @@ import type { Operation, ReplicaStatus, StoreProtocol, TxnParams } from '../../s
 import type { RaftProbe } from '../../src/store/raft-probe.js'
 import { recordExit } from './crashes.js'
 
-export interface StoreWorld {
+export interface StoreHarness {
   readonly timeline: Timeline
   readonly clock: Clock
   readonly random: Random
@@ -46,7 +46,7 @@ export interface StoreWorld {
   running(): string[]
 }
 
-export interface WorldOptions {
+export interface StoreOptions {
   readonly seed: number | string
   readonly replicas?: number
   readonly settings?: Partial<StoreReplicaConfig>
@@ -59,9 +59,9 @@ export interface WorldOptions {
 }
 
 /** Runs a scenario and returns its result and the hash of the run. Errors are rethrown with the seed in the message. */
-export async function storeWorld<T>(
-  options: WorldOptions,
-  scenario: (world: StoreWorld) => Promise<T>,
+export async function withStore<T>(
+  options: StoreOptions,
+  scenario: (harness: StoreHarness) => Promise<T>,
 ): Promise<{ result: T; hash: string }> {
   const { seed, replicas = 3, settings = {}, virtualMs = 600_000 } = options
   const timeline = createTimeline({ seed, turn: nextTurn })
@@ -69,7 +69,7 @@ export async function storeWorld<T>(
   const peers = names.map((name, i) => ({ id: i + 1, name }))
   const disks = new Map(names.map((name) => [name, createSimDisk(timeline.random.fork(`disk/${name}`))]))
   const logs: LogRecord[] = []
-  const exits: StoreWorld['exits'] = []
+  const exits: StoreHarness['exits'] = []
   const incarnations = new Map<string, Incarnation>()
   const diskOf = (name: string): SimDisk => disks.get(name) as SimDisk
   const host = createSimHost({
@@ -120,7 +120,7 @@ export async function storeWorld<T>(
     const clock = timeline.clock
     const status = (name: string): Promise<ReplicaStatus> => own.actor<StoreProtocol>(name).call('status', {})
     const running = (): string[] => names.filter((name) => incarnations.get(name)?.isReady)
-    const world: StoreWorld = {
+    const harness: StoreHarness = {
       timeline,
       clock,
       random: timeline.random.fork('scenario'),
@@ -165,7 +165,7 @@ export async function storeWorld<T>(
         }
       },
     }
-    return scenario(world)
+    return scenario(harness)
   }
   let outcome: { result: T } | { error: unknown } | undefined
   play().then(

@@ -25,7 +25,7 @@ export interface TestActor {
   crashed(): unknown
 }
 
-export interface World {
+export interface ControllerHarness {
   readonly clock: Clock
   readonly random: Random
   readonly api: MemoryApi
@@ -46,7 +46,10 @@ export interface World {
 /** Midnight, 1 January 2026. */
 const epochMs = 1_767_225_600_000
 
-export function createWorld(seed: number | string, options: Omit<Partial<MemoryApiOptions>, 'clock' | 'random'> = {}): World {
+export function createControllerHarness(
+  seed: number | string,
+  options: Omit<Partial<MemoryApiOptions>, 'clock' | 'random'> = {},
+): ControllerHarness {
   const random = createRandom(seed)
   const { clock, step } = createVirtualClock()
   const api = createMemoryApi({ clock, random: random.fork('api'), ...options })
@@ -171,7 +174,7 @@ function createVirtualClock(): { clock: Clock; step(end: number): Promise<boolea
 }
 
 /** A fake scheduler and kubelet: binds pods, marks them ready, and removes them once they are terminating. */
-export function simulateNodes({ api, clock, random }: World, { startMs = 20, stopMs = 20, nodes = 3 } = {}): void {
+export function simulateNodes({ api, clock, random }: ControllerHarness, { startMs = 20, stopMs = 20, nodes = 3 } = {}): void {
   const own = random.fork('nodes')
   api.onChange(({ collection, type, object }) => {
     if (collection !== 'pods' || type === 'DELETED') return

@@ -5,13 +5,13 @@ import t from 'tap'
 import WebSocket from 'ws'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
-import { startWithPods } from '../support/front-pods.js'
-import { adminToken, createFrontWorld } from '../support/front-world.js'
 import { kubectlMinor, noKubectl } from '../support/kubectl.js'
+import { adminToken, createServerHarness } from '../support/server-harness.js'
+import { startWithPods } from '../support/server-with-pods.js'
 
-const world = await startWithPods()
-t.teardown(() => world.close())
-const { request, kubectl } = world
+const harness = await startWithPods()
+t.teardown(() => harness.close())
+const { request, kubectl } = harness
 const get = (path: string, headers: Record<string, string> = {}) => request('GET', path, { headers })
 
 t.test('responses have the standard headers and the negotiated format', async (t) => {
@@ -187,9 +187,9 @@ t.test('anonymous, token, impersonated and untrusted requests are authenticated 
       .get(
         {
           host: '127.0.0.1',
-          port: world.port,
+          port: harness.port,
           path: '/version',
-          ca: world.pki.caCertificate,
+          ca: harness.pki.caCertificate,
           cert: other.adminCertificate,
           key: other.adminKey,
           agent: false,
@@ -208,7 +208,7 @@ t.test('a service account token is valid until the account is deleted', async (t
     body: '{"metadata":{"name":"robot"}}',
   })
   const { uid } = account.json.metadata
-  const { token } = await world.identity.signToken({
+  const { token } = await harness.identity.signToken({
     namespace: 'default',
     serviceAccount: { name: 'robot', uid },
     audiences: [],
@@ -315,9 +315,9 @@ t.test('a watch sends its head at once, then one event per line', async (t) => {
     const watchRequest = https.get(
       {
         host: '127.0.0.1',
-        port: world.port,
+        port: harness.port,
         path,
-        ca: world.pki.caCertificate,
+        ca: harness.pki.caCertificate,
         agent: false,
         headers: { authorization: `Bearer ${adminToken}`, accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
       },
@@ -347,8 +347,8 @@ t.test('a watch sends its head at once, then one event per line', async (t) => {
 })
 
 t.test('a watch over a WebSocket sends one message per event', async (t) => {
-  const socket = new WebSocket(`wss://127.0.0.1:${world.port}/api/v1/namespaces?watch=1`, {
-    ca: world.pki.caCertificate,
+  const socket = new WebSocket(`wss://127.0.0.1:${harness.port}/api/v1/namespaces?watch=1`, {
+    ca: harness.pki.caCertificate,
     headers: { authorization: `Bearer ${adminToken}` },
   })
   const [message] = await new Promise<[Buffer, boolean]>((resolve, reject) => {
@@ -360,8 +360,8 @@ t.test('a watch over a WebSocket sends one message per event', async (t) => {
 })
 
 t.test('an unexpected error is logged and becomes a 500, and the next request is served', async (t) => {
-  const { get: whole } = world.resources.lookup
-  const lookup = world.resources.lookup as { get: typeof whole }
+  const { get: whole } = harness.resources.lookup
+  const lookup = harness.resources.lookup as { get: typeof whole }
   lookup.get = (resource, namespace, name): KubeObject | undefined => {
     if (name === 'bug') throw new TypeError('a bug')
     return whole.call(lookup, resource, namespace, name)
@@ -369,7 +369,7 @@ t.test('an unexpected error is logged and becomes a 500, and the next request is
   const failed = await get('/api/v1/namespaces/default/pods/bug/log')
   lookup.get = whole
   t.match(failed.json, { code: 500, reason: 'InternalError', message: 'Internal error occurred: a bug' })
-  t.ok(world.logs.some(({ level, fields }) => level === 'error' && fields?.error === 'a bug'))
+  t.ok(harness.logs.some(({ level, fields }) => level === 'error' && fields?.error === 'a bug'))
   t.equal((await get('/healthz')).status, 200)
 })
 
@@ -416,20 +416,20 @@ t.test('common kubectl commands work', { skip: noKubectl() }, async (t) => {
 })
 
 t.test('a stopping server ends its watches and closes its connections', async (t) => {
-  const world = await createFrontWorld()
-  const agent = new https.Agent({ keepAlive: true, ca: world.pki.caCertificate })
+  const harness = await createServerHarness()
+  const agent = new https.Agent({ keepAlive: true, ca: harness.pki.caCertificate })
   let closed: Promise<void> | undefined
   const ended = new Promise<string>((resolve, reject) => {
     https.get(
       {
         host: '127.0.0.1',
-        port: world.port,
+        port: harness.port,
         path: '/api/v1/namespaces?watch=1',
         agent,
         headers: { authorization: `Bearer ${adminToken}` },
       },
       (response) => {
-        response.once('data', () => (closed = world.close(3_600_000)))
+        response.once('data', () => (closed = harness.close(3_600_000)))
         response.on('end', () => resolve('end')).on('error', reject)
       },
     )

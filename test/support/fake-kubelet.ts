@@ -4,8 +4,8 @@ import type { Stream } from '../../src/kernel/stream.js'
 import type { KubeletProtocol } from '../../src/node/kubelet/protocol.js'
 
 type Streams = KubeletProtocol['streams']
-export type Played = {
+export type StreamHandlers = {
   [M in keyof Streams]?: (params: Streams[M]['params'], stream: Stream<Streams[M]['up'], Streams[M]['down']>) => Promise<void>
 }
 
-export const playKubelet = (streams: Played) => ownStreams({ role: 'kubelet', name: 'played', incarnation: 1 }, { streams })
+export const fakeKubelet = (streams: StreamHandlers) => ownStreams({ role: 'kubelet', name: 'fake', incarnation: 1 }, { streams })

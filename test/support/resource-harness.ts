@@ -38,7 +38,7 @@ export interface Given {
   readonly signal?: AbortSignal
 }
 
-export interface ResourceWorld {
+export interface ResourceHarness {
   readonly store: MemoryStore
   readonly resources: Resources
   readonly timeline: Timeline
@@ -76,7 +76,7 @@ export const patchHeaders = (type: 'json' | 'merge' | 'strategic' | 'apply'): { 
   },
 })
 
-export async function createResourceWorld(
+export async function createResourceHarness(
   options: Partial<Omit<ResourcesOptions, 'context'>> & {
     readonly seed?: number
     readonly memory?: MemoryStore
@@ -87,7 +87,7 @@ export async function createResourceWorld(
     /** The version and feature gates of the default registry. */
     readonly gates?: Gates
   } = {},
-): Promise<ResourceWorld> {
+): Promise<ResourceHarness> {
   const timeline = options.timeline ?? createTimeline({ seed: options.seed ?? 1, turn: (run) => void setImmediate(run) })
   const store = options.memory ?? createMemoryStore()
   const registry = options.registry ?? builtinRegistry(options.gates)
@@ -152,7 +152,7 @@ export async function createResourceWorld(
       waits: { queue: 0, mutating: 0, validating: 0 },
     }
   }
-  const world: ResourceWorld = {
+  const harness: ResourceHarness = {
     store,
     resources,
     timeline,
@@ -173,7 +173,7 @@ export async function createResourceWorld(
       }
     },
     async must(code, method, url, body, given) {
-      const asked = await world.ask(method, url, body, given)
+      const asked = await harness.ask(method, url, body, given)
       if (asked.code !== code) throw new Error(`${method} ${url}: ${asked.code}, not ${code}: ${JSON.stringify(asked.body).slice(0, 500)}`)
       return asked.body
     },
@@ -189,7 +189,7 @@ export async function createResourceWorld(
     stop: () => stopping.abort(new Error('stopped')),
   }
   await until(resources.start())
-  return world
+  return harness
 }
 
 function bodyOf(answer: HandlerResult): { code: number; body: Loose } {
@@ -212,7 +212,7 @@ function bodyOf(answer: HandlerResult): { code: number; body: Loose } {
   }
 }
 
-function watcherOf(events: AsyncIterable<readonly ServedEvent[]>, closing: AbortController, until: ResourceWorld['until']): Watcher {
+function watcherOf(events: AsyncIterable<readonly ServedEvent[]>, closing: AbortController, until: ResourceHarness['until']): Watcher {
   const iterator = events[Symbol.asyncIterator]()
   const buffer: { type: string; object: KubeObject }[] = []
   const more = async (): Promise<boolean> => {

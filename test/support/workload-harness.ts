@@ -18,10 +18,10 @@ import { runController } from '../../src/controllers/framework/controller.js'
 import type { ControllerSettings } from '../../src/controllers/framework/settings.js'
 import { loadController } from '../../src/controllers/loader.js'
 import type { Context } from '../../src/kernel/context.js'
-import { type NodesOptions, playNodes } from './played-nodes.js'
-import { createResourceWorld, type ResourceWorld } from './resource-world.js'
+import { type NodesOptions, startFakeNodes } from './fake-nodes.js'
+import { createResourceHarness, type ResourceHarness } from './resource-harness.js'
 
-export interface Hand {
+export interface WorkloadHarness {
   readonly client: Client
   readonly context: Context
   /** Waits in virtual time until `check` holds. Retries if `check` rejects. */
@@ -48,19 +48,19 @@ const slowPollMs = 1_000
 const scriptMsMax = 4 * 3_600_000
 
 /** Runs `script` in a new fixture. Rejects if the script or a controller throws. */
-export async function playWorkload(options: WorkloadOptions, script: (hand: Hand) => Promise<void>): Promise<void> {
-  const world = await createResourceWorld({ gates: { gatesOn: options.gatesOn } })
+export async function withWorkload(options: WorkloadOptions, script: (workload: WorkloadHarness) => Promise<void>): Promise<void> {
+  const harness = await createResourceHarness({ gates: { gatesOn: options.gatesOn } })
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
-  const transport = transportTo(world, options.elsewhere)
+  const transport = transportTo(harness, options.elsewhere)
   let crash: (error: unknown) => void = () => {}
   const crashed = new Promise<never>((_, reject) => {
     crash = (error) => (stopping.signal.aborted ? undefined : reject(error))
   })
   const actor = (name: string): { context: Context; client: Client } => {
-    const random = world.timeline.random.fork(name)
+    const random = harness.timeline.random.fork(name)
     const context: Context = {
-      ...world.context,
+      ...harness.context,
       self: { role: 'controller', name, incarnation: 1 },
       random,
       ids: createIds(random),
@@ -74,7 +74,7 @@ export async function playWorkload(options: WorkloadOptions, script: (hand: Hand
   }
   const controllers = await Promise.all(options.controllers.map(loadController))
   const { context, client } = actor('test')
-  const hand: Hand = {
+  const workload: WorkloadHarness = {
     client,
     context,
     async until(what, check, maxMs = 600_000) {
@@ -93,31 +93,31 @@ export async function playWorkload(options: WorkloadOptions, script: (hand: Hand
     },
     pause: (ms) => sleep(context.clock, ms),
   }
-  const played = async (): Promise<void> => {
+  const run = async (): Promise<void> => {
     await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }).catch(() => {})
     await client.create(serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } })
-    await playNodes(actor('nodes'), options)
+    await startFakeNodes(actor('nodes'), options)
     for (const controller of controllers)
       runController(controller, { ...actor(controller.name), ...(options.settings ? { settings: options.settings } : {}) })
-    await script(hand)
+    await script(workload)
   }
   try {
-    await world.until(Promise.race([played(), crashed]), scriptMsMax)
+    await harness.until(Promise.race([run(), crashed]), scriptMsMax)
   } finally {
     stopping.abort(new Error('the script is over'))
-    world.stop()
+    harness.stop()
   }
 }
 
 /** A client transport that calls the resource handlers directly, as the handler chain would, and encodes responses as JSON. */
-function transportTo(world: ResourceWorld, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
+function transportTo(harness: ResourceHarness, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
   const encoder = new TextEncoder()
   const answerTo = ({ method, path, body, headers = {} }: ApiRequest, signal: AbortSignal | undefined): Promise<HandlerResult> =>
-    world.resources.handler(world.call(method, path, body, { headers, ...(signal ? { signal } : {}) }))
+    harness.resources.handler(harness.call(method, path, body, { headers, ...(signal ? { signal } : {}) }))
   const whole = (status: number, text: string): ApiResponse => ({ status, headers: {}, body: encoder.encode(text) })
   return {
     async request(request, { signal } = {}) {
-      const document = elsewhere(request.path) ?? publishedAt(world, request.path)
+      const document = elsewhere(request.path) ?? publishedAt(harness, request.path)
       if (document) return whole(200, JSON.stringify(document))
       try {
         const answer = await answerTo(request, signal)
@@ -143,7 +143,7 @@ function transportTo(world: ResourceWorld, elsewhere: WorkloadOptions['elsewhere
 }
 
 /** Returns the discovery document or the OpenAPI v3 schemas of a group version, if `path` requests one. */
-function publishedAt({ registry }: ResourceWorld, path: string): unknown {
+function publishedAt({ registry }: ResourceHarness, path: string): unknown {
   if (path.startsWith('/openapi/v3/')) return openApiV3(registry, path.slice('/openapi/v3/'.length), { descriptions: new Map() })
   const [, group = '', version] = /^\/(?:api|apis\/([^/]+))\/([^/?]+)$/.exec(path) ?? []
   if (!version) return undefined

@@ -1,14 +1,14 @@
 /** Test fixture: an API server with pods on a node whose fake kubelet serves three log lines and a few exec commands. */
 import { CodedError } from '../../src/base/errors.js'
 import type { ExecParams, LogsParams } from '../../src/kubelet-api/protocol.js'
-import { createFrontWorld, type FrontWorld } from './front-world.js'
-import { playKubelet } from './played-kubelet.js'
+import { fakeKubelet } from './fake-kubelet.js'
+import { createServerHarness, type ServerHarness } from './server-harness.js'
 
 const encoder = new TextEncoder()
 /** The most recent exec and logs requests to the kubelet, and all terminal resizes. */
 export const asked: { exec?: ExecParams; logs?: LogsParams; sizes: object[] } = { sizes: [] }
 
-const kubelet = playKubelet({
+const kubelet = fakeKubelet({
   async logs(params, stream) {
     asked.logs = params
     if (params.container === 'waiting')
@@ -38,8 +38,8 @@ const kubelet = playKubelet({
 const container = (name: string) => ({ name, image: 'i' })
 const pod = (name: string, spec: object): object => ({ metadata: { name }, spec: { terminationGracePeriodSeconds: 0, ...spec } })
 
-export async function startWithPods(): Promise<FrontWorld> {
-  const world = await createFrontWorld({
+export async function startWithPods(): Promise<ServerHarness> {
+  const harness = await createServerHarness({
     actors: { 'kubelet-n1': kubelet as never },
     staticTokens: [{ token: 'bob-token', user: { name: 'bob', groups: [] } }],
   })
@@ -50,11 +50,11 @@ export async function startWithPods(): Promise<FrontWorld> {
     pod('waiting', { nodeName: 'n1', containers: [container('waiting')] }),
     pod('nowhere', { containers: [container('c')] }),
   ]) {
-    const { status, text } = await world.request('POST', pods, {
+    const { status, text } = await harness.request('POST', pods, {
       body: JSON.stringify(object),
       headers: { 'content-type': 'application/json' },
     })
     if (status !== 201) throw new Error(text)
   }
-  return world
+  return harness
 }

@@ -3,8 +3,8 @@ import { Writable } from 'node:stream'
 import { Exec, KubeConfig, Log } from '@kubernetes/client-node'
 import t from 'tap'
 import WebSocket from 'ws'
-import { asked, startWithPods } from '../support/front-pods.js'
-import { adminToken } from '../support/front-world.js'
+import { adminToken } from '../support/server-harness.js'
+import { asked, startWithPods } from '../support/server-with-pods.js'
 
 const encoder = new TextEncoder()
 
@@ -18,9 +18,9 @@ function collecting(texts: string[]): Writable {
   })
 }
 
-const world = await startWithPods()
-t.teardown(() => world.close())
-const { request } = world
+const harness = await startWithPods()
+t.teardown(() => harness.close())
+const { request } = harness
 const get = (path: string, headers: Record<string, string> = {}) => request('GET', path, { headers })
 
 t.test('logs stream over HTTPS and WebSockets', async (t) => {
@@ -41,8 +41,8 @@ t.test('logs stream over HTTPS and WebSockets', async (t) => {
     code: 422,
     message: /tailLines: Invalid value: -1: must be greater than or equal to 0/,
   })
-  const socket = new WebSocket(`wss://127.0.0.1:${world.port}/api/v1/namespaces/default/pods/p/log?container=c`, ['binary.k8s.io'], {
-    ca: world.pki.caCertificate,
+  const socket = new WebSocket(`wss://127.0.0.1:${harness.port}/api/v1/namespaces/default/pods/p/log?container=c`, ['binary.k8s.io'], {
+    ca: harness.pki.caCertificate,
     headers: { authorization: `Bearer ${adminToken}` },
   })
   const messages: string[] = []
@@ -55,8 +55,8 @@ t.test('logs stream over HTTPS and WebSockets', async (t) => {
 
 t.test('exec works over WebSocket channels', async (t) => {
   const run = async (query: string, protocol: string[], send: (socket: WebSocket) => void = () => {}) => {
-    const socket = new WebSocket(`wss://127.0.0.1:${world.port}/api/v1/namespaces/default/pods/p/exec?${query}`, protocol, {
-      ca: world.pki.caCertificate,
+    const socket = new WebSocket(`wss://127.0.0.1:${harness.port}/api/v1/namespaces/default/pods/p/exec?${query}`, protocol, {
+      ca: harness.pki.caCertificate,
       headers: { authorization: `Bearer ${adminToken}` },
     })
     const channels: Record<number, string> = {}
@@ -123,7 +123,7 @@ t.test('exec works over WebSocket channels', async (t) => {
 
 t.test('the official client can exec and read logs', async (t) => {
   const config = new KubeConfig()
-  config.loadFromFile(world.kubeconfig)
+  config.loadFromFile(harness.kubeconfig)
   const output: string[] = []
   const into = collecting(output)
   const status = await new Promise((resolve, reject) => {

@@ -17,7 +17,7 @@ import { createTimeline } from '../../src/sim/timeline.js'
 import { type EchoProtocol, echoActor } from '../support/echo.js'
 import { createObserver } from '../support/observer.js'
 
-export interface Stage {
+export interface KernelHarness {
   readonly name: 'threads' | 'sim'
   /** The context of the test's own actor. */
   readonly context: Context
@@ -36,7 +36,7 @@ export interface Stage {
 
 const echoOf = (context: Context, name: string) => context.actor<EchoProtocol>(name)
 
-export interface StageOptions {
+export interface KernelOptions {
   readonly actorMonitor?: ActorMonitorOptions
   readonly hangMs?: number
   readonly more?: Partial<ThreadHostOptions>
@@ -71,15 +71,15 @@ export const hourMs = 3_600_000
 /** A degradedRetry that leaves a degraded child down for the rest of the test. */
 export const noRetry = { minMs: hourMs, maxMs: hourMs, jitter: 0, resetAfterMs: hourMs }
 
-type Scenario = (stage: Stage) => Promise<void>
+type Scenario = (harness: KernelHarness) => Promise<void>
 
 async function runScenario(
-  name: Stage['name'],
+  name: KernelHarness['name'],
   spec: SupervisorSpec,
   host: Host & HostDiagnostics & { join: ReturnType<typeof createThreadHost>['join'] },
   events: (SupervisionEvent | HostEvent)[],
   clock: Parameters<typeof createSupervisor>[1]['clock'],
-  { seed = 1, unstarted = false }: StageOptions,
+  { seed = 1, unstarted = false }: KernelOptions,
   scenario: Scenario,
 ): Promise<void> {
   const supervisorClock = new OffsetClock(clock)
@@ -94,7 +94,7 @@ async function runScenario(
   const guest = await host.join('test', self.behaviour)
   const context = self.context()
   if (!unstarted) await supervisor.start()
-  const until: Stage['until'] = async (what, check) => {
+  const until: KernelHarness['until'] = async (what, check) => {
     const deadline = context.clock.monotonic() + 60_000
     while (!(await check())) {
       if (context.clock.monotonic() > deadline) throw new Error(`${what}: not within a minute; ${JSON.stringify(events.slice(-10))}`)
@@ -124,7 +124,7 @@ async function runScenario(
   await guest.leave()
 }
 
-export async function onThreads(spec: SupervisorSpec, options: StageOptions, scenario: Scenario): Promise<void> {
+export async function onThreads(spec: SupervisorSpec, options: KernelOptions, scenario: Scenario): Promise<void> {
   const events: (SupervisionEvent | HostEvent)[] = []
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
@@ -142,7 +142,7 @@ export async function onThreads(spec: SupervisorSpec, options: StageOptions, sce
 }
 
 /** Runs a scenario in the simulator, and returns the run's hash. */
-export async function inSim(spec: SupervisorSpec, options: StageOptions, scenario: Scenario): Promise<string> {
+export async function inSim(spec: SupervisorSpec, options: KernelOptions, scenario: Scenario): Promise<string> {
   const events: (SupervisionEvent | HostEvent)[] = []
   const timeline = createTimeline({ seed: options.seed ?? 1, turn: nextTurn })
   const host = createSimHost({
@@ -168,15 +168,15 @@ export async function inSim(spec: SupervisorSpec, options: StageOptions, scenari
 }
 
 /** Registers one test on threads and one in the simulator. */
-export function onBothStages(
+export function inBothModes(
   t: Test,
   what: string,
   spec: SupervisorSpec,
-  options: StageOptions,
-  scenario: (t: Test, stage: Stage) => Promise<void>,
+  options: KernelOptions,
+  scenario: (t: Test, harness: KernelHarness) => Promise<void>,
 ): void {
-  void t.test(`${what} (threads)`, (t) => onThreads(spec, options, (stage) => scenario(t, stage)))
+  void t.test(`${what} (threads)`, (t) => onThreads(spec, options, (harness) => scenario(t, harness)))
   void t.test(`${what} (sim)`, async (t) => {
-    await inSim(spec, options, (stage) => scenario(t, stage))
+    await inSim(spec, options, (harness) => scenario(t, harness))
   })
 }

@@ -21,14 +21,14 @@ export interface NodesOptions {
   readonly stepMs?: number
 }
 
-interface Played {
+interface NodesActor {
   readonly context: Context
   readonly client: Client
 }
 
 const binding = resourceType('v1', 'pods', 'Binding')
 
-export async function playNodes({ context, client }: Played, options: NodesOptions): Promise<void> {
+export async function startFakeNodes({ context, client }: NodesActor, options: NodesOptions): Promise<void> {
   const { nodes = ['node-1', 'node-2'], fate = () => 'ready' as const, stepMs = 50 } = options
   for (const name of nodes) {
     await client.create(nodesResource, nodeNamed(name))

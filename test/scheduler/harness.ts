@@ -9,10 +9,10 @@ import type { ApiRequest, Transport } from '../../src/client/transport.js'
 import type { SchedulerConfig } from '../../src/scheduler/config.js'
 import type { PluginChoice } from '../../src/scheduler/framework/runtime.js'
 import { type RunningScheduler, runScheduler } from '../../src/scheduler/scheduler.js'
-import { createWorld, type TestActor, type World, writeWithStatus } from '../support/controller-world.js'
+import { type ControllerHarness, createControllerHarness, type TestActor, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose, MemoryApiOptions } from '../support/memory-api.js'
 
-export interface SchedulerWorld extends World {
+export interface SchedulerHarness extends ControllerHarness {
   schedule(options?: { config?: SchedulerConfig; plugins?: readonly PluginChoice[]; ports?: Loose }): TestActor & RunningScheduler
   addNode(name: string, more?: Loose): void
   addPod(name: string, more?: Loose): void
@@ -25,12 +25,12 @@ export interface SchedulerWorld extends World {
   readonly refusedBindings: string[]
 }
 
-export function createSchedulerWorld(
+export function createSchedulerHarness(
   seed: number | string,
   options: Omit<Partial<MemoryApiOptions>, 'clock' | 'random'> = {},
-): SchedulerWorld {
-  const world = createWorld(seed, options)
-  const { api, clock } = world
+): SchedulerHarness {
+  const harness = createControllerHarness(seed, options)
+  const { api, clock } = harness
   const refusedBindings: string[] = []
 
   function bindPod(request: ApiRequest): Loose {
@@ -66,10 +66,10 @@ export function createSchedulerWorld(
     open: (request, more) => api.transport.open(withoutFields(request), more),
   }
   return {
-    ...world,
+    ...harness,
     refusedBindings,
     schedule({ config, plugins, ports } = {}) {
-      const actor = world.actor('scheduler', transport)
+      const actor = harness.actor('scheduler', transport)
       const running = runScheduler({
         context: actor.context,
         client: actor.client,
@@ -92,7 +92,7 @@ export function createSchedulerWorld(
 }
 
 /** Removes terminating pods after `ms`, as a kubelet would. */
-export function kubelets({ api, clock }: SchedulerWorld, ms = 500): void {
+export function kubelets({ api, clock }: SchedulerHarness, ms = 500): void {
   const uidOf = (name: string): string | undefined => api.get('pods', `default/${name}`)?.metadata.uid
   api.onChange(({ collection, type, object }) => {
     const { name, uid, deletionTimestamp } = object.metadata

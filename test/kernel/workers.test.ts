@@ -6,7 +6,7 @@ import { CodedError } from '../../src/base/errors.js'
 import { limits } from '../../src/base/limits.js'
 import type { Placement } from '../../src/kernel/host.js'
 import { createThreadHost, type ThreadHostOptions } from '../../src/kernel/thread/host.js'
-import { onThreads, type Stage, tree, worker } from './stages.js'
+import { type KernelHarness, onThreads, tree, worker } from './harness.js'
 
 const codeOf = (promise: Promise<unknown>) =>
   promise.then(
@@ -21,9 +21,9 @@ const hostOf = (more: Pick<ThreadHostOptions, 'heapMiBDefault' | 'spares'>) =>
     watchdog: { hangMs: 0 },
     ...more,
   })
-const incarnationOf = (stage: Stage, name: string) => stage.context.running().find((actor) => actor.name === name)?.incarnation
-const back = (stage: Stage, name: string, incarnation: number) =>
-  stage.until(`${name}#${incarnation} is back`, () => incarnationOf(stage, name) === incarnation)
+const incarnationOf = (harness: KernelHarness, name: string) => harness.context.running().find((actor) => actor.name === name)?.incarnation
+const back = (harness: KernelHarness, name: string, incarnation: number) =>
+  harness.until(`${name}#${incarnation} is back`, () => incarnationOf(harness, name) === incarnation)
 
 t.test('actors that share a thread use less memory than actors that do not', async (t) => {
   const started = async (placement: Placement) => {
@@ -100,16 +100,19 @@ t.test("an actor uses another entry's spare if there is none of its own", async 
 t.test('a restarted actor runs in a spare thread', async (t) => {
   const restarts = async (spares: Record<string, number>) => {
     const took: number[] = []
-    await onThreads(tree([worker('a')]), { more: { spares } }, async (stage) => {
+    await onThreads(tree([worker('a')]), { more: { spares } }, async (harness) => {
       for (let i = 2; i <= 4; i++) {
-        const host = stage.host as ReturnType<typeof createThreadHost>
-        if (spares['echo']) await stage.until('a spare is ready', () => host.spares === spares['echo'])
+        const host = harness.host as ReturnType<typeof createThreadHost>
+        if (spares['echo']) await harness.until('a spare is ready', () => host.spares === spares['echo'])
         const from = performance.now()
-        await stage.kill('a')
-        await stage.until('it is back', () => stage.supervisor.incarnation('a')?.isReady && stage.supervisor.tree().restarts === i - 1)
+        await harness.kill('a')
+        await harness.until(
+          'it is back',
+          () => harness.supervisor.incarnation('a')?.isReady && harness.supervisor.tree().restarts === i - 1,
+        )
         took.push(performance.now() - from)
         t.equal(
-          await stage
+          await harness
             .echo('a')
             .call('echo', i)
             .catch(() => i),
@@ -117,11 +120,11 @@ t.test('a restarted actor runs in a spare thread', async (t) => {
         )
       }
       // An actor in a spare thread crashes like any other, and reports the cause.
-      await back(stage, 'a', 4)
-      t.equal(await codeOf(stage.echo('a').call('fail', {})), 'Internal')
-      await back(stage, 'a', 5)
+      await back(harness, 'a', 4)
+      t.equal(await codeOf(harness.echo('a').call('fail', {})), 'Internal')
+      await back(harness, 'a', 5)
       t.match(
-        stage.events.findLast(({ type }) => type === 'ended'),
+        harness.events.findLast(({ type }) => type === 'ended'),
         { reason: { type: 'crashed', message: 'a bug' } },
       )
     })

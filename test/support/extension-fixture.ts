@@ -1,11 +1,11 @@
 /** Test fixture: an API server on real sockets, with helpers to send JSON requests and to put test servers behind Services. */
 import { request } from 'node:https'
-import { createFrontWorld, type FrontWorld } from './front-world.js'
-import type { Loose } from './resource-world.js'
+import type { Loose } from './resource-harness.js'
+import { createServerHarness, type ServerHarness } from './server-harness.js'
 import { until as poll } from './until.js'
 
-export interface ApiStage {
-  readonly world: FrontWorld
+export interface ExtensionFixture {
+  readonly harness: ServerHarness
   /** Sends a request and returns the response. `type` is the content type of the request body. */
   ask(method: string, path: string, body?: unknown, type?: string): Promise<{ status: number; body: Loose; text: string }>
   /** Like ask(), but returns only the body, and throws unless the response has this status code. */
@@ -23,25 +23,25 @@ export const endpointSlices = '/apis/discovery.k8s.io/v1/namespaces/default/endp
 /** A loopback address like those of Troupe's pods. It reaches any server that listens on all interfaces. */
 const podAddress = '127.200.0.1'
 
-export async function createApiStage(): Promise<ApiStage> {
-  const world = await createFrontWorld()
-  const stage: ApiStage = {
-    world,
+export async function createExtensionFixture(): Promise<ExtensionFixture> {
+  const harness = await createServerHarness()
+  const fixture: ExtensionFixture = {
+    harness,
     async ask(method, path, body, type = 'application/json') {
-      const { status, json, text } = await world.request(method, path, {
+      const { status, json, text } = await harness.request(method, path, {
         headers: { 'content-type': type },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
       return { status, body: json, text }
     },
     async must(status, method, path, body, type) {
-      const found = await stage.ask(method, path, body, type)
+      const found = await fixture.ask(method, path, body, type)
       if (found.status !== status) throw new Error(`${method} ${path}: ${found.status}, not ${status}: ${found.text}`)
       return found.body
     },
     async serve(name, port, listening) {
-      await stage.must(201, 'POST', '/api/v1/namespaces/default/services', { metadata: { name }, spec: { ports: [{ port }] } })
-      await stage.must(201, 'POST', endpointSlices, {
+      await fixture.must(201, 'POST', '/api/v1/namespaces/default/services', { metadata: { name }, spec: { ports: [{ port }] } })
+      await fixture.must(201, 'POST', endpointSlices, {
         metadata: { name, labels: { 'kubernetes.io/service-name': name } },
         addressType: 'IPv4',
         endpoints: [{ addresses: [podAddress], conditions: { ready: true } }],
@@ -50,7 +50,7 @@ export async function createApiStage(): Promise<ApiStage> {
     },
     events: (path, count, resourceVersion = '') =>
       new Promise((resolve, reject) => {
-        const { port, pki } = world
+        const { port, pki } = harness
         const credentials = { ca: pki.caCertificate, cert: pki.adminCertificate, key: pki.adminKey }
         const asking = request(
           { host: '127.0.0.1', port, path: `${path}?watch=true&resourceVersion=${resourceVersion}`, agent: false, ...credentials },
@@ -68,9 +68,9 @@ export async function createApiStage(): Promise<ApiStage> {
         )
         asking.on('error', reject).end()
       }),
-    close: () => world.close(),
+    close: () => harness.close(),
   }
-  return stage
+  return fixture
 }
 
 /** Repeats the request until the response satisfies `wanted`. */

@@ -45,7 +45,7 @@ import { createMemoryStore, type MemoryStore } from './memory-store.js'
 type Parsed = ReturnType<typeof JSON.parse>
 type Pki = Awaited<ReturnType<typeof createPki>>
 
-export interface FrontWorld {
+export interface ServerHarness {
   readonly port: number
   readonly pki: Pki
   readonly registry: Registry
@@ -67,7 +67,7 @@ export interface FrontWorld {
   close(graceMs?: number): Promise<void>
 }
 
-export interface FrontOptions {
+export interface ServerOptions {
   readonly actors?: Readonly<Record<string, Partial<ActorRef<Protocol>>>>
   readonly staticTokens?: readonly StaticToken[]
   /** The settings that API server flags would provide. They use the real outbound HTTP, cipher and audit log drivers. */
@@ -76,7 +76,7 @@ export interface FrontOptions {
 
 export const adminToken = 'admin-token'
 
-export async function createFrontWorld({ actors = {}, staticTokens = [], api = {} }: FrontOptions = {}): Promise<FrontWorld> {
+export async function createServerHarness({ actors = {}, staticTokens = [], api = {} }: ServerOptions = {}): Promise<ServerHarness> {
   const pki = await createPki({ clusterName: 'front', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
   const frontProxy = createFrontProxyPki({ clusterName: 'front' })
   const logs: LogRecord[] = []
@@ -97,9 +97,9 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
     metrics: createMetrics(),
     signal: stopping.signal,
     actor: (name) => {
-      const played = actors[name]
-      if (!played) throw new Error(`nobody plays ${name}`)
-      return { name, ...played } as never
+      const fake = actors[name]
+      if (!fake) throw new Error(`no fake actor is named ${name}`)
+      return { name, ...fake } as never
     },
     running: () => [],
     monitor: () => ({ cancel() {} }),
@@ -182,7 +182,7 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
   const kubeconfig = join(directory, 'kubeconfig')
   writeFileSync(kubeconfig, renderKubeconfig({ name: 'front', server: `https://127.0.0.1:${port}`, pki }), { mode: 0o600 })
 
-  const world: FrontWorld = {
+  const harness: ServerHarness = {
     port,
     pki,
     registry,
@@ -238,6 +238,6 @@ export async function createFrontWorld({ actors = {}, staticTokens = [], api = {
   }
   // Pods need the default ServiceAccount, which a controller creates in a full cluster.
   const account = { body: '{"metadata":{"name":"default"}}', headers: { 'content-type': 'application/json' } }
-  await world.request('POST', '/api/v1/namespaces/default/serviceaccounts', account)
-  return world
+  await harness.request('POST', '/api/v1/namespaces/default/serviceaccounts', account)
+  return harness
 }
