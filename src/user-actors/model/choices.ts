@@ -42,7 +42,7 @@ export function sidesOf(names: readonly string[]): string[][] {
   }).sort((a, b) => a.length - b.length)
 }
 
-const isPaused = ({ rules }: World, name: string): boolean => rules.some((rule) => rule.name === name && rule.spec.type === 'pause')
+export const isPaused = ({ rules }: World, name: string): boolean => rules.some((rule) => rule.name === name && rule.spec.type === 'pause')
 
 /** Monitors and the scenario do not use the network. */
 export const isBetweenActors = ({ type, from, to }: Message): boolean => type !== 'monitor' && from !== scenarioName && to !== scenarioName

@@ -8,7 +8,7 @@ import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { createCrashWatch } from '../../sim/crash-watch.js'
 import { snapshotOf } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
-import { type Choice, isBetweenActors, isCut } from './choices.js'
+import { type Choice, isBetweenActors, isCut, isPaused } from './choices.js'
 import type { Evidence } from './evidence.js'
 import type { Locals } from './local.js'
 import { createMessage, failureOf, type Message } from './message.js'
@@ -40,6 +40,17 @@ const noBudget = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budg
 /** The effects that leave other actors, and the order of their steps, alone. */
 const localEffects: ReadonlySet<Effect['type']> = new Set(['send', 'store', 'timer', 'cancel', 'log'])
 const isVisible = ({ type }: Effect): boolean => type === 'send' || type === 'store'
+const isReply = ({ type }: Message): boolean => type === 'result' || type === 'failure'
+
+/**
+ * Whether a message is lost when the actor `name` ends. The scenario's faults hold messages inside an actor: a pause in the receiver's
+ * mailbox, and a delay or a partition at the sender.
+ */
+function isLostWith(world: World, name: string, { message, due }: Flight): boolean {
+  const isDelayed = due > world.now
+  if (message.to === name) return message.type !== 'cast' || (isPaused(world, name) && !isDelayed)
+  return message.from === name && (isDelayed || (message.type !== 'cast' && isCut({ partition: undefined, rules: world.rules }, message)))
+}
 
 export class Transition {
   readonly events: ModelEvent[] = []
@@ -272,14 +283,13 @@ export class Transition {
     const world = this.#world
     const { type, from, to, id, incarnation } = message
     const receiver = this.#slot(to)
-    const isReply = type === 'result' || type === 'failure'
-    if (isReply) {
+    if (isReply(message)) {
       const serving = this.#slot(from).serving.filter((call) => call.from !== to || call.id !== id || call.incarnation !== incarnation)
       this.#update(from, { serving })
     }
     const serial = ++world.sent
     this.events.push({ type: 'sent', message, serial })
-    if (isReply && !(receiver.local && receiver.incarnation === incarnation)) return
+    if (isReply(message) && !(receiver.local && receiver.incarnation === incarnation)) return
     if (type === 'call' && !receiver.local) return this.#send(failureOf(message, 'ActorNotRunning'))
     if (isBetweenActors(message) && from !== to) this.#rules.evidence.possible.add('partitions')
     if (type === 'cast' && isCut(world, message)) return this.#measureCut(message)
@@ -343,11 +353,13 @@ export class Transition {
     if (!local) return
     // Had the model checker not crashed the actor, its timers would still have to fire.
     if (reason !== chosenCrash) for (const { site } of timers) this.#rules.evidence.timer(site, 'cancelled')
-    const closed = world.network.filter(({ message }) => message.to === name && message.type !== 'cast')
+    const closed = world.network.filter((flight) => isLostWith(world, name, flight))
     world.network = world.network.filter((flight) => !closed.includes(flight))
     this.#update(name, { local: undefined, snapshot: snapshotOf(stored), timers: [], serving: [], monitors: [] })
-    for (const call of [...serving, ...closed.map(({ message }) => message)])
-      if (call.type === 'call') this.#send(failureOf(call, 'ActorDown'))
+    for (const message of [...serving, ...closed.map((flight) => flight.message)]) {
+      if (message.type === 'call' && message.to === name) this.#send(failureOf(message, 'ActorDown'))
+      else if (isReply(message) && message.to !== name) this.#send(failureOf({ ...message, from: message.to, to: name }, 'ActorDown'))
+    }
     this.#announce(name, 'down')
     this.events.push({ type: 'ended', actor: name, reason })
   }
