@@ -26,6 +26,7 @@ const { parse } = await import('acorn')
 const { simple } = await import('acorn-walk')
 const { build, transform } = await import('esbuild')
 const { chunksDir, isStub, writeChunks } = await import('./test/generators/chunks.mjs')
+const { mustReplace, replacement } = await import('./test/generators/replacement.mjs')
 
 const forPackage = has('--package') || has('--prepare')
 const filesIn = (dir) => (existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : [])
@@ -41,6 +42,12 @@ const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs 
 const scriptModifiedAt = Math.max(...['build.mjs', 'package.json', ...filesIn('test/generators')].map(modifiedAt))
 const newest = Math.max(scriptModifiedAt, ...sources.filter((file) => !file.startsWith('test/')).map(modifiedAt))
 
+/** For a file that the build treats specially, so that renaming it cannot turn that off. */
+function existing(source) {
+  if (!sources.includes(source)) throw new Error(`build.mjs names ${source}, which does not exist`)
+  return source
+}
+
 /** `exports` in package.json is the table of entry points. An entry with a `require` condition is also built as CommonJS. */
 const entryPoints = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports)
   .filter((entry) => typeof entry === 'object')
@@ -53,7 +60,7 @@ const bundling = { bundle: true, platform: 'node', target: 'node20', external: [
 const compact = forPackage ? { minifyWhitespace: true, lineLimit: 160 } : {}
 
 /** Globals that fake timers replace, and their counterparts in real-time.ts. */
-const realTimeSource = 'src/kernel/thread/real-time.ts'
+const realTimeSource = existing('src/kernel/thread/real-time.ts')
 const timerNames = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask']
 const realTimeGlobals = {
   ...Object.fromEntries([...timerNames, 'performance'].map((name) => [name, `__realTime.${name}`])),
@@ -62,7 +69,7 @@ const realTimeGlobals = {
 }
 
 /** The etcd client also runs on the caller's thread, so it imports a build of grpc-js with the same replacements. */
-const etcdClientSource = 'src/etcd/drivers/client.ts'
+const etcdClientSource = existing('src/etcd/drivers/client.ts')
 const grpcBundle = 'dist/src/etcd/drivers/grpc-js.cjs'
 
 function write(file, text) {
@@ -121,7 +128,7 @@ async function transpile(source, typeScript) {
     define: usesRealTime ? realTimeGlobals : {},
   })
   let text = steadyShapes(code)
-  if (source === etcdClientSource) text = text.replace('"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`)
+  if (source === etcdClientSource) text = mustReplace(text, '"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`, source)
   if (usesRealTime && code.includes('__realTime.'))
     text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
   return { code: text, map }
@@ -212,7 +219,7 @@ async function bundleProgram(source) {
     entryPoints: [outputOf(source)],
     outfile: target,
     // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
-    ...(source === 'actors/kubelet.ts' ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
+    ...(source === existing('actors/kubelet.ts') ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
     plugins: isActor ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
     format: 'cjs',
     define: { 'import.meta.url': 'bundleUrl' },
@@ -245,7 +252,7 @@ async function bundleGrpc() {
     banner: { js: `"use strict"; const __realTime = require("${realTime}").realTime;` },
     write: false,
   })
-  write(grpcBundle, outputFiles[0].text.replaceAll('new Date()', 'new Date(__realTime.now())'))
+  write(grpcBundle, mustReplace(outputFiles[0].text, 'new Date()', 'new Date(__realTime.now())', '@grpc/grpc-js'))
 }
 
 const forBrowsers = { target: ['chrome120', 'firefox121', 'safari17'], bundle: true, minify: true, metafile: true, logLevel: 'error' }
@@ -313,6 +320,9 @@ exports.nativeImport = (specifier) => import(specifier)
 exports.importModule = (specifier) => hostProcess.getBuiltinModule('module').createRequire(__filename)(__filename).nativeImport(specifier)
 `
 
+const moduleUrls = replacement('import.meta.url', 'the CommonJS entry points')
+const computedImports = replacement(/\bawait import\((?!")/g, 'the CommonJS entry points')
+
 /** Keeps each bundled module's own URL, and gives the bundled dependencies real timers too. */
 const commonJsPlugin = {
   name: 'commonjs',
@@ -322,9 +332,7 @@ const commonJsPlugin = {
       if (path.startsWith(resolve('dist'))) {
         if (!/import[.(]/.test(code)) return undefined
         const own = JSON.stringify(relative(commonJsDir, `dist${path.slice(resolve('dist').length).replaceAll('\\', '/')}`))
-        return {
-          contents: code.replaceAll('import.meta.url', `moduleUrl(${own})`).replace(/\bawait import\((?!")/g, 'await importModule('),
-        }
+        return { contents: computedImports.apply(moduleUrls.apply(code, `moduleUrl(${own})`), 'await importModule(') }
       }
       if (!Object.keys(realTimeGlobals).some((name) => code.includes(name))) return undefined
       const banner = `"use strict"; const __realTime = require(${JSON.stringify(resolve(outputOf(realTimeSource)))}).realTime;`
@@ -340,8 +348,9 @@ const commonJsPlugin = {
 async function bundleCommonJs() {
   const entries = entryPoints.filter(({ commonJs }) => commonJs).map(({ source }) => source)
   if (entries.every((source) => modifiedAt(outputOf(source, '.cjs')) >= newest)) return
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...bundling,
+    metafile: true,
     entryPoints: entries.map((source) => outputOf(source)),
     entryNames: '[name]',
     outdir: commonJsDir,
@@ -351,14 +360,21 @@ async function bundleCommonJs() {
     write: false,
     plugins: [commonJsPlugin],
   })
+  moduleUrls.assertMatched()
+  computedImports.assertMatched()
   rmSync(commonJsDir, { recursive: true, force: true })
   write(join(commonJsDir, 'support.cjs'), commonJsSupport)
   const banner = `"use strict"; const { moduleUrl, importModule } = require("./support.cjs");`
   const convert = async ({ path, text }) =>
     writeFileSync(path, (await transform(text, { ...compact, format: 'cjs', supported: { 'dynamic-import': false }, banner })).code)
   await Promise.all(outputFiles.map(convert))
-  for (const target of entries.map((source) => outputOf(source, '.cjs')))
-    write(target, `module.exports = require('./${relative(dirname(target), join(commonJsDir, basename(target)))}')\n`)
+  for (const target of entries.map((source) => outputOf(source, '.cjs'))) {
+    const bundle = join(commonJsDir, basename(target))
+    // Named one by one, for tools that compare the exports with the declarations.
+    const named = metafile.outputs[bundle].exports.map((name) => `exports.${name} = entry.${name}\n`).join('')
+    const marker = "Object.defineProperty(exports, '__esModule', { value: true })"
+    write(target, `const entry = require('./${relative(dirname(target), bundle)}')\n${marker}\n${named}`)
+  }
 }
 
 /** Writes the .d.ts files that the entry points reach, and .d.cts copies, which may not import ES module declarations. */
@@ -368,16 +384,18 @@ async function writeDeclarations() {
   const reached = new Set(entryPoints.map(({ source }) => source))
   const program = ts.createProgram([...reached], { ...options, noCheck: true, emitDeclarationOnly: true })
   const relativeImport = /((?:from |import[ (])['"])(\.[^'"]*)\.js(?=['"])/g
+  const extensions = replacement(relativeImport, 'the declarations')
   for (const source of reached) {
     const { diagnostics } = program.emit(program.getSourceFile(source), (_, declarations) => {
       const text = declarations.includes('Disposable') ? `/// <reference lib="esnext.disposable" />\n${declarations}` : declarations
       write(outputOf(source, '.d.ts'), text)
-      write(outputOf(source, '.d.cts'), text.replace(relativeImport, '$1$2.cjs'))
+      write(outputOf(source, '.d.cts'), extensions.apply(text, '$1$2.cjs'))
       for (const [, , path] of text.matchAll(relativeImport))
         if (existsSync(join(dirname(source), `${path}.ts`))) reached.add(join(dirname(source), `${path}.ts`))
     })
     if (diagnostics.length > 0) throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)))
   }
+  extensions.assertMatched()
 }
 
 /** The text that `kubectl explain` prints is Kubernetes' own, so it comes from an installed package and is not kept in the sources. */
@@ -413,7 +431,7 @@ async function finish(steps) {
 
 // Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
 const programs = [
-  ...sources.filter((file) => dirname(file) === 'actors' && file !== 'actors/jobs.ts'),
+  ...sources.filter((file) => dirname(file) === 'actors' && file !== existing('actors/jobs.ts')),
   'src/node/runtime/drivers/process/agnhost/main.ts',
   'src/kernel/thread/bundle-entry.ts',
   'src/kernel/thread/shared-worker-entry.ts',

@@ -7,6 +7,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { relative as nativeRelative, posix } from 'node:path'
 import { build } from 'esbuild'
+import { replacement } from './replacement.mjs'
 
 const { dirname, join, relative } = posix
 
@@ -55,6 +56,8 @@ function partition(graph, roots, untouched) {
   return [...groups.values()].map((modules, i) => ({ outfile: `${chunksDir}/${i}.mjs`, modules }))
 }
 
+const moduleUrls = replacement('import.meta.url', 'the merged modules')
+
 /** The modules of other chunks are replaced by their stubs, so that chunks import each other directly. */
 function chunkPlugin(modules, stubs) {
   const setup = (bundler) => {
@@ -70,7 +73,7 @@ function chunkPlugin(modules, stubs) {
       const code = readFileSync(file, 'utf8')
       if (/^export \* from|import\(`\./m.test(code))
         throw new Error(`${file} cannot be merged: it has "export *" or a computed relative import`)
-      return { contents: code.replaceAll('import.meta.url', `new URL("${specifier(chunksDir, file)}", import.meta.url).href`) }
+      return { contents: moduleUrls.apply(code, `new URL("${specifier(chunksDir, file)}", import.meta.url).href`) }
     })
   }
   return { name: 'chunk', setup }
@@ -98,6 +101,7 @@ export async function writeChunks(roots, untouched, { plugins, ...options }) {
   mkdirSync(chunksDir, { recursive: true })
   for (const { outputFiles } of await Promise.all(chunks.map(bundle)))
     for (const { path, contents } of outputFiles) writeFileSync(path, contents)
+  moduleUrls.assertMatched()
   for (const [file, stub] of stubs) {
     writeFileSync(file, stub)
     rmSync(`${file}.map`, { force: true })

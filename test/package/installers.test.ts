@@ -24,6 +24,16 @@ t.test('both ways install the same files', { timeout: 1_200_000 }, async (t) => 
   t.same(named(fromGit).sort(), named(fromTarball).sort())
 })
 
+t.test('publint and Are the Types Wrong accept the tarball', { timeout: 1_200_000 }, async (t) => {
+  const tools = await install(process.execPath, 'linters', 'publint@0.3.25', '@arethetypeswrong/cli@0.18.5')
+  const lint = (name, ...args) => run(process.execPath, tools, join(tools, 'node_modules/.bin', name), ...args)
+  t.notMatch(await lint('publint', 'run', tarball(), '--strict'), /Errors|Warnings/)
+  // Vitest cannot be required, and Jest loads the other two by name. They have no CommonJS build.
+  const esmOnly = ['vitest', 'jest-environment', 'jest-teardown']
+  t.match(await lint('attw', tarball(), '--exclude-entrypoints', ...esmOnly), 'No problems found')
+  t.match(await lint('attw', tarball(), '--ignore-rules', 'cjs-resolves-to-esm', '--entrypoints', ...esmOnly), 'No problems found')
+})
+
 const skip = !otherNode && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/node24/bin/node'
 t.test('each Node runs what the other built', { skip, timeout: 1_200_000 }, async (t) => {
   await assertUsable(t, otherNode, fromGit)
