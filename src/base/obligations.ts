@@ -3,6 +3,8 @@
  * obligation that only a measurement meets. A run passes if nothing failed and every required obligation is met.
  */
 
+import { troupeVersion } from './version.js'
+
 export type Outcome = 'passed' | 'failed' | 'inconclusive'
 
 export interface Obligation {
@@ -25,6 +27,8 @@ export interface Assessment {
   readonly checked: readonly string[]
   /** What it did not, starting with whatever prevents a pass. */
   readonly notChecked: readonly string[]
+  /** The version of Troupe that produced it. Version 0.1.0 left it out. */
+  readonly troupeVersion?: string
 }
 
 export interface Decision extends Assessment {
@@ -48,6 +52,6 @@ export function decide(failures: readonly string[], obligations: readonly Obliga
   if (failures.length + missing.length === 0 && !obligations.some(isMet)) missing.push('nothing was measured')
   const checked = distinct(obligations.filter(isMet).flatMap(({ met }) => met ?? []))
   const notChecked = distinct([...missing, ...open.map(({ unmet }) => unmet)])
-  if (failures.length > 0) return { outcome: 'failed', reasons: failures, checked, notChecked }
-  return { outcome: missing.length > 0 ? 'inconclusive' : 'passed', reasons: missing, checked, notChecked }
+  if (failures.length > 0) return { outcome: 'failed', reasons: failures, checked, notChecked, troupeVersion }
+  return { outcome: missing.length > 0 ? 'inconclusive' : 'passed', reasons: missing, checked, notChecked, troupeVersion }
 }

@@ -116,6 +116,8 @@ export interface ChaosResult {
   /** What the verdict covers, and what it does not. */
   readonly checked?: readonly string[]
   readonly notChecked?: readonly string[]
+  /** The version of Troupe that produced it. Version 0.1.0 left it out. */
+  readonly troupeVersion?: string
 }
 
 /** The reason with which a reset aborts a run's signal. */

@@ -11,6 +11,7 @@ import { CodedError } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
 import { anything, boolean, callback, custom, string } from '../base/schema.js'
+import { troupeVersion } from '../base/version.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import type { Crash } from '../sim/crash-watch.js'
 import { groupRuns, isNotable, Tally } from '../sim/tally.js'
@@ -158,7 +159,7 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   const { runThreads } = await import('../user-actors/drivers/threads.js')
   const run = { file, seed, epochMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
-  await trace?.save({ troupeTrace: 1, source: 'cluster', epochMs, ...presentationOf(definition) })
+  await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })
   return { seed, ok: failure === undefined, message: failure ?? '', ...found }
 }
 
@@ -194,7 +195,7 @@ async function simulateOnce(
   await trace?.save(simulationHeader(seed, scenario.presentation))
   tally?.add('seeds', result)
   const { ok, outcome, checked, notChecked, message, hash, crashes = [], warnings = [], unchecked = [] } = result
-  return { seed, ok, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked }
+  return { seed, ok, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked, troupeVersion }
 }
 
 /** Model-checks a system within its `faults`, and shrinks the first failing run. A failure resolves with `outcome: 'failed'`. */

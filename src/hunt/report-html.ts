@@ -1,6 +1,7 @@
 /** A hunt's result as one HTML page without scripts or external files. */
 
 import { toYaml } from '../api/codec/yaml-text.js'
+import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
@@ -99,7 +100,7 @@ export function htmlReport(result: ReportedResult): string {
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
-<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code></p>
+<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code> · ${text(producerOf(result))}</p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
 ${findingList(ordered, points)}${entries.join('')}
 ${ordered.map(findingHtml).join('\n')}

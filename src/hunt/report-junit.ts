@@ -1,4 +1,5 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
+import { producerOf } from '../base/version.js'
 import { escapeXml } from '../chaos/report/junit.js'
 import { entryLine, findingLines, scopeLines, summary, unusedEntries } from './report-text.js'
 import type { PointResult, ReportedResult } from './types.js'
@@ -48,7 +49,7 @@ export function junitReport(result: ReportedResult): string {
 <testsuites ${totals}>
   <testsuite name="troupe hunt" ${totals} skipped="${count('skipped')}">
 ${elements.join('\n')}
-    <system-out>${escapeXml(scopeLines(result).join('\n'))}</system-out>
+    <system-out>${escapeXml([...scopeLines(result), producerOf(result)].join('\n'))}</system-out>
   </testsuite>
 </testsuites>
 `

@@ -1,4 +1,5 @@
 /** A hunt's result for a terminal or an assertion message. */
+import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
@@ -116,6 +117,7 @@ export function textReport(result: ReportedResult): string {
       ),
     ),
     ...scopeLines(result),
+    `Version: ${producerOf(result)}`,
     ...unusedEntries(result).map(entryLine),
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')

@@ -4,6 +4,7 @@ import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { createRandom } from '../base/random.js'
+import { troupeVersion } from '../base/version.js'
 import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
 import { replicaNames, topology } from '../cluster/topology/topology.js'
 import type { StartSpec } from '../kernel/host.js'
@@ -112,7 +113,7 @@ const eventsMax = 5_000_000
 export { epochMs }
 
 export function simulationHeader(seed: string, presentation?: TracePresentation): TraceHeader {
-  return { troupeTrace: 1, source: 'simulation', epochMs, seed, ...presentation }
+  return { troupeTrace: 1, troupeVersion, source: 'simulation', epochMs, seed, ...presentation }
 }
 
 /** Runs the scenario. Never rejects: failures are reported in the result. */

@@ -66,6 +66,8 @@ export interface TracePresentation {
 /** The first line of a trace file. */
 export interface TraceHeader extends TracePresentation {
   readonly troupeTrace: 1
+  /** The version of Troupe that produced it. Version 0.1.0 left it out. */
+  readonly troupeVersion?: string
   readonly source: 'simulation' | 'cluster'
   /** The origin of `at`, in milliseconds since 1970. */
   readonly epochMs: number

@@ -42,7 +42,13 @@ function parseHeader(line: string): TraceHeader {
     throw new CodedError('TraceVersion', `Cannot read the trace: format version is ${JSON.stringify(version)}, expected ${traceVersion}`)
   if ((header['source'] !== 'simulation' && header['source'] !== 'cluster') || typeof header['epochMs'] !== 'number')
     throw damaged(1, 'its header lacks "source" or "epochMs"')
-  for (const [name, is] of Object.entries({ title: isText, question: isText, actors: listOf(isText), hiddenTypes: listOf(isText) }))
+  for (const [name, is] of Object.entries({
+    troupeVersion: isText,
+    title: isText,
+    question: isText,
+    actors: listOf(isText),
+    hiddenTypes: listOf(isText),
+  }))
     if (header[name] !== undefined && !is(header[name])) throw damaged(1, `"${name}" is ${JSON.stringify(header[name])}`)
   return header as unknown as TraceHeader
 }

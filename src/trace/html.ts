@@ -1,4 +1,5 @@
 /** Exports a run as one self-contained HTML file that includes the viewer (viewer/) and needs no network. */
+import { producerOf } from '../base/version.js'
 import { originOf, type TraceFile } from './event.js'
 import { packTrace } from './pack.js'
 
@@ -18,7 +19,7 @@ export function formatHtml(file: TraceFile, { script, other }: HtmlOptions): str
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escaped(title)} · Troupe</title>
+<title>${escaped(title)} · ${escaped(producerOf(file.header))}</title>
 <link rel="icon" href="data:,">
 <style>html, body, #viewer { height: 100%; margin: 0; color-scheme: light dark; }</style>
 </head>

@@ -1,7 +1,11 @@
 /** Each check behind a live verdict, with a planted failure. */
+
 import t from 'tap'
+import { troupeVersion } from '../../src/base/version.js'
 import { compareEndStates } from '../../src/chaos/invariants/kubernetes/same-end-state.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
+import { reportText } from '../../src/chaos/report/text.js'
 import { startCluster, until } from '../support/cluster.js'
 import { pod, runAround, workload } from './support.js'
 
@@ -46,6 +50,7 @@ test('a step that acts fewer times than asked is reported', async (t) => {
   const result = await run({ name: '<a\x01>', duration: 300, steps: [{ name: 's', fault: harmless, every: '1m', times: 3 }] })
   t.same(result.warnings, ['step "s" took effect 1 of 3 times'])
   t.match(reportJunit(result), /<testsuite name="&#60;a\ufffd&#62;" tests="2" failures="0"[\s\S]*1 of 3 times/)
+  for (const report of [reportText, reportHtml, reportJunit]) t.match(report(result), `Troupe ${troupeVersion}`)
 })
 
 test('a probe aborts the plan when its tolerance is used up', async (t) => {

@@ -43,7 +43,7 @@ t.test('a plan reproduces its finding', needsPython, async (t) => {
 
 t.test('the reports take a result of 3b4467b', async (t) => {
   for (const report of [textReport, htmlReport, junitReport])
-    t.match(report(plans.json('half-created/result.json')), 'ConfigMap default/demo')
+    for (const part of ['ConfigMap default/demo', 'Troupe 0.1.0']) t.match(report(plans.json('half-created/result.json')), part)
 })
 
 t.test('a resumed hunt keeps its points and findings', needsPython, async (t) => {

@@ -20,6 +20,8 @@ export interface HistoryResult {
   readonly checked?: readonly string[]
   readonly notChecked: readonly string[]
   readonly anomaly?: Anomaly
+  /** The version of Troupe that produced it. Version 0.1.0 left it out. */
+  readonly troupeVersion?: string
 }
 
 export interface HistoryCheckOptions {

@@ -2,6 +2,7 @@
  * Renders a chaos result as one HTML page: the verdict, what the application did under the faults, and then Troupe's own
  * figures. The page is a pure function of the result, and has no scripts or external resources.
  */
+import { producerOf } from '../../base/version.js'
 import { causeLines } from '../causes.js'
 import type { HistoryResult } from '../clients/check-history.js'
 import { formatDuration } from '../plan/duration.js'
@@ -22,7 +23,7 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
   return page(
     title,
     `<header><h1>${text(plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
-<p class="meta">${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
+<p class="meta">${text(producerOf(result))} · ${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
       verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
     }</p></header>
 ${reasonList(workload?.lost.length ? verdict.reasons : verdict.reasons.slice(1))}
@@ -59,7 +60,7 @@ ${recoverySection(result)}
 export function reportHistoryHtml(name: string, result: HistoryResult): string {
   const coverage =
     listSection('Checked', result.checked, 'plain') + listSection('Not checked', without(result.notChecked, result.reasons), 'plain')
-  return page(`${name}: ${result.outcome}`, historySection(name, result) + coverage)
+  return page(`${name}: ${result.outcome}`, `${historySection(name, result)}${coverage}<p class="meta">${text(producerOf(result))}</p>`)
 }
 
 function page(title: string, body: string): string {

@@ -1,4 +1,5 @@
 /** A run as JUnit XML: a test case for the verdict, and one for each step, probe and client. An inconclusive run is an error, not a failure. */
+import { producerOf } from '../../base/version.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
 import { without } from './parts.js'
@@ -52,6 +53,7 @@ export function reportJunit(result: ChaosResult): string {
   const labelled = (label: string, lines: readonly string[] = []): string[] => lines.map((line) => `${label}: ${line}`)
   const notes = [
     `seed ${plan.seed}`,
+    producerOf(result),
     ...labelled('application', applicationLines(result)),
     ...labelled('fault', stepLines(result)),
     ...labelled('ended worse', result.worse),

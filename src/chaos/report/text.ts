@@ -1,4 +1,5 @@
 /** A run's summary for a terminal. */
+import { producerOf } from '../../base/version.js'
 import { causeLines } from '../causes.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
@@ -23,7 +24,7 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
     "(ConfigMaps written by Troupe's own test client, not your applications' data)",
   ]
   const sections: Record<string, readonly string[] | undefined> = {
-    Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`],
+    Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}, ${producerOf(result)}`],
     Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
     Application: applicationLines(result),
     Clients: clients,

@@ -1,7 +1,9 @@
 /** `troupe chaos`: validates fault plans, checks saved histories, heals faults and lists the fault types. `run` is in chaos-run.ts. */
+
 import { extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { producerOf } from '../../base/version.js'
 import { faultCatalog, faultTypes } from '../../chaos/catalog.js'
 import { checkHistory } from '../../chaos/clients/check-history.js'
 import { HistoryReader, historyMiBMax } from '../../chaos/clients/history-reader.js'
@@ -51,6 +53,7 @@ export async function check({ model, maxSteps, report, json = false }: CheckOpti
       Operations: anomaly && anomalyLines(anomaly),
       Checked: checked,
       'Not checked': without(notChecked, reasons),
+      Version: [producerOf(result)],
       Report: report ? [report] : [],
     }),
   )

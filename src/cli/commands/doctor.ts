@@ -1,7 +1,9 @@
 /** `troupe doctor`. */
+
 import { dirname } from 'node:path'
 import colors from 'picocolors'
 import { CodedError } from '../../base/errors.js'
+import { troupeVersion } from '../../base/version.js'
 import { type Check, checkRuntimes } from '../../cluster/drivers/runtime-checks.js'
 import { checkDisk, existingPart } from '../doctor/disk.js'
 import { checkKubectl } from '../doctor/kubectl.js'
@@ -40,7 +42,7 @@ export async function doctor(options: DoctorOptions): Promise<number> {
   if (signal.aborted) return (await stopped) || Promise.reject(new CodedError('Aborted', 'The checks were interrupted'))
   const checks = [...runtimeChecks, ...others.flat()]
   const ok = !checks.some(({ status }) => status === 'failed')
-  print({ ok, runtime, checks }, json, (report) => reportText(report, process.stdout.isTTY ? process.stdout.columns : 0))
+  print({ ok, runtime, checks, troupeVersion }, json, (report) => reportText(report, process.stdout.isTTY ? process.stdout.columns : 0))
   return ok ? exitCodes.ok : exitCodes.failed
 }
 
@@ -57,5 +59,5 @@ function reportText({ runtime, checks }: Report, width: number): string {
   })
   const count = (status: Check['status']) => checks.filter((check) => check.status === status).length
   const summary = `${count('failed')} failed, ${count('warning')} with a warning. Start a cluster with "troupe up --runtime ${runtime}".`
-  return [...lines, '', summary].join('\n')
+  return [...lines, '', `Troupe ${troupeVersion}`, summary].join('\n')
 }

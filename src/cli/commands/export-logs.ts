@@ -1,9 +1,11 @@
 /** `troupe export logs`: saves what explains a failed job. A part that cannot be read never keeps the others from being saved. */
+
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { troupeVersion } from '../../base/version.js'
 import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { detachedLogOf } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
@@ -66,6 +68,7 @@ export async function exportLogs(options: ControlOptions, directory: string): Pr
     throw error
   })
   await Promise.all([saveActors(out, socket), saveObjects(out, options)])
+  await out.save(['version.txt'], async () => `Exported by Troupe ${troupeVersion}\n`)
   const { errors } = out
   await out.save(['errors.txt'], async () => (errors.length > 0 ? `${errors.join('\n')}\n` : undefined))
   print({ directory: out.directory, files: out.files.sort(), errors }, options.json === true, (result) => result.directory)

@@ -2,6 +2,7 @@
 
 import type { Assessment } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
+import { troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
@@ -32,10 +33,18 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
   )
 }
 
+/** A seed replays only in the version that printed it. */
+export const versionLine = `Version: Troupe ${troupeVersion}`
+
 /** Prints what a run or a search covered. It goes to stderr, because stdout has one entry for each run. */
 export function showAssessment({ outcome, checked, notChecked }: Assessment, json: boolean): void {
-  const lines = [...checked.map((line) => `Checked: ${line}`), ...notChecked.map((line) => `Not checked: ${line}`), `Outcome: ${outcome}`]
-  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked }) : lines.join('\n')}\n`)
+  const lines = [
+    ...checked.map((line) => `Checked: ${line}`),
+    ...notChecked.map((line) => `Not checked: ${line}`),
+    versionLine,
+    `Outcome: ${outcome}`,
+  ]
+  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked, troupeVersion }) : lines.join('\n')}\n`)
 }
 
 export const numbered = (steps: readonly string[]): string[] => steps.map((text, index) => `${String(index + 1).padStart(4)}. ${text}`)

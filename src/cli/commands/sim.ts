@@ -1,9 +1,11 @@
 /** `troupe sim`: runs one seed, many seeds, every fault injection point (directed) or every interleaving (exhaustive). */
+
 import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { type Outcome, unmeasured } from '../../base/obligations.js'
+import { troupeVersion } from '../../base/version.js'
 import { parsePlanText } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
@@ -17,7 +19,7 @@ import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
-import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment } from './sim-show.js'
+import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment, versionLine } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
 
 export interface SimOptions {
@@ -81,6 +83,7 @@ async function search(options: SimOptions): Promise<number> {
     show(completed, json)
     await reportCoverage(options, completed.result.coverage)
     if (!json && completed.result.outcome === 'passed') showAssessment(completed.result, false)
+    else if (!json) process.stderr.write(`${versionLine}\n`)
     return finish([completed], options, own, completed.result)
   }
   const specs = function* () {
@@ -248,7 +251,7 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
     return exitCodes.failed
   }
   const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
-  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered })}\n`)
+  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
   else showAssessment({ outcome, checked, notChecked }, false)
   return exitCodeOf[outcome]
 }

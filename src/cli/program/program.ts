@@ -1,7 +1,7 @@
 /** The command tree. It supplies both `--help` and the command tables of docs/reference/cli.md. */
 
-import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
+import { troupeVersion } from '../../base/version.js'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
@@ -24,15 +24,10 @@ import { warnAboutUnusedFlags } from './unused-flags.js'
 import { addUp } from './up.js'
 import { addWhy } from './why.js'
 
-/** Found from dist/src/cli/program/. */
-function version(): string {
-  return (JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8')) as { version: string }).version
-}
-
 export function buildProgram(run: Run): Command {
   const program = new Command('troupe')
     .description('Run a Kubernetes cluster in one process. Every component is a supervised actor that you can kill.')
-    .version(version(), '-V, --version', 'Print the version')
+    .version(troupeVersion, '-V, --version', 'Print the version')
     .helpOption('-h, --help', 'Show help')
     .helpCommand('help [command]', 'Show help for a command')
     .showHelpAfterError('(Run with --help for usage.)')

@@ -2,7 +2,9 @@
  * cluster.trace(): streams the messages of a running cluster to any number of readers. Actors record only while there is a reader. They
  * never wait for one: a slow reader loses records and gets a note with their number.
  */
+
 import { RingQueue } from '../../base/ring-queue.js'
+import { troupeVersion } from '../../base/version.js'
 import type { ThreadHost } from '../../kernel/thread/host.js'
 import type { TraceHeader, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder } from '../../trace/recorder.js'
@@ -67,7 +69,10 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
         signal?.addEventListener('abort', abort)
         reader.unlisten = () => signal?.removeEventListener('abort', abort)
       }
-      return { header: { troupeTrace: 1, source: 'cluster', epochMs, name }, [Symbol.asyncIterator]: () => read(reader, leave) }
+      return {
+        header: { troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, name },
+        [Symbol.asyncIterator]: () => read(reader, leave),
+      }
     },
     mark: (kind, actor, detail) => recorder.mark(kind, now(), actor, detail),
     close() {

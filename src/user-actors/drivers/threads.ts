@@ -109,15 +109,12 @@ export async function runThreads(
   }
   const ran = { measured: 1, met: 'the assertions of the scenario and its actors', unmet: 'The scenario did not run' }
   const {
-    outcome,
-    checked,
-    notChecked,
+    inconclusive: _,
     unchecked = [],
+    ...assessment
   } = assessRun({ ok: failure === undefined, message: failure ?? '' }, [ran, ...obligations])
   return {
-    outcome,
-    checked,
-    notChecked,
+    ...assessment,
     failure,
     value: failure === undefined ? value : undefined,
     crashes: watch.crashes(),

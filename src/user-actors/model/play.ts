@@ -1,6 +1,7 @@
 /** Replays a schedule on a fresh model, and describes the position that it reaches. */
 
 import { CodedError } from '../../base/errors.js'
+import { troupeVersion } from '../../base/version.js'
 import { epochMs } from '../../sim/timeline.js'
 import { keepTrace } from '../../trace/recorder.js'
 import { presentationOf } from '../definition.js'
@@ -62,6 +63,9 @@ function runOf(model: Model, position: Position): ModelRun {
     interruptions: previous ? model.interruptions(position).map((choice) => choiceView(choice, previous.world, position.visible)) : [],
     ...(verdict && { verdict }),
     ...(world.returned?.value !== undefined && { value: world.returned.value }),
-    trace: { header: { troupeTrace: 1, source: 'simulation', epochMs, seed, ...presentationOf(model.definition) }, records: trace.records },
+    trace: {
+      header: { troupeTrace: 1, troupeVersion, source: 'simulation', epochMs, seed, ...presentationOf(model.definition) },
+      records: trace.records,
+    },
   }
 }
