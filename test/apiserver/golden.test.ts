@@ -24,7 +24,8 @@ t.test('responses match the recorded ones', { skip: noReference, timeout: 180_00
   )
   const unchecked = verdicts.find((verdict) => verdict.unchecked)
   t.match(compare({ row: unchecked.row, status: 500, body: {} }).wrong, /got {2}500/, 'a server error is wrong even in an unchecked row')
+  const table = /(?<=<!-- golden -->\n).*(?=<!-- \/golden -->)/s
   const text = report(verdicts)
-  if (process.env['UPDATE']) writeFileSync(page, text)
-  t.equal(readFileSync(page, 'utf8'), text, 'the page is up to date')
+  if (process.env['UPDATE']) writeFileSync(page, readFileSync(page, 'utf8').replace(table, text))
+  t.equal(table.exec(readFileSync(page, 'utf8'))?.[0], text, 'the page is up to date')
 })

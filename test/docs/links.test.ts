@@ -3,9 +3,9 @@ import { dirname, join, resolve } from 'node:path'
 import t from 'tap'
 
 const root = resolve(import.meta.dirname, '../../..')
-const pagesIn = (folder) =>
+const pagesIn = (folder, extension = '.md') =>
   readdirSync(join(root, folder), { recursive: true })
-    .filter((file) => file.endsWith('.md'))
+    .filter((file) => file.endsWith(extension))
     .map((file) => join(root, folder, file))
 const anchorsOf = (page) =>
   [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) =>
@@ -32,3 +32,21 @@ t.strictSame(
   [],
   'every page is linked',
 )
+
+const index = join(root, 'docs/README.md')
+t.strictSame(
+  ['docs/guides', 'docs/reference', 'docs/internals']
+    .flatMap((folder) => pagesIn(folder))
+    .filter((page) => !links.some((link) => link.page === index && link.target === page)),
+  [],
+  'the index is complete',
+)
+t.strictSame(
+  pagesIn('src', '.ts')
+    .flatMap((file) => readFileSync(file, 'utf8').match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? [])
+    .filter((page) => !existsSync(join(root, page))),
+  [],
+  'the pages that messages and comments name exist',
+)
+const words = pagesIn('docs/guides').flatMap((page) => readFileSync(page, 'utf8').match(/\S+/g)).length
+t.ok(words <= 25_000, `the guides have ${words} words, of at most 25,000`)

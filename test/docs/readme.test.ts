@@ -15,10 +15,15 @@ for (const runtime of ['oci,process,sim', 'process', 'sim'])
     )
   })
 
-t.test('one example for each use', async (t) => {
-  const { block, sh, js } = docExamples(t, 'README.md')
-  t.equal((await js(block('A cluster in a test', 'js'))).stdout, 'node-1\n')
-  t.match((await sh(block('Chaos testing', 'sh'))).stdout, /passed/i)
-  t.match((await sh(block('Studying concurrency', 'sh'))).stdout, 'split-brain')
-  t.equal((await sh('ls *.html')).stdout, 'report.html\nrun.html\n')
+/** A line of dots stands for any lines, and a number for any number. */
+function patternOf(shown) {
+  const line = (text) => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replace(/\d+(\\\.\d+)*/g, '[\\d.]+')
+  return new RegExp(`^${shown.replace(/(.*)\n/g, (_, text) => (text === '...' ? '(.*\n)+' : `${line(text)}\n`))}$`)
+}
+
+t.test('each use prints what the README shows', async (t) => {
+  const { block, sh } = docExamples(t, 'README.md')
+  for (const [use, exitCode] of Object.entries({ 'Chaos testing': 0, 'Studying concurrency': 1, 'A cluster in a test': 0 }))
+    t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')), use)
+  t.match((await sh('cat report.html')).stdout, 'kill-the-leader')
 })

@@ -27,6 +27,9 @@ t.test('a recorded run replaces the previous one', async (t) => {
   const page = withRun('before\n<!-- s -->\nprevious\n<!-- /s -->\nafter', 's', run)
   t.match(page, '| all | 3 | 1 | 1 | 1 |\n\nFailed:\n\n- `[sig-apps] b`\n<!-- /s -->\nafter')
   t.notMatch(page, 'previous')
+  const both = withRun(page, 'other', run)
+  t.ok(both.startsWith(page) && both.endsWith('<!-- /other -->\n'), 'another suite is appended')
+  t.equal(withRun(both, 'other', run), both)
 })
 
 t.test('an incomplete report is an error', async (t) => {

@@ -43,7 +43,7 @@ function row(area: string, specs: readonly SpecResult[]): string {
   return `| ${area} | ${specs.length} | ${counts.join(' | ')} |`
 }
 
-/** Replaces the page's previous run of this suite, so results never accumulate. */
+/** Replaces the page's previous run of this suite, so results never accumulate. A suite's first run is appended. */
 export function withRun(
   page: string,
   suite: string,
@@ -68,6 +68,6 @@ export function withRun(
     ...(failed.length > 0 ? ['', 'Failed:', '', ...failed] : []),
   ]
   const [open, close] = [`<!-- ${suite} -->\n`, `\n<!-- /${suite} -->`]
-  if (!page.includes(open) || !page.includes(close)) throw new Error(`The page has no section for the suite "${suite}"`)
+  if (!page.includes(open) || !page.includes(close)) return `${page}\n## e2e specs: ${suite}\n\n${open}${section.join('\n')}${close}\n`
   return page.slice(0, page.indexOf(open) + open.length) + section.join('\n') + page.slice(page.indexOf(close))
 }
