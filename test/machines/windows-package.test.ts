@@ -55,7 +55,7 @@ for (const version of windowsNodes)
       const cachedRuns = `fs.readdirSync(${cache}).map((name) => parseInt(fs.readFileSync(path.join(${cache}, name), 'latin1')))`
       const runs = []
       for (const _ of [1, 2]) {
-        t.equal(await node('readme.mjs'), 'node-1\n')
+        t.equal(await node('readme.mjs'), 'web is Running on node-1\n')
         runs.push(Math.max(0, ...(await evaluate(cachedRuns))))
       }
       t.ok(runs[0] > 0 && runs[1] > runs[0], `cached runs: ${runs}`)

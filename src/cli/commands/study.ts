@@ -15,7 +15,7 @@ import { diagramOf, type LessonOptions, runLesson } from '../../study/run-lesson
 import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { numbered } from './sim-show.js'
+import { numbered, versionLine } from './sim-show.js'
 
 interface OutputOptions {
   /** A file for the whole trace. */
@@ -114,6 +114,7 @@ export async function check(file: string, { trace, json = false }: OutputOptions
   print(result, json, ({ outcome, summary, counterexample }) =>
     [`${outcome}: ${summary}`, ...(counterexample ? explained(counterexample) : [])].join('\n'),
   )
+  if (!json) process.stderr.write(`${versionLine}\n`)
   return { passed: exitCodes.ok, failed: exitCodes.failed, inconclusive: exitCodes.inconclusive }[result.outcome]
 }
 
