@@ -52,7 +52,7 @@ export interface ResourceType<T extends ApiObject = ApiObject> {
   readonly objectType?: T
 }
 
-/** `apiVersion` is 'v1' or 'group/version'. */
+/** Describes a resource for the client. `apiVersion` is 'v1' or 'group/version'. */
 export function resourceType<T extends ApiObject>(apiVersion: string, resource: string, kind: string, namespaced = true): ResourceType<T> {
   const slash = apiVersion.indexOf('/')
   return { group: slash < 0 ? '' : apiVersion.slice(0, slash), version: apiVersion.slice(slash + 1), resource, kind, namespaced }

@@ -71,6 +71,6 @@ export interface Cluster extends TestApi, AsyncDisposable {
   /** Stops the cluster and removes its directory if it is ephemeral. Idempotent. It ignores an argument that is not a plain object. */
   // biome-ignore lint/suspicious/noExplicitAny: as a callback, it gets a signal's name, an event or a test context
   stop(options?: any): Promise<void>
-  /** `graceMs` overrides the option `stopGraceMs`. */
+  /** Stops the cluster and removes its directory if it is temporary. `graceMs` overrides the option `stopGraceMs`. */
   stop(options?: { readonly graceMs?: number | undefined }): Promise<void>
 }

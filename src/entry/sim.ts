@@ -164,8 +164,8 @@ export async function directed(
 }
 
 /**
- * Runs every interleaving of a small scenario on this thread, varying the first `depth` scheduling decisions (default 12) for at
- * most `ordersMax` runs (default 1000).
+ * Tries the orders of events due within 5 ms of each other, for the first `depth` decisions (default 12) and at most `ordersMax` runs
+ * (default 1000). It runs on this thread, and suits small scenarios.
  */
 export async function exhaustive(
   scenario: AnyScenario,

@@ -92,6 +92,7 @@ function coverage(points: readonly PointResult[]): string {
   return table(['Fault', 'Passed', 'Failed', 'Unconfirmed', 'Not reached', 'Skipped'], rows)
 }
 
+/** Formats a result as an HTML page. */
 export function htmlReport(result: ReportedResult): string {
   const { verdict, command, points, findings, varying } = result
   const numbered = findings.map((finding, i) => ({ ...finding, number: i + 1 }))

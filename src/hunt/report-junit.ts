@@ -30,6 +30,7 @@ function caseOf({ findings, verdict }: ReportedResult, { fault, description, out
   return { ...head, message, lines: findingLines(found, finding - 1) }
 }
 
+/** Formats a result as JUnit XML. */
 export function junitReport(result: ReportedResult): string {
   const { verdict, points, notes, durationMs } = result
   const cases: TestCase[] = [

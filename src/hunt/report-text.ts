@@ -107,6 +107,7 @@ export function scopeLines({ checked = [], notChecked, notes }: ReportedResult):
   return [...labelled('Checked', checked), ...labelled('Not checked', limits), ...notes]
 }
 
+/** Formats a result as text. */
 export function textReport(result: ReportedResult): string {
   const doubtful = result.points.filter(({ outcome }) => outcome === 'unconfirmed' || outcome === 'not-reached')
   return [

@@ -10,6 +10,7 @@ Object.assign(globalThis, { [workerClustersKey]: clusters })
 const lingerMs = 100
 let linger: NodeJS.Timeout | undefined
 
+/** Jest's `testEnvironment`, which adds diagnostics to failures. */
 // biome-ignore lint/style/noDefaultExport: Jest loads the default export
 export default class TroupeEnvironment extends TestEnvironment {
   constructor(...args: ConstructorParameters<typeof TestEnvironment>) {

@@ -13,7 +13,7 @@ type JestGlobals = Partial<Record<(typeof hooks)[number], (hook: () => Promise<v
 }
 
 /**
- * Provides a cluster to the enclosing file or describe block, and undoes each test's changes after it. With the test environment
+ * Provides a cluster to the enclosing file or describe block. Each test's changes are undone after it. With the test environment
  * `troupe/jest-environment`, the files of a worker share the cluster and a failed test shows its diagnostics.
  */
 export function useCluster(options: UseClusterOptions = {}): Cluster {

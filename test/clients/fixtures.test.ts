@@ -1,4 +1,4 @@
-/** Runs the fixtures of docs/guides/other-languages.md with real clients. Each example runs twice, and fails the second time without its reset. */
+/** Runs the fixtures of docs/guides/envtest.md with real clients. Each example runs twice, and fails the second time without its reset. */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -18,7 +18,7 @@ const needs = (program, ...args) => ({
 function project(t) {
   const { PATH: _, KUBECONFIG: __, ...inherited } = process.env
   const state = t.testdir()
-  const examples = docExamples(t, 'docs/guides/other-languages.md', { ...inherited, HOME: homedir(), TROUPE_STATE_DIR: state })
+  const examples = docExamples(t, 'docs/guides/envtest.md', { ...inherited, HOME: homedir(), TROUPE_STATE_DIR: state })
   const dropReset = (file) => {
     const path = join(examples.dir, file)
     writeFileSync(path, readFileSync(path, 'utf8').replace(/^.*\(.*"reset".*\n/m, ''))
@@ -69,6 +69,8 @@ t.test('JUnit', needs('mvn', '--version'), async (t) => {
 })
 
 t.test('shell', needs('kubectl', 'version', '--client'), async (t) => {
-  const { sh, block } = project(t)
-  t.equal((await sh(block('Shell', 'sh'))).stdout, 'fault-1 healed (hits: 1)\n')
+  const script = `troupe up --runtime sim --nodes 0 -- sh -ec '
+    id=$(troupe chaos inject api-error code=500 requests.resource=secrets requests.verb=create)
+    kubectl create secret generic refused || troupe chaos heal "$id"'`
+  t.equal((await project(t).sh(script)).stdout, 'fault-1 healed (hits: 1)\n')
 })

@@ -1,4 +1,4 @@
-/** Runs the examples of the embedding and operator guides as typed, and checks what the guide says about the test runners. */
+/** Runs the examples of the embedding and envtest guides as typed, and checks what the guide says about the test runners. */
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
@@ -17,12 +17,12 @@ function project(page) {
 }
 
 const { dir, sh, block } = project('docs/guides/embed.md')
-const operator = project('docs/guides/operator.md')
+const operator = project('docs/guides/embed.md')
 
 const withoutPool = '--config={} --env=troupe/jest-environment --globalTeardown=troupe/jest-teardown --testTimeout=60000'
 writeFileSync(join(dir, 'plain.config.mjs'), 'export default {}')
 
-t.test('node:test', async (t) => t.match((await sh(block('node:test', 'sh'))).stdout, /pass 3/))
+t.test('node:test', async (t) => t.match((await sh(block('Write a first test', 'sh'))).stdout, /pass 3/))
 t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
 t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
 t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
@@ -33,15 +33,27 @@ t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
   await sh(`jest ${withoutPool} --runInBand --forceExit last.test`)
   t.notOk(existsSync(readFileSync(join(dir, 'last.log'), 'utf8')))
 })
-t.test('the operator', async (t) => t.match((await operator.sh(operator.block('The tests', 'sh'))).stdout, /pass 5/))
+t.test('the operator', async (t) => t.match((await operator.sh(operator.block('Test an operator', 'sh'))).stdout, /pass 5/))
 
-t.test('other languages', { skip: noKubectl() }, async (t) => {
-  t.match((await sh(block('Other languages', 'sh'))).stdout, /condition met\n(.*\n)?node\/gpu-1\nnode\/node-1\ndeployment.apps\/web\n$/)
+t.test('any other suite', { skip: noKubectl() }, async (t) => {
+  const { sh, block } = project('docs/guides/envtest.md')
+  t.match((await sh(block('Run any other suite', 'sh'))).stdout, block('Run any other suite', 'text'))
+})
+
+t.test('a script resets to a checkpoint with an added node', { skip: noKubectl() }, async (t) => {
+  const script = `troupe up --runtime sim --nodes 1 --manifests web.yaml -- sh -ec '
+    troupe node add gpu-1 --label pool=gpu --capacity example.com/gpu=2
+    troupe checkpoint two-nodes
+    kubectl create cronjob hourly --image busybox --schedule @hourly
+    troupe kill scheduler
+    troupe reset two-nodes
+    kubectl get nodes,deployments,cronjobs -o name'`
+  t.match((await sh(script)).stdout, /hourly created\n(.*\n)?node\/gpu-1\nnode\/node-1\ndeployment.apps\/web\n$/)
 })
 
 t.test('connectCluster(), and the test API over HTTPS', { skip: noKubectl() }, async (t) => {
-  const [guide, reference] = [project('docs/guides/shared-clusters.md'), project('docs/reference/test-api.md')]
-  t.match((await guide.sh(guide.block('connectCluster()', 'sh'))).stdout, /node-1,spare\nnode-1\n$/)
+  const reference = project('docs/reference/test-api.md')
+  t.match((await sh(block('Connect to a running cluster', 'sh'))).stdout, /node-1,spare\nnode-1\n$/)
   t.match((await reference.sh(reference.block('Requests', 'sh'))).stdout, /configmap\/kept\nconfigmap\/kube-root-ca.crt\n$/)
 })
 

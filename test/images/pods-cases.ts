@@ -106,7 +106,7 @@ t.test("names of the developer's machine and of its containers", async (t) => {
 })
 
 t.test("the CI guide's script", { timeout: 280_000 }, async (t) => {
-  const { dir, sh } = docExamples(t, 'docs/guides/ci.md')
+  const { dir, sh } = docExamples(t, 'docs/guides/envtest.md')
   const image = await buildImage([baseLayer()], { config: { Cmd: ['/bin/sleep', '999'] } })
   writeFileSync(join(dir, 'app.tar'), await ociArchiveOf(image, ['app:latest']))
   const template = { metadata: { labels: { app: 'app' } }, spec: { containers: [{ name: 'app', image: 'app' }] } }

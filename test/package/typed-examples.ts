@@ -12,27 +12,32 @@ const unannotatedParameter = [7006, 7019, 7031]
 const fullyTyped = /README\.md|embed\.md/
 
 /** The examples that use Troupe, and the named files that they may import. Those of a page share a folder that exists only here. */
-function examplesOf(page) {
+function examplesOf(page, blocks = codeBlocks(page)) {
   const isCode = ({ language }) => language === 'js' || language === 'ts'
-  return codeBlocks(page)
-    .filter(isCode)
-    .flatMap(({ language, text, file }, i) => {
-      const isFragment = /^await createCluster/.test(text)
-      const usesTroupe = isFragment || /(from |require\()'troupe/.test(text)
-      if (!usesTroupe && !file) return []
-      const name = (file ?? `example-${i + 1}.mjs`).replace(/\.\w+$/, /require\(|module\.exports/.test(text) ? '.cjs' : '.mts')
-      const source = isFragment ? `${text}import { createCluster } from 'troupe'` : text
-      const allowed = language === 'js' && !fullyTyped.test(page) ? unannotatedParameter : []
-      return [[join(root, `${page}.examples`, name), { source, allowed, isChecked: usesTroupe }]]
-    })
+  return blocks.filter(isCode).flatMap(({ language, text, file }, i) => {
+    const isFragment = /^await createCluster/.test(text)
+    const usesTroupe = isFragment || /(from |require\()'troupe/.test(text)
+    if (!usesTroupe && !file) return []
+    const name = (file ?? `example-${i + 1}.mjs`).replace(/\.\w+$/, /require\(|module\.exports/.test(text) ? '.cjs' : '.mts')
+    const source = isFragment ? `${text}import { createCluster } from 'troupe'` : text
+    const allowed = language === 'js' && !fullyTyped.test(page) ? unannotatedParameter : []
+    return [[join(root, `${page}.examples`, name), { source, allowed, isChecked: usesTroupe }]]
+  })
 }
 
+const operator = 'docs/examples/operator'
+const operatorFiles = ['operator.mjs', 'operator.test.mjs'].map((file) => ({
+  language: 'js',
+  file,
+  text: readFileSync(join(root, operator, file), 'utf8'),
+}))
 const programs = join(root, 'test/package/programs')
 const jestGlobals = ['test', 'expect', 'beforeAll'].map((name) => `declare const ${name}: typeof import('@jest/globals').${name}`)
 /** For an example that continues an earlier one. */
 const givenCluster = "declare const cluster: import('troupe').Cluster"
 const files = new Map([
-  ...pages.filter((page) => page.endsWith('.md')).flatMap(examplesOf),
+  ...pages.filter((page) => page.endsWith('.md')).flatMap((page) => examplesOf(page)),
+  ...examplesOf(operator, operatorFiles),
   ...readdirSync(programs).map((name) => [join(programs, name), { source: readFileSync(join(programs, name), 'utf8'), isChecked: true }]),
   [join(root, 'example-globals.d.ts'), { source: [...jestGlobals, givenCluster].join('\n') }],
 ])

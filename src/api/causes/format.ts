@@ -15,7 +15,7 @@ const skippedShown = 3
 /** These change with nearly every write, so they are listed only if nothing else changed. */
 const routine = /(Time|Times|[gG]eneration|\.message|\.reason)$|^metadata\.annotations/
 
-/** Two aligned columns: who wrote, and what and why. What the object waits for follows. `all` shows every step of a long chain. */
+/** Formats the result of why() as text. `all` shows every step of a long chain. */
 export function formatExplanation(explanation: Explanation, options: { readonly all?: boolean } = {}): string {
   const lines = explanationLines(explanation, options)
   const width = Math.max(0, ...lines.map(({ who }) => who.length))

@@ -13,7 +13,7 @@ import { explainTimeout, watchUntil } from './wait.js'
 import { hasCondition } from './wait-condition.js'
 
 export interface ApplyOptions extends WriteOptions {
-  /** Whether to take over fields that another field manager has set. Default true. With false, they reject with 'Conflict'. */
+  /** Takes over other managers' fields. Default true. With false, they reject with 'Conflict'. */
   readonly force?: boolean
 }
 

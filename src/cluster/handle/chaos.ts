@@ -46,10 +46,7 @@ export interface InjectedFault {
 }
 
 export interface ClusterChaos {
-  /**
-   * Runs a plan, given as an object or as YAML text. Throws code 'InvalidPlan' if it does not parse. A client writes during the run, unless
-   * `workload` is false.
-   */
+  /** Runs a plan, given as an object or as YAML text. Throws code 'InvalidPlan' if it does not parse. */
   run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
   /**
    * Replaces the plan's steps with pod and network faults for the workloads of a namespace, drawn from its seed. Its steps are

@@ -67,9 +67,9 @@ export interface ClusterClient {
   patch<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
   /** Requests deletion, without waiting for finalizers. */
   delete(ref: AnyRef, options?: DeleteOptions): Promise<void>
-  /** `ref` is a pod, or a workload or Service from which one pod is chosen. The same holds for exec() and portForward(). */
+  /** Returns up to 64 MiB. As for exec() and portForward(), `ref` is a pod, or a workload or Service from which one is chosen. */
   logs(ref: AnyRef, options?: LogOptions): Promise<string>
-  /** Resolves with any exit code. Rejects with 'ExecFailed' if the command cannot start. */
+  /** Resolves with any exit code. Like portForward(), it bypasses admission and audit. Rejects with 'ExecFailed'. */
   exec(ref: AnyRef, command: readonly string[], options?: ExecOptions): Promise<ExecResult>
   /** Listens on `localPort`, by default a free one. `port` is a number or a port name. */
   portForward(ref: AnyRef, port: number | string, options?: NamespaceOptions & { readonly localPort?: number }): Promise<PortForward>
@@ -78,7 +78,7 @@ export interface ClusterClient {
   /** Like `kubectl api-versions`: 'apps/v1' and so on, sorted. */
   apiVersions(options?: CallOptions): Promise<string[]>
   version(options?: CallOptions): Promise<VersionInfo>
-  /** Like `kubectl get --raw`, for any method. A JSON response is parsed, and any other is returned as text. */
+  /** Like `kubectl get --raw`, for any method. Returns parsed JSON, or text. A watch or a followed log is refused. */
   raw<T = Unstructured[string]>(path: string, options?: RawOptions): Promise<T>
 }
 

@@ -6,9 +6,9 @@ import type { Connection } from './connection.js'
 import { issueByClusterCa } from './drivers/test-certificates.js'
 import type { Unstructured } from './kinds.js'
 
+/** `{ user, groups? }`, or `{ serviceAccount, namespace? }` with the NAME or NAMESPACE/NAME of an existing ServiceAccount. */
 export type Identity =
   | { readonly user: string; readonly groups?: readonly string[] }
-  /** NAME or NAMESPACE/NAME of an existing ServiceAccount. */
   | { readonly serviceAccount: string; readonly namespace?: string }
 
 /** Ten years, so that advancing the clock does not expire the token. */

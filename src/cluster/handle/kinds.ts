@@ -74,7 +74,7 @@ type Named<Name extends string> = Lowercase<Name> extends keyof BuiltIn ? BuiltI
 /** Like NoInfer, which needs TypeScript 5.4. */
 type NotInferred<T> = [T][T extends unknown ? 0 : never]
 
-/** `Given` if the caller passed a type argument, otherwise the type that `Ref` names. */
+/** The built-in kind that the reference names, otherwise `Unstructured`, whose fields are `any`. A type argument overrides it. */
 export type ObjectOf<Ref, Given = never> = [Given] extends [never]
   ? Ref extends `${infer Name}/${string}`
     ? Named<Name>
@@ -90,11 +90,16 @@ export type ObjectModel = object & {
   readonly metadata?: { readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined
 }
 
+/**
+ * 'TYPE/NAME', with any resource name that kubectl accepts, or an object. Models of `@kubernetes/client-node` work too, but results are
+ * JSON, with times as strings. For `cluster.apply()` and `cluster.delete()`, add `apiVersion` and `kind` to the items of its lists.
+ */
 export type AnyRef = ObjectRef | ObjectModel
 
 /**
- * The type of the server's copy of an object: `Given` if the caller passed a type argument, otherwise the object's own type, open to
- * the fields that the server adds. An object literal gives Unstructured.
+ * The object's declared type (an interface, a class, or an alias with an optional `status`), plus the server's metadata. Optional fields
+ * are typed as present, although the server may omit them. Undeclared fields and times are `any`. An object literal gives `Unstructured`.
+ * Pass a type argument to get exactly that type, for example to delete fields.
  */
 export type Stored<T, Given = never> = [Given] extends [never]
   ? T extends unknown

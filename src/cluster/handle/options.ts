@@ -1,6 +1,10 @@
 /** Inputs that several calls of the test API share. */
 
-/** YAML or JSON text, the path or `file:` URL of a file or folder, an object, or an array of any of these. */
+/**
+ * YAML or JSON text, an object, the path or `file:` URL of a file or folder, or an array of these; see docs/reference/yaml.md. Folders are
+ * read recursively for `.yaml`, `.yml` and `.json` files that are not hidden. A folder with a kustomization is built by `kustomize` or
+ * `kubectl`, one of which must be on PATH.
+ */
 export type ManifestSource = string | URL | object | readonly ManifestSource[]
 
 export const manifestNestingMax = 32
@@ -24,7 +28,7 @@ export interface NamespaceOptions extends CallOptions {
 }
 
 export interface WriteOptions extends NamespaceOptions {
-  /** The API server validates and admits the request and returns its result, but stores nothing. */
+  /** Validates the request and stores nothing. The object's namespace and CRD must already exist. */
   readonly dryRun?: boolean
   /** Default 'troupe'. */
   readonly fieldManager?: string

@@ -22,17 +22,17 @@ export interface CrashOptions extends ContainerOptions {
 }
 
 /**
- * Each call waits until the container runs, changes it, and resolves when the API shows the change. `ref` is a pod or its name. On other
- * runtimes than sim they reject with 'NotSimulated'.
+ * Each call takes a pod or its name, waits until the container runs, and resolves when the API shows the change. Rejects with
+ * 'NotSimulated' on other runtimes than sim, and on stopped or joined nodes.
  */
 export interface ClusterPods {
   /** Makes a container fail. The pod's restartPolicy decides what follows. */
   crash(ref: AnyRef, options?: CrashOptions): Promise<void>
   /** Sets a container's readiness until it restarts, whether or not it has a probe. */
   setReady(ref: AnyRef, ready: boolean, options?: ContainerOptions): Promise<void>
-  /** Appends one or more lines to a container's log. */
+  /** Appends lines to a container's log: up to 1 MiB per call, and 10 MiB per run of the container. */
   writeLog(ref: AnyRef, text: string, options?: ContainerOptions): Promise<void>
-  /** Makes all containers of a pod exit with 0. For a Job, does so with its pods until it is Complete. */
+  /** Makes a pod's containers exit with 0; its restartPolicy must not be Always. For 'job/NAME', finishes pods until it is Complete. */
   finish(ref: AnyRef, options?: NamespaceOptions): Promise<void>
 }
 

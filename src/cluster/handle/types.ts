@@ -15,7 +15,10 @@ import type { ClusterWebhooks } from './webhooks.js'
 import type { Explanation, WhyOptions } from './why.js'
 
 export interface TestApi {
-  /** Server-side apply. Resolves with the stored objects when all are written and CRDs are established. */
+  /**
+   * Server-side apply, with Namespaces and CRDs first and webhook configurations last. Waits until CRDs are established. If an object is
+   * refused, the earlier ones stay. A `null` that a custom resource's schema forbids counts as absent.
+   */
   apply(source: ManifestSource, options?: ApplyOptions): Promise<Unstructured[]>
   /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
@@ -29,7 +32,7 @@ export interface TestApi {
     condition: WaitCondition<Stored<Given, T>>,
     options?: NamespaceOptions,
   ): Promise<Stored<Given, T>>
-  /** Watches an object until the condition holds. Rejects with 'WaitTimeout', whose message shows its status and recent events. */
+  /** Watches an object until the condition holds; see docs/guides/embed.md#wait-for-a-result. Rejects with 'WaitTimeout'. */
   waitFor<T = never, Ref extends ObjectRef = ObjectRef>(
     ref: Ref,
     condition: WaitCondition<ObjectOf<Ref, T>>,
@@ -38,7 +41,10 @@ export interface TestApi {
   readonly client: ClusterClient
   /** Saves all API objects and the set of nodes, in memory. */
   checkpoint(options?: CallOptions): Promise<Checkpoint>
-  /** Returns to a checkpoint, by default the state after start. Finalizers and webhooks cannot block it. */
+  /**
+   * Returns to a checkpoint, by default the state after the latest start. This can restart the garbage collector and the namespace
+   * controller. Real containers get SIGTERM and 1 s, or the rest of a grace period that has begun.
+   */
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
   readonly clock: ClusterClock
   readonly nodes: ClusterNodes
@@ -63,7 +69,7 @@ export interface Checkpoint {
 export interface ClusterClock {
   /** The cluster's time: the machine's, plus all advances. */
   now(): Date
-  /** Jumps ahead by milliseconds, or by a duration such as '61m' or '7d'. Timers that become due fire once. */
+  /** Jumps ahead by milliseconds, or by a duration such as '1h30m' or '7d', up to 1,000 days in total. Due timers fire once. */
   advance(duration: string | number, options?: CallOptions): Promise<void>
 }
 
@@ -87,9 +93,12 @@ export interface ClusterCloud {
 /** stop(), start() and remove() throw 'NoSuchNode'. */
 export interface ClusterNodes {
   list(): { readonly name: string; readonly state: 'running' | 'stopped' }[]
-  /** Resolves when the node is Ready. */
+  /** Resolves when the node is Ready. A `dataDir` remembers it. On `process` and `oci`, the cluster must have started with a node. */
   add(options?: NodeOptions): Promise<Node>
-  /** Like a power cut: the node's containers die and it becomes unreachable. Its pods stay until their tolerations expire. */
+  /**
+   * Kills the node's containers, empties its memory volumes and marks it unreachable. Its pods are evicted when their tolerations expire,
+   * unless all nodes are down.
+   */
   stop(name: string, options?: CallOptions): Promise<void>
   /** Starts a stopped node, and resolves when it is Ready. */
   start(name: string, options?: CallOptions): Promise<void>

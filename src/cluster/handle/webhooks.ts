@@ -8,7 +8,7 @@ import { issueByClusterCa, writeCertDir } from './drivers/test-certificates.js'
 import type { Unstructured } from './kinds.js'
 import type { ManifestSource } from './options.js'
 
-/** Where the webhook server must listen, and its credentials. It can be passed to https.createServer() and to listen(). */
+/** The webhook server's address and credentials, for https.createServer() and listen(). */
 export interface WebhookServing {
   readonly host: string
   readonly port: number

@@ -28,7 +28,10 @@ import { markStoreStarted, storeOf } from './store-identity.js'
 
 const optionNames = ['name', 'replicas', 'host', 'etcdPort', 'dataDir', 'raftProfile', 'hangMs', 'seed', 'signal', 'onLog'] as const
 
-/** Each as in ClusterOptions; `etcdPort` is 0 by default. */
+/**
+ * The cluster options `name`, `replicas`, `host`, `etcdPort` (default 0), `dataDir`, `raftProfile`, `hangMs`, `seed`, `signal` and
+ * `onLog`.
+ */
 export type StoreOptions = Pick<ClusterOptions, (typeof optionNames)[number]>
 
 /** A running store. */
