@@ -6,7 +6,7 @@ import { entriesOf } from '../../src/cluster/config/option-table.js'
 
 const page = new URL('../../../docs/reference/configuration.md', import.meta.url)
 const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
-const header = '| Option | In `createCluster()` | Flag | In the file | Meaning |\n|---|---|---|---|---|\n'
+const header = '| Option and flag | Type | Meaning |\n|---|---|---|\n'
 
 const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(([, text, name]) => ({
   name,
@@ -19,12 +19,14 @@ function commentOf(path) {
   return found[0].text
 }
 
+/** Turns a schema's "a string or an array of strings" into "string or string[]". */
+const typeNames = (expected: string): string => expected.replace(/\ban? /g, '').replace('array of strings', 'string[]')
+
 function row({ path, option }) {
   const meaning = commentOf(path).replace(/docs\/(\w+\/([\w-]+)\.md)/g, '[$2](../$1)')
-  const flag = option.flag ? `\`${option.flag.split(' ')[0]}\`` : ''
-  const inFile = option.inFile?.expected.replace(' of at least 0', '') ?? 'no'
-  const inCall = path[0] === 'container' ? 'no' : option.inCall.expected
-  return `| \`${path.join('.')}\` | ${inCall} | ${flag} | ${inFile} | ${meaning} |\n`
+  const schema = path[0] === 'container' ? option.inFile : option.inCall
+  const flag = option.flag ? `, \`${option.flag.split(' ')[0]}\`` : ''
+  return `| \`${path.join('.')}\`${flag} | ${typeNames(schema.expected)}${option.inFile ? '' : ' (library only)'} | ${meaning} |\n`
 }
 
 t.test('the page lists every option', async (t) => {

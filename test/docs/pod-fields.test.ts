@@ -16,7 +16,7 @@ const oci = (host) => ({ ...ociFeatures({ controllers: [], podRanges: host.uidCo
 /** Each runtime's features on ever better hosts. A cell names the first host that has the feature. */
 const ociHosts = {
   yes: oci({ rootless: true, uidCount: 1 } as Loose),
-  'root or subuids': oci({ rootless: true, uidCount: 65_537 } as Loose),
+  subuids: oci({ rootless: true, uidCount: 65_537 } as Loose),
   cgroups: oci({ rootless: true, uidCount: 65_537, controllers: ['cpu'] } as Loose),
   root: oci({ rootless: false, uidCount: 2 ** 32 - 1, controllers: ['cpu'] } as Loose),
 }
@@ -30,7 +30,8 @@ const processHosts = {
 function cell(hosts: Loose, feature: string, otherwise: string): string {
   const names = Object.keys(hosts)
   const needed = names[names.findLastIndex((name) => hosts[name][feature] !== true) + 1]
-  return needed === undefined ? otherwise : needed === 'yes' ? needed : `with ${needed}, else ${otherwise}`
+  if (needed === undefined || needed === 'yes') return needed ?? otherwise
+  return otherwise === 'warning' ? `with ${needed}` : `with ${needed}, else ${otherwise}`
 }
 
 function rowsOf([field, support]: [string, Support]): string[][] {
@@ -43,7 +44,20 @@ function rowsOf([field, support]: [string, Support]): string[][] {
   ])
 }
 
-const table = (head: string[], rows: string[][]) => [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('')
+/** Merges the rows that differ only in their first cell. */
+function grouped(rows: string[][]): string[][] {
+  const groups = new Map<string, string[]>()
+  for (const [name, ...cells] of rows) {
+    const key = cells.join('|')
+    const group = groups.get(key)
+    if (group) group[0] += `, ${name}`
+    else groups.set(key, [name, ...cells])
+  }
+  return [...groups.values()]
+}
+
+const line = (cells: string[]) => `| ${cells.join(' | ')} |\n`
+const table = (head: string[], rows: string[][]) => `${line(head)}|${'---|'.repeat(head.length)}\n${grouped(rows).map(line).join('')}`
 
 /** Replaces the first table after each heading. */
 function checkPage(name: string, generated: string[][]): void {
@@ -65,12 +79,23 @@ for (const [type, fields] of Object.entries(fieldSupport)) {
   t.same(Object.keys(fields).sort(), [...inSchema].sort(), `every field of ${type} is classified`)
 }
 
-checkPage('pod-fields.md', [
-  ...Object.entries(fieldSupport).map(([type, fields]) => [
-    type,
-    table(['Field', '`oci`', '`process`', '`sim`'], Object.entries(fields).flatMap(rowsOf).sort()),
-  ]),
-])
+/** Related types share a table, which lists a field that they have in common once. */
+const sections = {
+  'Pods and containers': ['PodSpec', 'Container'],
+  'Security contexts': ['PodSecurityContext', 'SecurityContext'],
+  'Volume mounts': ['VolumeMount'],
+}
+t.same(Object.values(sections).flat().sort(), Object.keys(fieldSupport).sort(), 'every type has a section')
+
+checkPage(
+  'pod-fields.md',
+  Object.entries(sections).map(([heading, types]) => {
+    const rows = types.flatMap((type) => Object.entries(fieldSupport[type]).flatMap(rowsOf)).sort()
+    const distinct = [...new Map(rows.map((row) => [row[0], row])).values()]
+    t.same(distinct.map(line), [...new Set(rows.map(line))], `${heading}: fields of one name have the same support`)
+    return [heading, table(['Field', '`oci`', '`process`', '`sim`'], distinct)]
+  }),
+)
 checkPage('process-and-sim.md', [
   [
     'Stand-in images',
