@@ -62,7 +62,7 @@ t.test('a change selects the suites that it can affect', async (t) => {
     'test/etcd/rollback.test.ts': ['etcd'],
     'test/node/oci/volumes-cases.ts': ['containers'],
     'test/hunt/operators/app.py': ['hunt'],
-    'docs/guides/join.md': ['hosts', 'docs'],
+    'docs/guides/machines.md': ['hosts', 'docs'],
   }))
     t.same(affected(path), ['quick', 'gate', ...more], path)
 })

@@ -1,4 +1,4 @@
-/** A highly available control plane on test hosts, set up as in docs/guides/high-availability.md. Each host runs etcd and Troupe. */
+/** A highly available control plane on test hosts, set up as in docs/guides/machines.md. Each host runs etcd and Troupe. */
 import { once } from 'node:events'
 import { copyFileSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
