@@ -5,8 +5,9 @@ import t from 'tap'
 import { until } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
 
-const { sh, up, block, dir } = docExamples(t, 'docs/guides/chaos-applications.md')
+const { sh, up, block, dir } = docExamples(t, 'docs/guides/chaos.md')
 const test = (name, body) => t.test(name, { timeout: 400_000 }, body)
+await sh(block('Next: test a real database', 'sh'))
 await sh(`troupe image import ${process.env.ETCD_ARCHIVE}; troupe image import ${process.env.REDIS_ARCHIVE}`)
 await up('troupe up --runtime oci --nodes 1 --replicas 1')
 
@@ -23,13 +24,13 @@ const unlessStalled = (work) =>
   )
 
 test('etcd passes', async (t) => {
-  const { stdout } = await unlessStalled(() => sh(block('Example: etcd passes', 'sh')))
+  const { stdout } = await unlessStalled(() => sh(block('etcd survives a partition', 'sh')))
   t.match(stdout, /^Verdict +passed\nApplication [\s\S]*^Clients +registers: passed \(register, \d\d+ ok/m)
   t.match(stdout, /^History +histories\/registers.jsonl: .*\nVerdict +passed$/m)
 })
 
 test('Redis loses acknowledged writes', async (t) => {
-  const { stdout } = await sh(block('Example: Redis loses writes', 'sh'), 6)
+  const { stdout } = await sh(block('Redis loses writes in a failover', 'sh'), 6)
   t.match(stdout, /client "numbers": not linearizable: the read in line \d+ lacks \d+ of \d+ acknowledged adds/)
   t.match(readFileSync(join(dir, 'redis.html'), 'utf8'), /<svg[^>]*Operations that cannot be ordered.*acknowledged, but missing/s)
 })
@@ -84,6 +85,6 @@ test('a client that hangs in its pod is killed', async (t) => {
 })
 
 test('a random plan on oci has network faults', async (t) => {
-  const { steps } = JSON.parse((await sh(block('Random plans', 'sh').split('\n')[0])).stdout)
+  const { steps } = JSON.parse((await sh('troupe chaos run --random --seed 7 --namespace etcd --dry-run')).stdout)
   t.ok(steps.some(({ fault }) => ['pod-partition', 'pod-traffic'].includes(fault.type)))
 })

@@ -1,5 +1,4 @@
 /** Plans: parsing and its error messages, random generation, shrinking, and conversion from Chaos Mesh resources. */
-import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { codeOf, messageOf } from '../../src/base/errors.js'
 import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
@@ -286,56 +285,6 @@ t.test('every fault type and parameter has a description', async (t) => {
   t.equal(parseDuration('-1.5s'), -1_500)
   t.equal(parseDuration('5 s'), undefined)
   t.equal(formatDuration(90_000), '90 s')
-})
-
-/** Generates the fault reference page from the code. */
-function referencePage(): string {
-  const lines = [
-    '# Faults',
-    '',
-    'These are the fault types for [chaos plans](../guides/chaos.md). `troupe chaos list-faults` prints the same list.',
-    'Each entry gives the execution modes that support it (`threads` is a live cluster, `sim` the simulator) and its safety class:',
-    '',
-    '- `safe`: the cluster must recover without losing an acknowledged write.',
-    '- `minority`: safe if fewer than half of the store replicas are affected.',
-    '- `unsafe`: outside the fault model, so failures and data loss are possible.',
-    '',
-    'A duration is a number of milliseconds or a string such as `1.5s`.',
-  ]
-  let layer = ''
-  for (const type of faultTypes) {
-    const kind = faultCatalog[type]
-    if (kind.layer !== layer) {
-      layer = kind.layer
-      lines.push('', `## Layer: ${layer}`)
-    }
-    lines.push(
-      '',
-      `### ${type}`,
-      '',
-      kind.about,
-      '',
-      `Modes: ${kind.stages.join(', ')}. Safety: ${kind.within}. ${kind.lasts ? 'Active until healed' : 'One-time fault'}. One hit: ${kind.hit}.`,
-      '',
-    )
-    lines.push('| Parameter | Type | Default | Description |', '| --- | --- | --- | --- |')
-    for (const [name, { type, about, required, default: value, min, max, choices }] of Object.entries(kind.parameters)) {
-      const bounds = choices
-        ? ` (${choices.join(', ')})`
-        : min !== undefined
-          ? ` (${min}${max === undefined ? ' and up' : ` to ${max}`})`
-          : ''
-      const shown = required ? 'required' : value === undefined ? '' : `\`${Array.isArray(value) ? value.join(', ') : String(value)}\``
-      lines.push(`| \`${name}\` | ${type}${bounds} | ${shown} | ${about} |`)
-    }
-  }
-  return `${lines.join('\n')}\n`
-}
-
-t.test('the fault reference matches the code', async (t) => {
-  const page = new URL('../../../docs/reference/faults.md', import.meta.url)
-  if (process.env['UPDATE']) writeFileSync(page, referencePage())
-  t.equal(readFileSync(page, 'utf8'), referencePage(), 'rewrite it with UPDATE=1')
 })
 
 t.test('a field without a value counts as not set, with a warning', async (t) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { docExamples } from '../support/doc-examples.js'
 
-const { sh, up, dir } = docExamples(t, 'docs/guides/chaos-applications.md')
+const { sh, up, dir } = docExamples(t, 'docs/guides/chaos.md')
 const test = (name, body) => t.test(name, { timeout: 400_000 }, body)
 const write = (name, value) => writeFileSync(join(dir, name), JSON.stringify(value))
 const labels = { app: 'db' }

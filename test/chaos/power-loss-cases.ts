@@ -15,14 +15,15 @@ const test = (name, body) => t.test(name, { timeout: 400_000 }, body)
 const isAttached = (volume) => execFileSync(findTool('losetup'), ['--all'], { encoding: 'utf8' }).includes(volume)
 
 test('PostgreSQL needs fsync', async (t) => {
-  const { sh, block } = docExamples(t, 'docs/guides/chaos-power-loss.md')
+  const { sh, block } = docExamples(t, 'docs/guides/chaos.md')
   const up = async () => JSON.parse((await sh('troupe up -d --json --runtime oci --nodes 2 --replicas 1 --kubeconfig kubeconfig')).stdout)
+  await sh(block('Next: test a real database', 'sh'))
   await sh(`troupe image import ${process.env.ARCHIVE}`)
   const { pid } = await up()
   t.teardown(() => sh('troupe down'))
-  const passed = await sh(block('Example: PostgreSQL', 'sh'))
+  const passed = await sh(block('PostgreSQL needs fsync', 'sh'))
   t.match(passed.stdout, /^Verdict +passed/m)
-  const failed = await sh(block('Example: PostgreSQL', 'sh', 1), 6)
+  const failed = await sh(block('PostgreSQL needs fsync', 'sh', 1), 6)
   t.match(failed.stdout, /lacks \d+ of \d+ acknowledged adds/)
 
   const rows = async () => (await sh(`kubectl exec postgres -- psql -U postgres -Atc 'SELECT count(*) FROM numbers'`)).stdout

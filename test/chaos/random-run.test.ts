@@ -43,7 +43,7 @@ t.test('random plans stay within the namespace and the runtime', { timeout }, as
 })
 
 t.test('a failing plan is shrunk and replayed, unless it left damage', { timeout }, async (t) => {
-  const { up, sh, dir } = docExamples(t, 'docs/guides/chaos-applications.md')
+  const { up, sh, dir } = docExamples(t, 'docs/guides/chaos.md')
   const write = (name, value) => writeFileSync(join(dir, name), JSON.stringify(value))
   const kill = (name, actors) => ({ name, fault: { type: 'kill', actors } })
   const common = { name: 'p', duration: '200ms', stableFor: 0, steps: [kill('harmless', 'proxy-node-1'), kill('culprit', 'scheduler')] }
@@ -64,7 +64,7 @@ t.test('a failing plan is shrunk and replayed, unless it left damage', { timeout
 })
 
 t.test('a random plan runs on a new cluster with its manifests', { timeout }, async (t) => {
-  const { sh, dir } = docExamples(t, 'docs/guides/chaos-applications.md')
+  const { sh, dir } = docExamples(t, 'docs/guides/chaos.md')
   writeFileSync(join(dir, 'app.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }))
   writeFileSync(join(dir, 'base.yaml'), '{name: base, duration: 5s, stableFor: 0}')
   const flags = '--random --seed 7 --namespace shop --ephemeral --manifests app.json --start-timeout 5m --save-plan saved.json --json'
@@ -77,8 +77,8 @@ t.test('a random plan runs on a new cluster with its manifests', { timeout }, as
 })
 
 t.test('troupe chaos check exits with the verdict', { timeout }, async (t) => {
-  const { sh, dir, block } = docExamples(t, 'docs/guides/chaos-applications.md')
-  const good = block('The history', 'json')
+  const { sh, dir, block } = docExamples(t, 'docs/reference/chaos-plans.md')
+  const good = block('Histories', 'json')
   for (const [text, code, output] of [
     [good + good, 0, /Verdict +passed/],
     [good + good.replace(/1\}\n$/, '2}\n'), 6, /✗ lines 6-8 +process 1: read → 2/],

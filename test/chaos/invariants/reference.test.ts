@@ -1,4 +1,4 @@
-/** docs/reference/invariants.md and the folder's README match the code. UPDATE_DOCS=1 regenerates the tables. */
+/** docs/reference/invariants.md and the folder's README match the code. UPDATE_DOCS=1 regenerates the lists. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
@@ -18,7 +18,7 @@ interface Row {
   readonly source: string
 }
 
-const tables: Readonly<Record<string, readonly Row[]>> = {
+const lists: Readonly<Record<string, readonly Row[]>> = {
   Store: storeInvariants,
   'Store watches': watchGuarantees,
   Raft: raftInvariants,
@@ -26,51 +26,42 @@ const tables: Readonly<Record<string, readonly Row[]>> = {
   Kubernetes: [...kubernetesInvariants, sameEndState([])],
 }
 
-function tableOf(rows: readonly Row[]): string {
-  return [
-    '| Name | Rule | Source |',
-    '| --- | --- | --- |',
-    ...rows.map((row) => `| \`${row.name}\` | ${row.description} | ${row.source} |`),
-  ].join('\n')
+/** A source that all rules share is stated once. */
+function listOf(rows: readonly Row[]): string {
+  const isShared = rows.every(({ source }) => source === rows[0].source)
+  const items = rows.map(({ name, description, source }) => `- \`${name}\`: ${description}${isShared ? '' : ` (${source})`}`)
+  return items.join('\n') + (isShared ? `\n\nSource: ${rows[0].source}.` : '')
 }
 
-/** Splits the page into sections, each with a title, prose and a final table. */
-function sectionsOf(text: string): { title: string; prose: string; table: string }[] {
+/** Splits the page into sections, each with a title, prose and a final list. */
+function sectionsOf(text: string): { title: string; prose: string; list: string }[] {
   return text
     .split('\n## ')
     .slice(1)
     .map((section) => {
-      const [title = '', ...lines] = section.trim().split('\n')
-      const isRow = (line: string): boolean => line.startsWith('|')
-      return {
-        title,
-        prose: lines
-          .filter((line) => !isRow(line))
-          .join('\n')
-          .trim(),
-        table: lines.filter(isRow).join('\n'),
-      }
+      const [, title, prose, list] = /^(.*)\n([\s\S]*?)^(- [\s\S]*)/m.exec(section)
+      return { title, prose: prose.trim(), list: list.trim() }
     })
 }
 
-t.test("the page's tables match the code", async (t) => {
+t.test("the page's lists match the code", async (t) => {
   if (process.env['UPDATE_DOCS']) {
     const text = readFileSync(page, 'utf8')
     const sections = sectionsOf(text).map(
-      ({ title, prose }) => `## ${title}\n\n${prose === '' ? '' : `${prose}\n\n`}${tableOf(tables[title] ?? [])}\n`,
+      ({ title, prose }) => `## ${title}\n\n${prose === '' ? '' : `${prose}\n\n`}${listOf(lists[title] ?? [])}\n`,
     )
     writeFileSync(page, [`${text.split('\n## ')[0]}\n`.replace(/\n+$/, '\n'), ...sections].join('\n'))
   }
   const sections = sectionsOf(readFileSync(page, 'utf8'))
   t.same(
     sections.map(({ title }) => title),
-    Object.keys(tables),
+    Object.keys(lists),
   )
-  for (const { title, table } of sections) t.equal(table, tableOf(tables[title] ?? []), title)
+  for (const { title, list } of sections) t.equal(list, listOf(lists[title] ?? []), title)
 })
 
 t.test('invariant names are unique', async (t) => {
-  const names = Object.values(tables).flatMap((rows) => rows.map(({ name }) => name))
+  const names = Object.values(lists).flatMap((rows) => rows.map(({ name }) => name))
   t.equal(new Set(names).size, names.length)
 })
 
