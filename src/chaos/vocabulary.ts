@@ -49,6 +49,8 @@ export interface FaultKind {
   readonly hit: string
   /** What a reader might take the fault to test, although it does not. A run with this fault lists it in `notChecked`. */
   readonly notChecked?: string
+  /** The fault works on fewer machines and programs than the others, and may change in a later release. */
+  readonly experimental?: boolean
   readonly stages: readonly ExecutionMode[]
   readonly within: FaultSafety
   /** Whether the fault lasts until it is healed. Otherwise it is a one-shot fault. */

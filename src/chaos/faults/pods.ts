@@ -74,7 +74,6 @@ const ioFilter: FaultKind['parameters'] = {
   percent: { type: 'number', about: 'Percentage of the matching calls to affect', default: 100, min: 0, max: 100 },
   containerNames,
 }
-const needsTracer = 'Needs the oci runtime on x86-64.'
 
 const podKind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'pod',
@@ -84,6 +83,12 @@ const podKind = (about: string, hit: string, parameters: FaultKind['parameters']
   within: 'safe',
   lasts: true,
   parameters: { selector: required(object('A pod selector, as in Chaos Mesh', parseSelector)), ...sampleParameters, ...parameters },
+})
+
+/** A fault that the ptrace tracer of the oci runtime applies. */
+const tracerKind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
+  ...podKind(`${about} Needs the oci runtime on x86-64.`, hit, parameters),
+  experimental: true,
 })
 
 export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
@@ -123,23 +128,19 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
       containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
     },
   ),
-  'pod-io-error': podKind(`Fails a container's file operations in a directory. ${needsTracer}`, 'call failed', {
+  'pod-io-error': tracerKind("Fails a container's file operations in a directory.", 'call failed', {
     ...ioFilter,
     errno: { type: 'integer', about: 'Linux error number; 5 is EIO', default: 5, min: 1, max: 133 },
   }),
-  'pod-io-latency': podKind(`Delays a container's file operations in a directory. ${needsTracer}`, 'call delayed', {
+  'pod-io-latency': tracerKind("Delays a container's file operations in a directory.", 'call delayed', {
     ...ioFilter,
     delay: required({ type: 'duration', about: 'Delay added to each call', min: 1, max: 3_600_000 }),
   }),
-  'pod-disk-full': podKind(
-    `Fails a container's writes and new files in a directory with ENOSPC. ${needsTracer}`,
-    'call that met the full disk',
-    {
-      volumePath,
-      containerNames,
-    },
-  ),
-  'pod-clock-skew': podKind(`Shifts the clocks of a container. ${needsTracer}`, 'read of a shifted clock', {
+  'pod-disk-full': tracerKind("Fails a container's writes and new files in a directory with ENOSPC.", 'call that met the full disk', {
+    volumePath,
+    containerNames,
+  }),
+  'pod-clock-skew': tracerKind('Shifts the clocks of a container.', 'read of a shifted clock', {
     timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
     clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
     containerNames,

@@ -83,17 +83,17 @@ export async function heal({ name, json = false }: Pick<ChaosOptions, 'name' | '
 }
 
 export async function listFaults({ json = false }: { readonly json?: boolean }): Promise<number> {
-  const rows = faultTypes.map((type) => ({ type, ...faultCatalog[type] }))
+  const rows = faultTypes.map((type) => ({ type, experimental: false, ...faultCatalog[type] }))
   print(rows, json, (all) =>
     table(
       ['FAULT', 'LAYER', 'MODES', 'SAFETY', 'PARAMETERS', 'DESCRIPTION'],
-      all.map(({ type, layer, stages, within, about, parameters }) => [
+      all.map(({ type, layer, stages, within, about, parameters, experimental }) => [
         type,
         layer,
         stages.join(','),
         within,
         parametersOf(parameters),
-        about,
+        experimental ? `Experimental. ${about}` : about,
       ]),
     ),
   )
