@@ -1,29 +1,66 @@
+/** The hunt guide, in the reader's order. hunt/ci runs its CI command. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { needsPython, operators, widget } from '../hunt/fixtures.js'
+import { parse } from 'yaml'
+import { base, needsPython, python, widget } from '../hunt/fixtures.js'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
 
+const page = 'docs/guides/hunt.md'
+const timeout = 600_000
+const withoutTimes = (text: string): string => text.replace(/^ +\d+ ms/gm, '')
+
+function applyDiff(file: string, diff: string): void {
+  const side = (sign: string): string =>
+    diff
+      .split('\n')
+      .filter((line) => line.startsWith(sign))
+      .map((line) => line.slice(1))
+      .join('\n')
+  writeFileSync(file, readFileSync(file, 'utf8').replace(side('-'), side('+')))
+}
+
+function fixedExample(t): ReturnType<typeof docExamples> {
+  const examples = docExamples(t, page)
+  cpSync(join(examples.dir, 'node_modules/troupe/docs/examples/hunt'), examples.dir, { recursive: true })
+  applyDiff(join(examples.dir, 'operator.mjs'), examples.block('Fix it', 'diff'))
+  return examples
+}
+
 t.setTimeout(1_200_000)
-t.test('the examples of the hunt guide', { ...needsPython, skip: needsPython.skip || noKubectl() }, async (t) => {
-  const { dir, sh, js, block } = docExamples(t, 'docs/guides/hunt.md')
-  cpSync(operators, join(dir, 'crds'), { recursive: true })
-  writeFileSync(join(dir, 'my-operator'), '#!/bin/sh\npython3 -S crds/widget.py "$@"\n', { mode: 0o755 })
-  writeFileSync(join(dir, 'widget.json'), JSON.stringify(widget))
-  const command = (flags) => block('Run a hunt', 'sh').trim().replace(' -- ', ` --jobs 1 --settle 160ms --recovery 300ms ${flags} -- `)
-  const finding = block('Run a hunt', 'text').split('Timeline')[0]
+t.test('a bug is found, replayed and fixed', { timeout }, async (t) => {
+  const { dir, sh, block } = docExamples(t, page)
+  const finding = block('Read the finding', 'text')
+  const { stdout } = await sh(block('Find a bug', 'sh'), 6)
+  t.match(withoutTimes(stdout), withoutTimes(finding))
+  t.match(stdout, `Id: ${parse(block('Accept a finding', 'yaml'))[0].id}`)
+  t.match(readFileSync(join(dir, 'widgets/hunt-results/report.html'), 'utf8'), 'ConfigMap default/demo is missing')
 
-  t.match((await sh(`${command('--faults crash-after')} half-created`, 6)).stdout, finding)
-  t.match(readFileSync(join(dir, 'hunt-results/report.html'), 'utf8'), 'ConfigMap default/demo is missing')
-  const replay = command('--plan hunt-results/finding-1.yaml')
-  t.match((await sh(`${replay} half-created`, 6)).stdout, finding, 'the plan file reproduces the finding')
+  const replay = `cd widgets\n${block('Replay it', 'sh')}`
+  t.match((await sh(replay, 6)).stdout, finding.split('Timeline')[0], 'the plan file reproduces the finding')
+  applyDiff(join(dir, 'widgets/operator.mjs'), block('Fix it', 'diff'))
+  t.match((await sh(replay)).stdout, 'passed: 0 findings in 1 point')
+})
 
-  const withKubectl = command('--faults missed-event --json').replace(
-    '--workload steps.yaml',
-    "--workload-command 'kubectl create --validate=false -f widget.json && kubectl delete widget demo'",
-  )
-  t.match(JSON.parse((await sh(`${withKubectl} edge-triggered`, 6)).stdout).findings, [{ differences: [{ type: 'extra' }] }])
-  t.match((await sh(command('--plan pause.yaml'))).stdout, 'passed: 0 findings in 1 point')
+t.test('the fixed operator passes every fault', { timeout }, async (t) => {
+  const { sh, block } = fixedExample(t)
+  t.match((await sh(block('Fix it', 'sh'))).stdout, /^passed: 0 findings in \d\d+ points/m)
+})
+
+t.test('the workload file, with the chaos plan and from the library', { timeout }, async (t) => {
+  const { sh, js, block } = fixedExample(t)
+  const command = block('Fix it', 'sh').replace('--sample widget.yaml', '--workload steps.yaml --plan pause.yaml')
+  t.match((await sh(command)).stdout, 'passed: 0 findings in 1 point')
   await js(block('From a test', 'js'))
+})
+
+t.test('a workload command', { timeout, skip: needsPython.skip || noKubectl() }, async (t) => {
+  const { dir, sh } = docExamples(t, page)
+  writeFileSync(join(dir, 'widget.json'), JSON.stringify(widget))
+  const workload = 'kubectl create --validate=false -f widget.json && kubectl delete widget demo'
+  const words = ['--manifests', base.manifests, '--workload-command', workload, '--', ...python, 'edge-triggered']
+  const quoted = words.map((word) => `'${word}'`).join(' ')
+  const { stdout } = await sh(`troupe hunt --settle 160ms --recovery 300ms --faults missed-event --json ${quoted}`, 6)
+  t.match(JSON.parse(stdout).findings, [{ differences: [{ type: 'extra' }] }])
 })

@@ -1,4 +1,4 @@
-/** The command of the CI guide in a kubebuilder project: a finding, its acceptance, and the stale entry after the fix. */
+/** The hunt guide's CI command in a kubebuilder project: a finding, its acceptance, and the stale entry after the fix. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -7,7 +7,7 @@ import { base, needsPython, python, widget } from './fixtures.js'
 
 t.setTimeout(600_000)
 t.test('a finding is accepted, and then fixed', { ...needsPython }, async (t) => {
-  const { dir, sh, block } = docExamples(t, 'docs/guides/hunt-ci.md')
+  const { dir, sh, block } = docExamples(t, 'docs/guides/hunt.md')
   const read = (name) => readFileSync(join(dir, name), 'utf8')
   cpSync(base.manifests, join(dir, 'config/crd/bases/widgets.yaml'))
   for (const folder of ['bin', 'config/samples']) mkdirSync(join(dir, folder))
@@ -15,7 +15,7 @@ t.test('a finding is accepted, and then fixed', { ...needsPython }, async (t) =>
   writeFileSync(join(dir, 'config/samples/widget.yaml'), JSON.stringify({ ...widget, spec: null }))
   writeFileSync(join(dir, 'steps.yaml'), '- apply: config/samples/widget.yaml')
   const command = (flags) =>
-    block('Hunt in CI', 'sh').trim().replace(' -- ', ` --settle 160ms --recovery 300ms --faults crash-after ${flags} -- `)
+    block('Keep it in CI', 'sh').trim().replace(' -- ', ` --settle 160ms --recovery 300ms --faults crash-after ${flags} -- `)
 
   t.match(await sh(command('--jobs 1 --budget 1ms'), 7), { stderr: /CRDs: 1 from .*\nSample: widget\/demo/, stdout: /No point was tested/ })
   const found = await sh(`${command('--jobs 1 --workload steps.yaml')} half-created`, 6)
