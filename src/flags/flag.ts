@@ -35,7 +35,9 @@ export interface FlagValues {
 
 export type FlagType = keyof FlagInputs
 
-export interface Bounds {
+export interface FlagDetails {
+  /** What the flag means in Troupe, where upstream's documentation does not say it. */
+  readonly means?: string
   readonly min?: number
   readonly max?: number
   /** The allowed values. For a list, they apply to each item. */
@@ -43,11 +45,10 @@ export interface Bounds {
 }
 
 /** A flag that has the same effect as upstream. */
-export interface SupportedFlag<F extends FlagType = FlagType> extends Bounds {
+export interface SupportedFlag<F extends FlagType = FlagType> extends FlagDetails {
   readonly form: F
   /** The default as shown to users: a value, or a description of it. */
   readonly standard: string
-  readonly means: string
 }
 
 /** A flag that is accepted only with the value that matches Troupe's fixed behaviour. */
@@ -71,8 +72,8 @@ export type ArgumentsOf<C extends Component> = { readonly [K in keyof C['acts']]
 /** The parsed flags of a component. */
 export type ValuesOf<C extends Component> = { readonly [K in keyof C['acts']]?: FlagValues[C['acts'][K]['form']] }
 
-export function flag<F extends FlagType>(form: F, standard: string, means: string, bounds: Bounds = {}): SupportedFlag<F> {
-  return { form, standard, means, ...bounds }
+export function flag<F extends FlagType>(form: F, standard: string, details: FlagDetails = {}): SupportedFlag<F> {
+  return { form, standard, ...details }
 }
 
 /** Each item of the last argument is a reason and the flags that it applies to, separated by spaces. */
@@ -115,22 +116,16 @@ export const serverFlags: readonly (readonly [string, string])[] = [
 ]
 
 export const leaderElectionFlags = (lease: string) => ({
-  'leader-elect': flag(
-    'boolean',
-    'true with an external etcd, or if a Lease name or time is set',
-    'Run only while this host holds the Lease.',
-  ),
-  'leader-elect-lease-duration': flag('duration', '15s', 'Time without a renewal after which another host takes the Lease.'),
-  'leader-elect-renew-deadline': flag('duration', '10s', 'Time without a renewal after which the leader stops.'),
-  'leader-elect-retry-period': flag('duration', '2s', 'Interval between attempts to acquire or renew the Lease.'),
-  'leader-elect-resource-name': flag('text', lease, 'Name of the Lease.'),
-  'leader-elect-resource-namespace': flag(
-    'text',
-    'kube-system',
-    'Namespace of the Lease. The ServiceAccount kube-system/leader-election-controller needs access to Leases there.',
-  ),
+  'leader-elect': flag('boolean', 'true with an external etcd, or if a Lease name or time is set'),
+  'leader-elect-lease-duration': flag('duration', '15s'),
+  'leader-elect-renew-deadline': flag('duration', '10s'),
+  'leader-elect-retry-period': flag('duration', '2s'),
+  'leader-elect-resource-name': flag('text', lease),
+  'leader-elect-resource-namespace': flag('text', 'kube-system', {
+    means: 'The ServiceAccount kube-system/leader-election-controller needs access to Leases there.',
+  }),
 })
 
-export const emulatedVersion = flag('text', '1.36', 'Alias of `--kubernetes-version`: sets the version of the whole cluster.')
+export const emulatedVersion = flag('text', '1.36', { means: 'Alias of `--kubernetes-version`, for the whole cluster.' })
 
 export const leaseLock = { 'leader-elect-resource-lock': { value: 'leases', because: 'as upstream, Leases are the only kind of lock' } }

@@ -14,49 +14,37 @@ import {
 } from './flag.js'
 
 /** The pair of flags for a CA's certificate and key, for all signers or for one. */
-const signingFiles = <N extends string>(name: N, whose: string) =>
+const signingFiles = <N extends string>(name: N) =>
   ({
-    [`${name}-cert-file`]: flag('file', "the cluster's own", `CA certificate (PEM) that ${whose} with.`),
-    [`${name}-key-file`]: flag('file', "the cluster's own", 'Private key (PEM) of the matching CA certificate.'),
+    [`${name}-cert-file`]: flag('file', "the cluster's own"),
+    [`${name}-key-file`]: flag('file', "the cluster's own"),
   }) as Record<`${N}-cert-file` | `${N}-key-file`, SupportedFlag<'file'>>
 
 const signing = {
-  'cluster-signing-duration': flag('duration', '8760h0m0s', 'Maximum lifetime of signed certificates.'),
-  ...signingFiles('cluster-signing', 'all certificates are signed'),
-  ...signingFiles('cluster-signing-kube-apiserver-client', "users' certificates are signed"),
-  ...signingFiles('cluster-signing-kubelet-client', "kubelets' client certificates are signed"),
-  ...signingFiles('cluster-signing-kubelet-serving', "kubelets' serving certificates are signed"),
-  ...signingFiles('cluster-signing-legacy-unknown', 'certificates of kubernetes.io/legacy-unknown are signed'),
+  'cluster-signing-duration': flag('duration', '8760h0m0s'),
+  ...signingFiles('cluster-signing'),
+  ...signingFiles('cluster-signing-kube-apiserver-client'),
+  ...signingFiles('cluster-signing-kubelet-client'),
+  ...signingFiles('cluster-signing-kubelet-serving'),
+  ...signingFiles('cluster-signing-legacy-unknown'),
 } as const
 
 const scaling = {
-  'horizontal-pod-autoscaler-cpu-initialization-period': flag(
-    'duration',
-    '5m0s',
-    'Time after a Pod starts during which its CPU samples may be skipped.',
-  ),
-  'horizontal-pod-autoscaler-downscale-stabilization': flag(
-    'duration',
-    '5m0s',
-    'Window in which the highest recommendation limits scaling down.',
-  ),
-  'horizontal-pod-autoscaler-initial-readiness-delay': flag(
-    'duration',
-    '30s',
-    'Time after a Pod starts during which being unready counts as starting up.',
-  ),
-  'horizontal-pod-autoscaler-sync-period': flag('duration', '15s', 'Interval between autoscaler evaluations.'),
-  'horizontal-pod-autoscaler-tolerance': flag('number', '0.1', 'Minimum relative deviation from the target that causes scaling.'),
+  'horizontal-pod-autoscaler-cpu-initialization-period': flag('duration', '5m0s'),
+  'horizontal-pod-autoscaler-downscale-stabilization': flag('duration', '5m0s'),
+  'horizontal-pod-autoscaler-initial-readiness-delay': flag('duration', '30s'),
+  'horizontal-pod-autoscaler-sync-period': flag('duration', '15s'),
+  'horizontal-pod-autoscaler-tolerance': flag('number', '0.1'),
 } as const
 
 const eviction = {
-  'large-cluster-size-threshold': flag('integer', '50', 'Pods are not evicted from an unhealthy zone with at most this many nodes.'),
-  'node-eviction-rate': flag('number', '0.1', 'Nodes per second from which Pods are evicted in a healthy zone.'),
-  'secondary-node-eviction-rate': flag('number', '0.01', 'Nodes per second from which Pods are evicted in a large unhealthy zone.'),
-  'unhealthy-zone-threshold': flag('number', '0.55', 'Fraction of NotReady nodes at which a zone is unhealthy.', { max: 1 }),
+  'large-cluster-size-threshold': flag('integer', '50'),
+  'node-eviction-rate': flag('number', '0.1'),
+  'secondary-node-eviction-rate': flag('number', '0.01'),
+  'unhealthy-zone-threshold': flag('number', '0.55', { max: 1 }),
 } as const
 
-const syncs = (standard: string, controller: string) => flag('integer', standard, `Concurrent reconciles in ${controller}.`, { min: 1 })
+const syncs = (standard: string) => flag('integer', standard, { min: 1 })
 
 /** The controller actor whose worker count each flag sets. */
 export const workersOf = {
@@ -87,44 +75,40 @@ export const kubeControllerManager = component(
     ...signing,
     ...scaling,
     ...eviction,
-    'concurrent-cron-job-syncs': syncs('5', workersOf['concurrent-cron-job-syncs']),
-    'concurrent-daemonset-syncs': syncs('2', workersOf['concurrent-daemonset-syncs']),
-    'concurrent-deployment-syncs': syncs('5', workersOf['concurrent-deployment-syncs']),
-    'concurrent-device-taint-eviction-syncs': syncs('8', workersOf['concurrent-device-taint-eviction-syncs']),
-    'concurrent-endpoint-syncs': syncs('5', workersOf['concurrent-endpoint-syncs']),
-    'concurrent-ephemeralvolume-syncs': syncs('5', workersOf['concurrent-ephemeralvolume-syncs']),
-    'concurrent-gc-syncs': syncs('20', workersOf['concurrent-gc-syncs']),
-    'concurrent-horizontal-pod-autoscaler-syncs': syncs('5', workersOf['concurrent-horizontal-pod-autoscaler-syncs']),
-    'concurrent-job-syncs': syncs('5', workersOf['concurrent-job-syncs']),
-    'concurrent-namespace-syncs': syncs('10', workersOf['concurrent-namespace-syncs']),
-    'concurrent-rc-syncs': syncs('5', workersOf['concurrent-rc-syncs']),
-    'concurrent-replicaset-syncs': syncs('5', workersOf['concurrent-replicaset-syncs']),
-    'concurrent-resource-quota-syncs': syncs('5', workersOf['concurrent-resource-quota-syncs']),
-    'concurrent-service-endpoint-syncs': syncs('5', workersOf['concurrent-service-endpoint-syncs']),
-    'concurrent-serviceaccount-token-syncs': syncs('5', workersOf['concurrent-serviceaccount-token-syncs']),
-    'concurrent-statefulset-syncs': syncs('5', workersOf['concurrent-statefulset-syncs']),
-    'concurrent-ttl-after-finished-syncs': syncs('5', workersOf['concurrent-ttl-after-finished-syncs']),
-    'concurrent-validating-admission-policy-status-syncs': syncs('5', workersOf['concurrent-validating-admission-policy-status-syncs']),
-    'mirroring-concurrent-service-endpoint-syncs': syncs('5', workersOf['mirroring-concurrent-service-endpoint-syncs']),
-    controllers: flag('list', '*', "Controllers to run: '*' for the defaults, 'NAME' to enable one, '-NAME' to disable one."),
+    'concurrent-cron-job-syncs': syncs('5'),
+    'concurrent-daemonset-syncs': syncs('2'),
+    'concurrent-deployment-syncs': syncs('5'),
+    'concurrent-device-taint-eviction-syncs': syncs('8'),
+    'concurrent-endpoint-syncs': syncs('5'),
+    'concurrent-ephemeralvolume-syncs': syncs('5'),
+    'concurrent-gc-syncs': syncs('20'),
+    'concurrent-horizontal-pod-autoscaler-syncs': syncs('5'),
+    'concurrent-job-syncs': syncs('5'),
+    'concurrent-namespace-syncs': syncs('10'),
+    'concurrent-rc-syncs': syncs('5'),
+    'concurrent-replicaset-syncs': syncs('5'),
+    'concurrent-resource-quota-syncs': syncs('5'),
+    'concurrent-service-endpoint-syncs': syncs('5'),
+    'concurrent-serviceaccount-token-syncs': syncs('5'),
+    'concurrent-statefulset-syncs': syncs('5'),
+    'concurrent-ttl-after-finished-syncs': syncs('5'),
+    'concurrent-validating-admission-policy-status-syncs': syncs('5'),
+    'mirroring-concurrent-service-endpoint-syncs': syncs('5'),
+    controllers: flag('list', '*'),
     'emulated-version': emulatedVersion,
-    'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
-    'legacy-service-account-token-clean-up-period': flag(
-      'duration',
-      '8760h0m0s',
-      'How long an auto-generated legacy token may be unused before it is cleaned up.',
-    ),
-    'disable-force-detach-on-timeout': flag('boolean', 'false', 'Do not force volumes off an unhealthy node after 6 minutes.'),
-    'max-endpoints-per-slice': flag('integer', '100', 'Maximum endpoints per EndpointSlice.', { min: 1, max: 1000 }),
+    'feature-gates': flag('map', ''),
+    'legacy-service-account-token-clean-up-period': flag('duration', '8760h0m0s'),
+    'disable-force-detach-on-timeout': flag('boolean', 'false'),
+    'max-endpoints-per-slice': flag('integer', '100', { min: 1, max: 1000 }),
     ...leaderElectionFlags('kube-controller-manager'),
-    'allocate-node-cidrs': flag('boolean', 'true on the oci runtime', 'Give a pod range to each Node that has none.'),
-    'cluster-cidr': flag('text', '10.244.0.0/16', 'IPv4 range for Pod IPs.'),
-    'node-cidr-mask-size': flag('integer', '24', "Prefix length of each node's pod range.", { min: 16, max: 28 }),
-    'node-monitor-grace-period': flag('duration', '50s', 'Time without a heartbeat after which a node is marked Unknown.'),
-    'node-monitor-period': flag('duration', '5s', 'Interval between node health checks.'),
-    'node-startup-grace-period': flag('duration', '1m0s', 'Time a new node has to send its first heartbeat.'),
-    'root-ca-file': flag('file', "the cluster's own", 'CA bundle (PEM) published as kube-root-ca.crt in every namespace.'),
-    'terminated-pod-gc-threshold': flag('integer', '12500', 'Number of terminated Pods to keep before deleting the oldest; 0 keeps all.'),
+    'allocate-node-cidrs': flag('boolean', 'true on the oci runtime'),
+    'cluster-cidr': flag('text', '10.244.0.0/16', { means: 'IPv4 only.' }),
+    'node-cidr-mask-size': flag('integer', '24', { min: 16, max: 28, means: 'From 16 to 28.' }),
+    'node-monitor-grace-period': flag('duration', '50s'),
+    'node-monitor-period': flag('duration', '5s'),
+    'node-startup-grace-period': flag('duration', '1m0s'),
+    'root-ca-file': flag('file', "the cluster's own"),
+    'terminated-pod-gc-threshold': flag('integer', '12500'),
   },
   {
     'enable-garbage-collector': { value: 'true', because: 'leave the controller out with --disable garbage-collector-controller' },

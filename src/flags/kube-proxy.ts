@@ -3,7 +3,7 @@ import { type ArgumentsOf, clientFlags, component, flag, processFlags } from './
 
 export const kubeProxy = component(
   'kube-proxy',
-  { 'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.') },
+  { 'feature-gates': flag('map', '') },
   { 'bind-address-hard-fail': { value: 'false', because: 'an address in use is retried' } },
   [
     ...processFlags,

@@ -14,9 +14,9 @@ import {
 export const kubeScheduler = component(
   'kube-scheduler',
   {
-    config: flag('file', '', 'Path to a KubeSchedulerConfiguration (v1) with profiles, plugin arguments and extenders.'),
+    config: flag('file', '', { means: 'See [the scheduler](scheduler.md).' }),
     'emulated-version': emulatedVersion,
-    'feature-gates': flag('map', '', '[Feature gates](feature-gates.md), as name=true|false pairs.'),
+    'feature-gates': flag('map', ''),
     ...leaderElectionFlags('kube-scheduler'),
   },
   leaseLock,

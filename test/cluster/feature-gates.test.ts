@@ -5,7 +5,7 @@ import t from 'tap'
 import { apiGates } from '../../src/api/gates/apis.js'
 import { type GateName, gateAt, gateTable, isGateName, isGateOn } from '../../src/api/gates/history.js'
 import { kubernetesVersions } from '../../src/base/kubernetes-version.js'
-import { componentsOf, notImplemented, reasonIn, whileOff, withoutEffect } from '../../src/cluster/config/gate-effects.js'
+import { componentsOf, notImplemented, readBy, reasonIn, withoutEffect } from '../../src/cluster/config/gate-effects.js'
 import { gatesPage } from '../../src/cluster/config/gate-reference.js'
 import { componentSettings } from '../../src/cluster/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
@@ -72,7 +72,7 @@ t.test('a component reads each gate that is said to affect it, and no other', as
       component,
     )
   }
-  t.ok(Object.keys(whileOff).every(isGateName))
+  t.ok(Object.values(readBy).join(' ').split(/\s+/).every(isGateName))
 })
 
 t.test('the version decides which gates exist, their defaults and their locks', async (t) => {

@@ -63,10 +63,12 @@ export const harmlessEtcdFlags: FlagTable = harmlessTable([
 export const etcd = component(
   'etcd',
   {
-    'data-dir': flag('text', '', 'The store keeps its data in the subdirectory `troupe`.'),
-    'listen-client-urls': flag('text', 'http://localhost:2379', 'http URLs at which /health is served. 0.0.0.0 listens only on loopback.'),
-    'advertise-client-urls': flag('text', '', 'Passed by envtest. There are no clients to advertise to.'),
-    'listen-peer-urls': flag('text', '', 'Passed by envtest. There are no peers to listen for.'),
+    'data-dir': flag('text', '', { means: 'The store keeps its data in the subdirectory `troupe`.' }),
+    'listen-client-urls': flag('text', 'http://localhost:2379', {
+      means: 'http URLs at which /health is served. 0.0.0.0 listens only on loopback.',
+    }),
+    'advertise-client-urls': flag('text', '', { means: 'Passed by envtest. There are no clients to advertise to.' }),
+    'listen-peer-urls': flag('text', '', { means: 'Passed by envtest. There are no peers to listen for.' }),
   },
   {},
   [

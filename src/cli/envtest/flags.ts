@@ -13,7 +13,9 @@ export type Warn = (message: string) => void
 export const harmlessTable = (groups: HarmlessFlags): FlagTable =>
   Object.fromEntries(
     groups.flatMap(([because, types]) =>
-      Object.entries(types).flatMap(([type, names]) => names.split(/\s+/).map((name) => [name, flag(type as FlagType, '', because)])),
+      Object.entries(types).flatMap(([type, names]) =>
+        names.split(/\s+/).map((name) => [name, flag(type as FlagType, '', { means: because })]),
+      ),
     ),
   )
 

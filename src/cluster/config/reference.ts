@@ -2,49 +2,71 @@
 import { flagCatalog } from '../../flags/catalog.js'
 import type { Component, SupportedFlag } from '../../flags/flag.js'
 
-const commandLine = {
-  kubeApiServer: '--kube-apiserver-arg',
-  kubeControllerManager: '--kube-controller-manager-arg',
-  kubeScheduler: '--kube-scheduler-arg',
-  kubelet: '--kubelet-arg',
-  kubeProxy: '--kube-proxy-arg',
-} as const
+const components: readonly Component[] = Object.values(flagCatalog)
 
 export function flagsPage(): string {
-  const parts = (Object.keys(flagCatalog) as (keyof typeof flagCatalog)[]).map((option) => section(option, flagCatalog[option]))
+  const sections = components.map((component) => `## ${component.name}\n\n${supported(component)}\n\n${restricted(component)}`)
   return `# Component flags
 
-[Configuration](configuration.md) shows how to pass these flags. This page is generated from src/flags/.
+Pass a flag as in \`troupe up --kubelet-arg max-pods=50\`, or in the [configuration](configuration.md). Flags have the types and meanings
+that Kubernetes documents, so this generated page gives only defaults and differences. Kubelet flags apply to every node.
+[Feature gates](feature-gates.md) have their own page.
 
-Each upstream flag is supported, accepted with one fixed value, or rejected with a reason. An unknown flag is rejected with a
-suggestion. A duration uses Go's syntax (\`1m30s\`), a list is \`a,b\`, a map \`a=1,b=2\`, a
-file is a path.
+${sections.join('\n\n')}
 
-${parts.join('\n')}`
+## Unsupported in several components
+
+${sharedRefusals()}
+`
 }
 
-function section(option: keyof typeof flagCatalog, { name, acts, agrees, refused }: Component): string {
-  const rows = Object.entries(acts)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([flag, one]) => `| \`${flag}\` | ${one.form} | ${cell(one)} | ${one.means.replaceAll('|', '\\|')} |`)
-  const fixedRows = Object.entries(agrees).map(([flag, { value, because }]) => `| \`${flag}\` | \`${value}\` | ${because} |`)
-  const reasons = new Map<string, string[]>()
-  for (const [flag, because] of Object.entries(refused)) reasons.set(because, [...(reasons.get(because) ?? []), flag])
-  const refusals = [...reasons].map(([because, flags]) => `- ${because}: ${flags.map((flag) => `\`${flag}\``).join(', ')}`)
-  const table = (head: string, lines: readonly string[]): string =>
-    `| ${head} |\n|${head
-      .split('|')
-      .map(() => '---')
-      .join('|')}|\n${lines.join('\n')}\n`
-  return [
-    `## ${name}\n`,
-    `Command line: \`${commandLine[option]} NAME=VALUE\`. Library option and configuration field: \`${option}\`.\n`,
-    table('Flag | Type | Default | Meaning', rows),
-    ...(fixedRows.length > 0 ? ['Accepted with one value:\n', table('Flag | Value | Reason', fixedRows)] : []),
-    `Not supported:\n\n${refusals.join('\n')}\n`,
-  ].join('\n')
+/** A Markdown list with one item for each label, followed by the names that have it. Names without a label are left out. */
+export function groupedList<Name extends string>(
+  names: readonly Name[],
+  labelOf: (name: Name) => string | undefined,
+  format: (name: Name) => string = String,
+): string {
+  const labels = [...new Set(names.map(labelOf))].filter((label) => label !== undefined)
+  const namesWith = (label: string): string[] => names.filter((name) => labelOf(name) === label).map(format)
+  return labels.map((label) => `- ${label}: ${namesWith(label).join(', ')}`).join('\n')
 }
 
-function cell({ standard, oneOf }: SupportedFlag): string {
-  return [standard === '' ? 'none' : standard, ...(oneOf ? [`values: ${oneOf.join(', ')}`] : [])].join('; ')
+const code = (text: string): string => `\`${text}\``
+
+function supported({ acts }: Component): string {
+  const flags = Object.entries(acts).sort(([a], [b]) => (a < b ? -1 : 1))
+  return `Supported, with their defaults:\n\n${flags.map(([name, flag]) => flagItem(name, flag)).join('\n')}`
+}
+
+function flagItem(name: string, { standard, oneOf, means }: SupportedFlag): string {
+  // A default of several words is a description, not a value.
+  const isDescribed = standard.includes(' ')
+  const notes = [isDescribed && `Default: ${standard}.`, oneOf && `Values: ${oneOf.join(', ')}.`, means].filter(Boolean)
+  return `- ${code(standard === '' || isDescribed ? name : `${name}=${standard}`)}${notes.length > 0 ? `. ${notes.join(' ')}` : ''}`
+}
+
+/** The components that refuse flags for this reason, if they all refuse the same flags for it. */
+function sharing(reason: string | undefined): Component[] {
+  const flagsOf = ({ refused }: Component): string =>
+    Object.keys(refused)
+      .filter((name) => refused[name] === reason)
+      .join()
+  const refusing = components.filter(flagsOf)
+  return refusing.length > 1 && new Set(refusing.map(flagsOf)).size === 1 ? refusing : []
+}
+
+function restricted({ agrees, refused }: Component): string {
+  const fixed = Object.entries(agrees).map(([name, { value }]) => code(`${name}=${value}`))
+  const own = Object.keys(refused).filter((name) => sharing(refused[name]).length === 0)
+  return `Accepted only with this value: ${fixed.join(', ')}.\n\nNot supported:\n\n${groupedList(own, (name) => refused[name], code)}`
+}
+
+function sharedRefusals(): string {
+  const shared = components.flatMap(({ refused }) => Object.entries(refused)).filter(([, reason]) => sharing(reason).length > 0)
+  const reasons = Object.fromEntries(shared)
+  const labelOf = (flag: string): string | undefined => {
+    const names = sharing(reasons[flag]).map(({ name }) => name)
+    return names.length === components.length ? reasons[flag] : `${reasons[flag]} (${names.join(', ')})`
+  }
+  return groupedList(Object.keys(reasons), labelOf, code)
 }
