@@ -1,11 +1,11 @@
-/** The model checker on the Paxos of docs/guides/model-checking.md: the time to find and shrink its bug, and the speed of exhaustive search. */
+/** The model checker on the Paxos of docs/guides/actors.md: the time to find and shrink its bug, and the speed of exhaustive search. */
 import { readFileSync } from 'node:fs'
 import { check } from '../../src/entry/actors.js'
 import { report } from './report.js'
 
-const guide = readFileSync(new URL('../../../docs/guides/model-checking.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../docs/guides/actors.md', import.meta.url), 'utf8')
 const entry = JSON.stringify(new URL('../../src/entry/actors.js', import.meta.url).href)
-const code = /```js\n([\s\S]*?)```/.exec(guide)[1].replace("'troupe/actors'", entry)
+const code = /```js\n\/\/ paxos\.mjs\n([\s\S]*?)```/.exec(guide)[1].replace("'troupe/actors'", entry)
 const { default: paxos } = await import(`data:text/javascript,${encodeURIComponent(code)}`)
 
 async function timed(options) {

@@ -34,6 +34,6 @@ t.test('troupe dashboard prints a URL, opens a browser and stops', async (t) => 
   t.not(again.stdout, first.stdout, 'the token is new')
 })
 
-t.test("the guide's library example prints a URL and exits", async (t) => {
-  t.match((await docExamples(t, 'docs/guides/dashboard.md').sh('node dashboard.mjs')).stdout, /^http:.*#token=/)
+t.test("the reference's library example prints a URL and exits", async (t) => {
+  t.match((await docExamples(t, 'docs/reference/study-tools.md').sh('node dashboard.mjs')).stdout, /^http:.*#token=/)
 })

@@ -1,4 +1,4 @@
-/** Runs the two-phase commit guide as typed. */
+/** Runs the two-phase commit of the actors guide as typed. */
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ t.test('it blocks and recovers on threads too', { timeout }, async (t) => {
   t.has(await sh('node run.mjs'), { stdout: block('Reproduce it on threads', 'text'), stderr: '' })
 })
 
-t.test('the exercises end as described', { timeout }, async (t) => {
+t.test('the two repairs end as described', { timeout }, async (t) => {
   const source = readFileSync(join(dir, 'commit.mjs'), 'utf8')
   const search = (from, to, code) => {
     writeFileSync(join(outside, 'commit.mjs'), source.replace(from, to))

@@ -26,14 +26,16 @@ t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 30
   const replayed = await sh(/^replay: (.*)$/m.exec(stdout)[1], 1)
   t.match(replayed.stdout, `hash ${hashIn(stdout)}`)
   t.match((await sh(block('Fix it', 'sh'))).stderr, /stale-view +4 +0 +0/)
+  t.match((await sh(block('Write a scenario', 'sh'))).stderr, 'Outcome: passed')
   t.match((await js(block('Use it in a test', 'js'))).stdout, /^[1-9]\d* runs passed/)
 })
 
 t.test('the guide names both example files and quotes their current code', async (t) => {
   const guide = readFileSync(join(root, 'docs/guides/simulate.md'), 'utf8')
-  for (const name of ['simulate.stale.mjs', 'simulate.fixed.mjs']) {
+  for (const name of ['stale.mjs', 'fixed.mjs']) {
     t.ok(guide.includes(name))
-    const [, body = ''] = /(async function reconcile[\s\S]*?\n}\n)/.exec(readFileSync(join(root, 'docs/guides', name), 'utf8')) ?? []
+    const [, body = ''] =
+      /(async function reconcile[\s\S]*?\n}\n)/.exec(readFileSync(join(root, 'docs/examples/simulate', name), 'utf8')) ?? []
     t.ok(body.length > 0 && guide.includes(body), `the guide has the reconcile function of ${name}`)
   }
 })

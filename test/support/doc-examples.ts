@@ -19,6 +19,21 @@ export function codeBlocks(page: string) {
   return blocks
 }
 
+/** Matches output that has the lines of `shown`, in order. In those lines, `...` stands for any text. */
+export function excerpt(shown: string): RegExp {
+  const lines = shown
+    .trim()
+    .split('\n')
+    .map((line) => line.trim())
+  const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+  return new RegExp(
+    lines
+      .filter((line) => line !== '...')
+      .map((line) => line.split('...').map(escaped).join('.*'))
+      .join('[^]*?'),
+  )
+}
+
 function createProject() {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-docs-'))
   const bin = join(dir, 'node_modules/.bin')

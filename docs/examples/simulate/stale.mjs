@@ -1,4 +1,4 @@
-// A controller with a bug: it trusts a cache that may be stale. See simulate.md.
+// A controller with a bug: it trusts a cache that may be stale. See docs/guides/simulate.md.
 import { configMaps } from 'troupe/sim'
 
 // Keeps one copy of each ConfigMap labelled app=shop.

@@ -1,8 +1,8 @@
-// The fixed controller: the copy has a deterministic name, so it cannot be created twice. See simulate.md.
+// The fixed controller: the copy has a deterministic name, so it cannot be created twice. See docs/guides/simulate.md.
 import { configMaps } from 'troupe/sim'
-import { scenario as stale } from './simulate.stale.mjs'
+import { scenario as stale } from './stale.mjs'
 
-async function reconcile(client, { namespace, name }, cache) {
+export async function reconcile(client, { namespace, name }, cache) {
   const shop = cache.get(configMaps, name, namespace)
   if (shop?.metadata.labels?.app !== 'shop') return
   try {
