@@ -1,5 +1,7 @@
 /** `troupe/node-test`. */
-import { after, before, beforeEach, type TestContext } from 'node:test'
+import { AsyncResource } from 'node:async_hooks'
+import { after, before, beforeEach, describe, type TestContext } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { CodedError } from '../base/errors.js'
 import type { Cluster } from '../index.js'
 import { createSuite, failureReport, type Suite, type UseClusterOptions } from '../runners/suite.js'
@@ -16,13 +18,19 @@ export function useCluster(options: UseClusterOptions = {}): Cluster & PromiseLi
   const hook = { timeout: suite.hookTimeoutMs }
   let started: Promise<Cluster> | undefined
   const start = () => (started ??= suite.beforeAll().then(() => suite.cluster))
-  const end = () => started?.then(suite.afterAll, () => {})
+  let hasEnded = false
+  const end = () => {
+    hasEnded = true
+    return started?.then(suite.afterAll, () => {})
+  }
   // `after` hooks run in the order of registration, and the block's own need the cluster. So the first test registers ours again.
   let hasTests = false
   let onTest = (): void => {}
   void new Promise<void>((resolve) => (onTest = resolve)).then(() => after(end, hook))
   const enter = aroundTests(suite, options.reset !== false)
   before(start, hook)
+  // Only at the top level has the hook run already.
+  if (started) void endIfEmpty(started, () => hasTests || hasEnded)
   beforeEach(async (t) => {
     hasTests = true
     onTest()
@@ -33,6 +41,36 @@ export function useCluster(options: UseClusterOptions = {}): Cluster & PromiseLi
   const then: PromiseLike<Cluster>['then'] = (resolve, reject) => start().then(resolve, reject)
   const get = (cluster: Cluster, member: string | symbol) => (member === 'then' ? then : Reflect.get(cluster, member))
   return new Proxy(suite.cluster, { get }) as Cluster & PromiseLike<Cluster>
+}
+
+const firstTestWaitMs = 2000
+const waitForFirstTest = () => new Promise((resolve) => setTimeout(resolve, firstTestWaitMs).unref())
+
+/**
+ * In a file without tests, node:test runs `after` hooks only once the event loop is empty, which a running cluster prevents. An empty
+ * suite makes it run them. If the file does have tests, behind a slow hook, that suite just runs last.
+ */
+async function endIfEmpty(started: Promise<unknown>, hasRun: () => boolean): Promise<void> {
+  // node:test takes a suite's parent from the async context, which is the hook's once `started` has been awaited.
+  const addEmptySuite = AsyncResource.bind(() => void describe('useCluster()', () => {}))
+  await Promise.allSettled([started])
+  await waitForFirstTest()
+  if (hasRun() || !(await mainModuleLoaded())) return
+  await waitForFirstTest()
+  if (!hasRun()) addEmptySuite()
+}
+
+/** Waits for the main module's top-level awaits. False if that cannot be observed. */
+async function mainModuleLoaded(): Promise<boolean> {
+  if (process.mainModule) return true
+  const main = process.argv[1]
+  const flags = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')]
+  // With these, the import could miss the module cache and run the file again.
+  if (!main || flags.some((flag) => /^(-e|--eval|--test|--preserve-symlinks(-main)?)(=|$)/.test(flag))) return false
+  return import(pathToFileURL(main).href).then(
+    () => true,
+    () => false,
+  )
 }
 
 /** Subtests inherit hooks, but are steps of their parent and share its objects. */

@@ -29,6 +29,7 @@ function project(t, name, node = process.execPath) {
     }\n`
   return {
     manifest,
+    write,
     file: (file, body) => write(`${file}.test.${extension}`, prelude + body),
     touch: (file) => appendFileSync(join(dir, `${file}.test.${extension}`), '\n;'),
     records: () =>
@@ -129,6 +130,19 @@ for (const [name, node] of [...Object.keys(runners).map((name) => [name]), ...ot
         t.match(run.output, /pass [45]\n/)
         t.same([records().map(({ names }) => names), leftovers()], [['first,step', 'first', 'first'], []])
       }
+    })
+
+  if (name === 'node:test')
+    t.test(`${title}: without the pool, a file that has no test ends, and a slow set-up keeps its cluster`, settings, async (t) => {
+      const { file, write, start, records, leftovers } = project(t, name, node)
+      const longerThanTheWaitForTests = 'new Promise((resolve) => setTimeout(resolve, 5000))'
+      file('empty', 'await record()')
+      write('empty.test.cjs', `require('troupe/node-test').useCluster(${options})`)
+      file('slow-load', `await ${longerThanTheWaitForTests}; test('late', () => record())`)
+      file('slow-hook', `beforeAll(() => ${longerThanTheWaitForTests}); test('late', () => record())`)
+      const run = start({ pool: false, workers: 2 })
+      t.equal(await run.closed, 0, 'exit code', { output: run.output })
+      t.same([records().length, leftovers()], [3, []])
     })
 }
 
