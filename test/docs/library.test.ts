@@ -21,7 +21,7 @@ const typePages = {
   FaultInput: 'faults.md',
 }
 /** Options that mirror a command's flags, by section title. They are listed without their comments. */
-const commands = { SimOptions: 'sim', 'NodeOptions of troupe/join': 'join' }
+const commands = { SimOptions: 'sim', 'NodeOptions of troupe/join': 'join-url' }
 /** Options and objects with methods get a section. These lists are the exceptions. */
 const included = ['ManifestSource', 'AnyRef', 'ObjectOf', 'Stored', 'Identity', 'ExecResult', 'WebhookServing']
 const excluded = ['Clock', 'ClusterMonitor', 'ImageLease']
