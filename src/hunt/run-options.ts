@@ -44,3 +44,6 @@ export interface RunOptions {
     triesRestart(): boolean
   }
 }
+
+/** A reference run has no fault, and its failure ends the hunt. */
+export const isReference = ({ test, isTolerant }: RunOptions): boolean => !test && !isTolerant

@@ -7,7 +7,7 @@ import type { StateChecker } from './state-checker.js'
 import { symptomsOf } from './symptoms.js'
 import type { Step } from './workload.js'
 
-type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & {
+export type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & {
   readonly checker: StateChecker
   readonly faultOffset: number | undefined
 }

@@ -10,15 +10,14 @@
  * Every input (a message, tick, proposal or finished write) schedules a round, which then does all pending work. Rounds do not wait for the
  * disk, so several writes may be in flight, in order.
  *
- * Invariants: applied <= commit. The state is the result of applying the log up to `applied`. Raft's in-memory storage matches what
- * replaying the WAL would produce.
+ * Invariants: applied <= commit. The state is the result of applying the log up to `applied`.
  *
- * proposals.ts and reads.ts track the writes and reads in progress.
+ * peer-inbox.ts handles messages, durable-log.ts stores entries and applier.ts applies them. proposals.ts and reads.ts track the writes and
+ * reads in progress.
  */
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
-import { type ConfigChange, decodeConfigChange } from '../raft/membership.js'
-import { createMemoryStorage, type MemoryStorage } from '../raft/memory-storage.js'
+import type { ConfigChange } from '../raft/membership.js'
 import { createRaftNode, type RaftNode, type RaftStatus } from '../raft/node.js'
 import type { Ready } from '../raft/ready.js'
 import {
@@ -32,19 +31,21 @@ import {
   type StorageAppend,
 } from '../raft/types.js'
 import { Applied } from './applied.js'
-import { applyEntry, type Outcome } from './apply.js'
+import { createApplier } from './applier.js'
+import type { Outcome } from './apply.js'
 import type { Command } from './command.js'
 import type { ReplicaSettings } from './config.js'
 import type { Disk } from './disk.js'
+import { DurableLog } from './durable-log.js'
 import { createForwarding, type Forwarding } from './forwarding.js'
 import { createInstruments, type Instruments } from './instruments.js'
 import { Leadership } from './leadership.js'
 import { createLessor, type Lessor } from './lease/lessor.js'
-import { createLogKeeper, type LogKeeper, noData } from './log-keeper.js'
-import { createLogWriter, type LogWriter } from './log-writer.js'
+import { createLogKeeper, type LogKeeper } from './log-keeper.js'
 import type { Keyspace } from './mvcc/keyspace.js'
 import { createWatchHub, type WatchHub } from './mvcc/watch-hub.js'
-import { keepEntries, type PeerMessage } from './peer-message.js'
+import { createPeerInbox, type PeerInbox } from './peer-inbox.js'
+import type { PeerMessage } from './peer-message.js'
 import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
 import type { RaftDetails, ReplicaStatus, Stamp } from './protocol.js'
@@ -52,7 +53,7 @@ import { RaftHistory } from './raft-history.js'
 import { createRaftReporter, type RaftProbe, type RaftReporter } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'
 import { type Admissions, createAdmissions } from './repair/admissions.js'
-import { lifeOf, memberAt, ordinalOf } from './repair/member-id.js'
+import { lifeOf, memberAt } from './repair/member-id.js'
 import { retireMember } from './repair/restart.js'
 import { replicaStatus } from './replica-status.js'
 import { createSentSnapshots, type SentSnapshots } from './sent-snapshots.js'
@@ -62,7 +63,6 @@ import { StallDetector } from './stall-detector.js'
 import type { StoreState } from './state.js'
 import { Ticker } from './ticker.js'
 import type { SnapshotMarker, Wal, WalState } from './wal.js'
-import type { WalRecord } from './wal-record.js'
 
 /** A replica's disk and the state recovered from it (open-replica.ts). */
 export interface RecoveredReplica {
@@ -78,11 +78,10 @@ export class Replica {
   readonly #settings: ReplicaSettings
   readonly #disk: Disk
   readonly #wal: Wal
-  readonly #storage: MemoryStorage
+  readonly #log: DurableLog
   readonly #history = new RaftHistory()
   readonly #node: RaftNode
   readonly #instruments: Instruments
-  readonly #writer: LogWriter
   readonly #peers: Peers
   readonly #proposals: Proposals
   readonly #forwarding: Forwarding
@@ -90,7 +89,7 @@ export class Replica {
   readonly #snapshots: Snapshots
   readonly #admissions: Admissions
   /** This replica's Raft member id (repair/member-id.ts). */
-  readonly #member: number
+  readonly member: number
   readonly watches: WatchHub
   readonly lessor: Lessor
   readonly #applied: Applied
@@ -102,24 +101,31 @@ export class Replica {
   #isRoundScheduled = false
   readonly #reporter: RaftReporter | undefined
   readonly #snapshotsSent: SentSnapshots
-  /** Memory for the log's entries. */
-  readonly #slabs = new Slabs()
+  readonly #inbox: PeerInbox
+  readonly #apply: (entry: Entry) => void
 
   constructor(context: Context, settings: ReplicaSettings, { disk, wal, state, stored, probe }: RecoveredReplica) {
     const { id, electionTicks, tickMs, noLeaderMs, unknownMs } = settings
     const monotonic = (): number => context.clock.monotonic()
     const { member } = state.identity
     const life = lifeOf(member, state.starts)
-    this.#member = member
+    const slabs = new Slabs()
+    this.member = member
     const members = state.snapshot?.members ?? confState(settings.peers.map((peer) => peer.id).sort((a, b) => a - b))
-    const base = state.snapshot ? { snapshot: { ...state.snapshot, data: noData } } : { members }
     this.#context = context
     this.#settings = settings
     this.#disk = disk
     this.#wal = wal
     this.#applied = new Applied(stored, members, state.snapshot)
     this.#leadership = new Leadership(monotonic)
-    this.#storage = createMemoryStorage({ ...base, hardState: state.hardState, entries: state.entries })
+    this.#instruments = createInstruments(context.metrics)
+    this.#log = new DurableLog(wal, state, members, {
+      failed: (error) => context.crash(error),
+      monotonic,
+      now: () => context.clock.now(),
+      synced: this.#instruments.synced,
+    })
+    const { storage, writer } = this.#log
     this.#node = createRaftNode(
       {
         id: member,
@@ -131,23 +137,16 @@ export class Replica {
         applied: this.#applied.index,
         leaderLossHint: settings.leaderLossHint,
       },
-      this.#storage,
+      storage,
       context.random.fork('raft'),
     )
     this.#stall = new StallDetector(this.#node, settings)
-    this.#reporter = probe && createRaftReporter(probe, this.#node, this.#storage)
+    this.#reporter = probe && createRaftReporter(probe, this.#node, storage)
     this.#snapshotsSent = createSentSnapshots(monotonic, (to, ok) => this.#node.reportSnapshot(to, ok))
-    this.#instruments = createInstruments(context.metrics)
-    this.#writer = createLogWriter(wal, {
-      failed: (error) => context.crash(error),
-      monotonic,
-      now: () => context.clock.now(),
-      synced: this.#instruments.synced,
-    })
-    this.#keeper = createLogKeeper({ settings, applied: this.#applied, storage: this.#storage, writer: this.#writer, wal })
+    this.#keeper = createLogKeeper({ settings, applied: this.#applied, storage, writer, wal })
     this.#peers = createPeers(context, settings, { started: () => this.#peerStarted(), ended: (peer) => this.#peerEnded(peer) })
     this.#proposals = createProposals({ replica: id, life, monotonic, noLeaderMs, lostMs: electionTicks * tickMs, unknownMs })
-    this.#forwarding = createForwarding({ id: member, life, node: this.#node, peers: this.#peers, slabs: this.#slabs })
+    this.#forwarding = createForwarding({ id: member, life, node: this.#node, peers: this.#peers, slabs })
     this.#reads = createReads({ prefix: `${id}.${life}.`, monotonic, lostMs: electionTicks * tickMs, noLeaderMs })
     this.#snapshots = new Snapshots(context, disk, this.#peers, {
       taken: (marker) => this.#keeper.taken(marker, this.#snapshots),
@@ -172,6 +171,19 @@ export class Replica {
       checkpointMs: settings.leaseCheckpointMs,
     })
     stored.leases.observer = this.lessor
+    const shared = { node: this.#node, proposals: this.#proposals, admissions: this.#admissions }
+    this.#apply = createApplier(this.#applied, { ...shared, log: this.#log, leadership: this.#leadership, instruments: this.#instruments })
+    this.#inbox = createPeerInbox(
+      { member, applied: this.#applied, peers: this.#peers, slabs, log: context.log },
+      {
+        ...shared,
+        ticker: this.#ticker,
+        forwarding: this.#forwarding,
+        snapshots: this.#snapshots,
+        snapshotsSent: this.#snapshotsSent,
+        takeSnapshot: () => this.takeSnapshot(),
+      },
+    )
   }
 
   get keyspace(): Keyspace {
@@ -206,10 +218,6 @@ export class Replica {
   takeSnapshot(): void {
     this.#applied.bytesSinceSnapshot = Number.POSITIVE_INFINITY
     this.#scheduleRound()
-  }
-
-  get member(): number {
-    return this.#member
   }
 
   get term(): number {
@@ -249,7 +257,8 @@ export class Replica {
       this.#wake()
       return this.#node.status().role === 'leader' && this.#node.proposeConfigChange(change) === 'ok'
     })
-    this.#reportToProbe(this.#storage.entries(this.#storage.firstIndex(), this.#storage.lastIndex() + 1, Number.POSITIVE_INFINITY))
+    const { storage } = this.#log
+    this.#reportToProbe(storage.entries(storage.firstIndex(), storage.lastIndex() + 1, Number.POSITIVE_INFINITY))
     this.#campaignFirst()
     this.#scheduleRound()
   }
@@ -271,7 +280,7 @@ export class Replica {
     const sender = this.#peers.idOf(from)
     if (sender === undefined) return
     if (stamp) this.#stall.receive(sender, stamp)
-    for (const message of messages) this.#receiveOne(sender, message)
+    for (const message of messages) this.#inbox(sender, message)
     this.#scheduleRound()
   }
 
@@ -304,8 +313,8 @@ export class Replica {
   /** Finishes pending writes and closes the disk. */
   async close(): Promise<void> {
     // Persist the commit index, in case it moved after the last write.
-    this.#writer.push({ records: [], mustSync: true, done: () => {} })
-    await this.#writer.idle()
+    this.#log.sync()
+    await this.#log.writer.idle()
     await this.#wal.close()
     await this.#disk.close()
   }
@@ -339,56 +348,12 @@ export class Replica {
    */
   #campaignFirst(): void {
     const { voters } = this.members
-    if (this.leader !== noNode || this.#member !== voters[0] || this.#peers?.running * 2 <= voters.length) return
+    if (this.leader !== noNode || this.member !== voters[0] || this.#peers?.running * 2 <= voters.length) return
     this.#node.campaign()
     this.#scheduleRound()
   }
 
-  // Messages.
-
-  #receiveOne(sender: number, message: PeerMessage): void {
-    this.#ticker.receive(sender, message)
-    switch (message.type) {
-      case 'quiesce':
-      case 'quiesced':
-      case 'wake':
-        return
-      case 'forward':
-        return this.#forwarding.receive(sender, message)
-      case 'refused':
-        this.#forwarding.refused(sender)
-        return this.#proposals.refused(message.life, message.numbers)
-      case 'snapshotResult':
-        // The snapshot was damaged on this disk or in transit. A new one helps in either case.
-        if (message.damaged) this.takeSnapshot()
-        return this.#snapshotsSent.settle(sender, message.index, message.ok)
-      case 'logLost':
-        return this.#node.reportLogLost(message.member, message.lastIndex)
-      case 'join':
-      case 'census':
-      case 'admitted':
-      case 'stillMember':
-      case 'replaced':
-        return this.#admissions.receive(sender, message)
-      default:
-        if (message.to !== this.#member || ordinalOf(message.from) !== sender) return
-        if (message.type === 'heartbeat' && this.#reportLostEntries(sender, message.commit)) return
-        return message.type === 'snapshot' ? this.#snapshots.fetch(message) : this.#node.step(keepEntries(message, this.#slabs))
-    }
-  }
-
-  /**
-   * A heartbeat commits only entries that this replica has acknowledged. If they are missing, the disk has lost synced writes. Raft assumes
-   * that this cannot happen, and would fail an assertion on every heartbeat from this leader.
-   */
-  #reportLostEntries(leader: number, commit: number): boolean {
-    if (commit <= this.#applied.index) return false
-    const { lastIndex } = this.#node.status()
-    if (commit <= lastIndex) return false
-    this.#context.log.warn('The disk has lost acknowledged log entries; the leader will send them again', { lastIndex, commit })
-    this.#peers.send(leader, { type: 'logLost', member: this.#member, lastIndex })
-    return true
-  }
+  // Peers.
 
   #peerStarted(): void {
     this.#campaignFirst()
@@ -465,23 +430,11 @@ export class Replica {
     this.#reads.applied(this.#applied.index)
   }
 
-  #persist({ snapshot, entries, hardState, mustSync, responses }: StorageAppend): void {
-    const records: WalRecord[] = snapshot
-      ? [{ type: 'snapshotInstalled', index: snapshot.index, term: snapshot.term, members: snapshot.members }]
-      : []
-    for (const entry of entries) records.push({ type: 'entry', entry })
-    this.#writer.push({
-      records,
-      hardState,
-      mustSync,
-      done: () => {
-        if (snapshot) this.#storage.applySnapshot(snapshot)
-        this.#storage.append(entries)
-        if (hardState) this.#storage.setHardState(hardState)
-        for (const response of responses)
-          response.type === 'storageAppendResponse' || response.to === this.#member ? this.#node.step(response) : this.#send([response])
-        this.#scheduleRound()
-      },
+  #persist(append: StorageAppend): void {
+    this.#log.append(append, () => {
+      for (const response of append.responses)
+        response.type === 'storageAppendResponse' || response.to === this.member ? this.#node.step(response) : this.#send([response])
+      this.#scheduleRound()
     })
   }
 
@@ -496,30 +449,6 @@ export class Replica {
     if (leader === noNode) return
     this.#instruments.leaderChanged()
     this.#leadership.announce()
-  }
-
-  #apply(entry: Entry): void {
-    if (this.#applied.startsTerm(entry)) this.#proposals.termReached(entry.term)
-    if (entry.type === 'config') {
-      this.#applyConfigChange(entry)
-      this.#leadership.announce()
-    } else {
-      const batch = applyEntry(this.state, entry)
-      if (batch) {
-        this.#instruments.applied(batch.outcomes.length)
-        this.#proposals.applied(batch)
-      }
-    }
-    this.#applied.advance(entry)
-  }
-
-  #applyConfigChange(entry: Entry): void {
-    this.#applied.members = this.#node.applyConfigChange(decodeConfigChange(entry.data))
-    this.#admissions.applied(this.members)
-    // Sync the commit index now instead of with the next entry, so that this membership survives a restart. Otherwise the replica could
-    // again need the vote of a member that is gone for good. The entry itself is already durable.
-    const { term, vote } = this.#node.status()
-    this.#writer.push({ records: [], hardState: { term, vote, commit: entry.index }, mustSync: true, done: () => {} })
   }
 
   // Snapshots.

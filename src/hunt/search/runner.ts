@@ -99,7 +99,7 @@ export class Runner {
       watchMs,
       isShort,
       start: isShort && 'point' in plan ? checkpoints?.before(plan.point.change) : undefined,
-      stepMs: Math.max(...references.map(({ longestStepMs }) => longestStepMs)),
+      stepMs: Math.max(...references.map(({ workload }) => workload.longestStepMs)),
       dueMs: settleMs + (isPatient ? recoveryMs : 0),
       settleMsAt: (stage: number) => this.baseline.settleMsAt(stage),
       repairMs: (symptoms: readonly string[]) => (isNew?.(symptoms) ? repairTimeoutMs : timer.waitMs),

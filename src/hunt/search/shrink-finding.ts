@@ -55,7 +55,7 @@ export async function shrinkFinding(
 /** Undefined if the remaining changes do not work. Two runs tell generated names from fixed ones. */
 async function learnWithout({ testbed, baseline }: Runner, omitted: readonly number[]): Promise<Runner | undefined> {
   // A wait that depended on an omitted change would last for the whole timeout.
-  const longestMs = Math.max(...baseline.references.map(({ longestStepMs }) => longestStepMs))
+  const longestMs = Math.max(...baseline.references.map(({ workload }) => workload.longestStepMs))
   const workload = withoutChanges(testbed.workload, omitted)
   const timeoutMs = Math.min(testbed.settings.timeoutMs, 3 * longestMs + testbed.settings.recoveryMs + 2_000)
   const hasty =

@@ -41,11 +41,11 @@ export interface TestContext {
 }
 
 /** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
-export function outcomeByEffects({ effects, testbed, isShortened }: Run): Tested {
+export function outcomeByEffects({ effects, testbed, workload }: Run): Tested {
   const optional = testbed.settings.random !== undefined
   const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
   const { outcome, reasons } = decide([], obligations)
-  return outcome === 'passed' ? { outcome, effects, isShort: isShortened } : { outcome: 'not-reached', symptoms: reasons }
+  return outcome === 'passed' ? { outcome, effects, isShort: workload.isShortened } : { outcome: 'not-reached', symptoms: reasons }
 }
 
 export class Tester {
@@ -130,7 +130,7 @@ export class Tester {
     this.#context.onConfirming()
     const repairTimeoutMs = this.#furtherWaitMs(first)
     const second = await this.#repeat(repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {})
-    const hasSecondPassed = (): boolean => second.isComplete && baseline.symptoms(second).length === 0
+    const hasSecondPassed = (): boolean => second.workload.isComplete && baseline.symptoms(second).length === 0
     if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
     const hasControl = await this.#control(first, second)
     const symptoms = baseline.symptoms(first)

@@ -14,9 +14,9 @@ export const storeMutants = {
     about: 'a replica skips entries from earlier terms',
     patches: [
       {
-        file: 'src/store/replica.ts',
+        file: 'src/store/applier.ts',
         find: 'applyEntry($state, entry)',
-        replace: 'entry.term < this.#node.status().term ? undefined : $0',
+        replace: 'entry.term < node.status().term ? undefined : $0',
       },
     ],
   },
@@ -24,7 +24,7 @@ export const storeMutants = {
     about: 'the persisted term and vote are not loaded on startup',
     patches: [
       {
-        file: 'src/store/replica.ts',
+        file: 'src/store/durable-log.ts',
         find: 'createMemoryStorage($stored)',
         replace: 'createMemoryStorage({ ...$stored, hardState: { term: 0, vote: 0, commit: 0 } })',
       },
