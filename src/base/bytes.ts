@@ -44,14 +44,28 @@ export function bytesOfBase64(text: string): Uint8Array {
 /** Decodes base64 to UTF-8 text. */
 export const textOfBase64 = (text: string): string => new TextDecoder().decode(bytesOfBase64(text))
 
-/** Joins a stream's chunks. Returns undefined, and stops reading, once they exceed `bytesMax`. */
-export async function readAtMost(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<Uint8Array | undefined> {
+/** Joins a stream's chunks. */
+export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  for await (const chunk of chunks) parts.push(chunk)
+  return joinBytes(parts)
+}
+
+/**
+ * Like readAll(), but returns undefined if the chunks exceed `bytesMax`. It then stops reading, which closes a socket. A server sets
+ * `drain` to discard the rest instead, so that the sender receives its error.
+ */
+export async function readAtMost(
+  chunks: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  { drain = false } = {},
+): Promise<Uint8Array | undefined> {
   const parts: Uint8Array[] = []
   let size = 0
   for await (const chunk of chunks) {
     size += chunk.length
-    if (size > bytesMax) return undefined
-    parts.push(chunk)
+    if (size <= bytesMax) parts.push(chunk)
+    else if (!drain) break
   }
-  return joinBytes(parts)
+  return size > bytesMax ? undefined : joinBytes(parts)
 }

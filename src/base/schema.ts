@@ -3,6 +3,7 @@
  * words its own coded error. No exported type mentions valibot, so the package's declarations do not depend on it.
  */
 import * as v from 'valibot'
+import { isRecord } from './records.js'
 
 /** Validates a value and converts it to a T. */
 export interface Schema<T> {
@@ -76,7 +77,6 @@ export const select = <T>(expected: string, choose: (value: unknown) => Schema<T
   )
 
 const mismatch = (expected: string): Schema<never> => custom(expected, () => false)
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export const anything = wrap<unknown>('any value', v.unknown())
 export const string = wrap<string>('a string', v.string('a string'))
@@ -86,13 +86,13 @@ export const boolean = wrap<boolean>('a boolean', v.boolean('a boolean'))
 /** A boolean, in the words of a YAML file. */
 export const trueOrFalse = wrap<boolean>('true or false', v.boolean('true or false'))
 export const callback = wrap<(...args: never[]) => unknown>('a function', v.function('a function'))
-export const anyObject = custom<Readonly<Record<string, unknown>>>('an object', isObject)
+export const anyObject = custom<Readonly<Record<string, unknown>>>('an object', isRecord)
 export const anyArray = custom<readonly unknown[]>('an array', Array.isArray)
 export const strings = where(anyArray, 'an array of strings', (items) => items.every((item) => typeof item === 'string')) as Schema<
   readonly string[]
 >
 /** Does not use instanceof, because a test environment can have its own AbortSignal class. */
-export const signal = custom<AbortSignal>('an AbortSignal', (value) => value === null || (isObject(value) && 'throwIfAborted' in value))
+export const signal = custom<AbortSignal>('an AbortSignal', (value) => value === null || (isRecord(value) && 'throwIfAborted' in value))
 
 export function oneOf<const T extends string>(...values: readonly T[]): Schema<T> {
   const expected = values.length === 1 ? String(values[0]) : `one of ${values.join(', ')}`
@@ -119,7 +119,7 @@ export function object<F extends FieldSchemas>(fields: F): Schema<ObjectOf<F>> {
   )
   // v.strictObject() would accept an array, and would report only one unknown field, after the known ones.
   return select('an object', (value) => {
-    if (!isObject(value)) return mismatch('an object')
+    if (!isRecord(value)) return mismatch('an object')
     const unknown = Object.keys(value).flatMap((name) => (names.includes(name) ? [] : [[name, unknownField] as const]))
     return wrap(
       'an object',

@@ -7,7 +7,7 @@ import type { Cause } from '../api/causes/explanation.js'
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
 import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
-import { joinBytes } from '../base/bytes.js'
+import { readAll } from '../base/bytes.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { retryAfterMs } from '../base/retry-after.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
@@ -250,7 +250,7 @@ async function watchObjects<T extends ApiObject>(
     { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...accept, ...omit } },
     { ...(options.signal && { signal: options.signal }), ...(options.allowWatchBookmarks && { silenceMsMax: bookmarkSilenceMsMax }) },
   )
-  if (response.status !== 200) throw decodeError(response.status, await collect(response.chunks))
+  if (response.status !== 200) throw decodeError(response.status, await readAll(response.chunks))
   return decodeWatch<T>(response.chunks)
 }
 
@@ -354,10 +354,4 @@ function decodeError(code: number, body: Uint8Array): ApiError {
     'InternalError',
     `an error on the server (${JSON.stringify(text.slice(0, 2048))}) has prevented the request from succeeding`,
   )
-}
-
-async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const parts: Uint8Array[] = []
-  for await (const chunk of chunks) parts.push(chunk)
-  return joinBytes(parts)
 }

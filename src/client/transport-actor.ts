@@ -7,7 +7,7 @@
  */
 
 import type { ApiFrame, ApiServerProtocol } from '../apiserver/protocol.js'
-import { joinBytes } from '../base/bytes.js'
+import { readAll } from '../base/bytes.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
@@ -63,10 +63,9 @@ export function createActorTransport(context: Context): Transport {
     const either = AbortSignal.any([signal, late.signal])
     try {
       const { chunks, ...head } = await open(params, { signal: either })
-      const parts: Uint8Array[] = []
-      for await (const chunk of chunks) parts.push(chunk)
+      const body = await readAll(chunks)
       either.throwIfAborted()
-      return { ...head, body: joinBytes(parts) }
+      return { ...head, body }
     } finally {
       timer.cancel()
     }

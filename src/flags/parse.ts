@@ -3,6 +3,7 @@
 import { parseInterval } from '../api/meta/duration.js'
 import { CodedError } from '../base/errors.js'
 import { nearest } from '../base/nearest.js'
+import { isRecord } from '../base/records.js'
 import type { Component, FlagValues, SupportedFlag, ValuesOf } from './flag.js'
 
 /** Throws code 'InvalidOption', details {option}. */
@@ -105,8 +106,7 @@ function readList({ oneOf }: SupportedFlag, value: unknown, invalid: (expected: 
 }
 
 function readMap(value: unknown, invalid: (expected: string) => never): Readonly<Record<string, string>> {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value))
-    return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, String(one)]))
+  if (isRecord(value)) return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, String(one)]))
   if (typeof value !== 'string') return invalid("a map such as 'a=1,b=2'")
   const pairs = value.split(',').filter((pair) => pair !== '')
   return Object.fromEntries(pairs.map((pair) => (pair.includes('=') ? splitPair(pair) : invalid("a map such as 'a=1,b=2'"))))

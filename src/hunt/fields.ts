@@ -1,11 +1,11 @@
 /** Reduces an object to the fields that two correct runs should agree on. */
 import type { KubeObject } from '../api/meta/object.js'
+import { isRecord } from '../base/records.js'
 import { groupKindOf } from '../chaos/invariants/cluster-state.js'
 import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-values.js'
 import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
 import { matchesGlob } from '../kernel/faults.js'
 import { digestOf } from './digest.js'
-import { isRecord } from './options.js'
 
 /** Dotted path to JSON text. */
 export type Fields = ReadonlyMap<string, string>

@@ -40,8 +40,6 @@ export const namedFaults = ({ faults }: Settings): Settings['faults'] => (faults
 export const hasDefaultPatience = ({ repairTimeoutMs, recoveryMs }: Settings): boolean =>
   repairTimeoutMs === undefined && recoveryMs >= defaults.recoveryMs
 
-export const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 const isText = (value: unknown): value is string => typeof value === 'string' && !value.includes('\0')
 const isTextList = (value: unknown): value is string[] => Array.isArray(value) && value.every(isText)
 export const isCommand = (value: unknown): value is string[] => isTextList(value) && Boolean(value[0])

@@ -1,12 +1,13 @@
 /** Reads and validates a workload. All its files are read once, before the cluster starts. */
 
 import { CodedError } from '../base/errors.js'
+import { isRecord } from '../base/records.js'
 import { isSame } from '../chaos/invariants/kubernetes/same.js'
 import { parseDuration } from '../chaos/plan/duration.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource, NamespaceOptions } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
-import { isCommand, isRecord } from './options.js'
+import { isCommand } from './options.js'
 import type { Files } from './ports.js'
 import type { HuntOptions, SampleChange } from './types.js'
 

@@ -1,4 +1,6 @@
 /** Lists the crashes of a run and decides which of them fail it. Runs of troupe/actors on threads use it too. */
+
+import { anyObject, custom, list, object, pipe, type Schema, string, where } from '../base/schema.js'
 import type { ExitReason } from '../kernel/host.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 
@@ -64,21 +66,13 @@ export function givingUpOf({ type, name, supervisor }: SupervisionEvent): string
   return type === 'degraded' ? `Supervisor "${supervisor}" gave up on "${name}" after too many restarts` : undefined
 }
 
-/** What is wrong with a user's `expectedCrashes`. `actors` are the valid names; without them any name is valid. */
-export function problemOfExpectedCrashes(value: unknown, actors?: readonly string[]): string | undefined {
-  if (value === undefined) return undefined
-  if (!Array.isArray(value)) return 'expectedCrashes must be a list of { actor, message }'
-  for (const [i, entry] of value.entries()) {
-    const at = `expectedCrashes[${i}]`
-    const { actor, message, ...unknown } = typeof entry === 'object' ? { ...entry } : ({} as Record<string, unknown>)
-    const [field] = Object.keys(unknown)
-    if (field !== undefined) return `${at} has the unknown field "${field}"; valid fields: actor, message`
-    if (actor === undefined && message === undefined) return `${at} must be an object that sets actor, message or both`
-    if (actor !== undefined && !(typeof actor === 'string' && (actors?.includes(actor) ?? true)))
-      return `${at}.actor must be an actor's name${actors ? ` (${actors.join(', ')})` : ''}, got ${JSON.stringify(actor)}`
-    const isPattern = Object.prototype.toString.call(message) === '[object RegExp]'
-    if (message !== undefined && !isPattern && !(typeof message === 'string' && message !== ''))
-      return `${at}.message must be a string that is not empty, or a RegExp`
-  }
-  return undefined
+/** Validates a user's `expectedCrashes`. `actors` are the valid names; without them any name is valid. */
+export function expectedCrashesSchema(actors?: readonly string[]): Schema<unknown> {
+  const isPattern = (value: unknown): boolean => Object.prototype.toString.call(value) === '[object RegExp]'
+  const fields = object({
+    actor: where(string, `an actor's name${actors ? ` (${actors.join(', ')})` : ''}`, (name) => actors?.includes(name) ?? true),
+    message: custom('a string that is not empty, or a RegExp', (value) => isPattern(value) || (typeof value === 'string' && value !== '')),
+  })
+  const entry = where(anyObject, 'an object that sets actor, message or both', (one) => Object.values(one).some((set) => set !== undefined))
+  return pipe(custom('a list of { actor, message }', Array.isArray), list(pipe(entry, fields)))
 }

@@ -7,9 +7,11 @@ import type { KubeObject } from '../api/meta/object.js'
 import { defined } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { isKubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
+import { isRecord } from '../base/records.js'
+import { anything, callback, custom, formatPath, integer, object, oneOf, orOff, type Problem, parse, type Schema } from '../base/schema.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
 import type { EndStateMask } from '../chaos/invariants/kubernetes/same-end-state.js'
-import { type ExpectedCrash, problemOfExpectedCrashes } from './crash-watch.js'
+import { type ExpectedCrash, expectedCrashesSchema } from './crash-watch.js'
 import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
 import { countEvaluations } from './own-invariant.js'
@@ -50,20 +52,24 @@ export interface OwnScenario {
   readonly expectedCrashes?: readonly ExpectedCrash[]
 }
 
-const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
-  'name',
-  'topology',
-  'nodes',
-  'replicas',
-  'kubernetesVersion',
-  'controllers',
-  'run',
-  'finally',
-  'invariants',
-  'mask',
-  'faultsMs',
-  'expectedCrashes',
-])
+const positiveInteger = integer(1, Number.POSITIVE_INFINITY, 'a positive integer')
+const scenarioSchema = object({
+  name: anything,
+  topology: oneOf('api', 'cluster'),
+  cast: oneOf('api', 'cluster'),
+  nodes: positiveInteger,
+  replicas: positiveInteger,
+  kubernetesVersion: custom(`one of ${JSON.stringify(kubernetesVersions)}`, isKubernetesVersion),
+  controllers: anything,
+  run: anything,
+  play: anything,
+  finally: callback,
+  invariants: anything,
+  mask: orOff(object({ kinds: anything, paths: anything })),
+  faultsMs: positiveInteger,
+  expectedCrashes: expectedCrashesSchema(),
+} satisfies Record<keyof OwnScenario, Schema<unknown>>)
+const controllerSchema = object({ watches: anything, owns: anything, reads: anything, reconcile: anything })
 
 /** The deprecated fields, each with its replacement. */
 const deprecatedFields = { play: 'run', cast: 'topology' } as const
@@ -128,47 +134,35 @@ function finalCheck(findProblems: (objects: readonly KubeObject[]) => readonly s
   }
 }
 
-function check(value: unknown, where: string): OwnScenario {
+function describeProblem(problem: Problem, parent = formatPath(problem.path.slice(0, -1))): string {
+  if (problem.type !== 'unknown-field') return `${formatPath(problem.path)} ${problem.message}, got ${JSON.stringify(problem.value)}`
+  const valid = problem.known.filter((field) => !(field in deprecatedFields))
+  return `unknown field "${problem.name}"${parent && ` of ${parent}`}; valid fields: ${valid.join(', ')}`
+}
+
+function check(scenario: unknown, where: string): OwnScenario {
   const refuse = (why: string): never => {
     throw new CodedError('InvalidScenario', `Cannot run ${where}: ${why}`)
   }
-  if (typeof value !== 'object' || value === null) return refuse('it must be an object with a function `run`')
-  const scenario = value as Record<string, unknown>
-  const checkFields = (object: object, valid: readonly string[], of = '', aliases: readonly string[] = []): void => {
-    const unknown = Object.keys(object).find((field) => !valid.includes(field) && !aliases.includes(field))
-    if (unknown !== undefined) refuse(`unknown field "${unknown}"${of}; valid fields: ${valid.join(', ')}`)
-  }
-  checkFields(scenario, [...fields], '', Object.keys(deprecatedFields))
+  if (!isRecord(scenario)) return refuse('it must be an object with a function `run`')
+  parse(scenarioSchema, scenario, (problem) => refuse(describeProblem(problem)))
   for (const [old, field] of Object.entries(deprecatedFields))
     if (scenario[old] !== undefined && Object.hasOwn(scenario, field) && scenario[field] !== undefined)
       refuse(`it sets both \`${field}\` and its deprecated name \`${old}\``)
-  checkFields(scenario['mask'] ?? {}, ['kinds', 'paths'], ' of mask')
-  const problem = problemOfExpectedCrashes(scenario['expectedCrashes'])
-  if (problem) refuse(problem)
   if (typeof (scenario['play'] ?? scenario['run']) !== 'function')
     refuse(`it must have a function \`${scenario['play'] === undefined ? 'run' : 'play'}(sim)\` that runs the workload`)
-  for (const field of ['topology', 'cast'])
-    if (scenario[field] !== undefined && scenario[field] !== 'api' && scenario[field] !== 'cluster')
-      refuse(`${field} must be "api" or "cluster", got ${JSON.stringify(scenario[field])}`)
-  for (const field of ['nodes', 'replicas', 'faultsMs'])
-    if (scenario[field] !== undefined && !(Number.isInteger(scenario[field]) && Number(scenario[field]) >= 1))
-      refuse(`${field} must be a positive integer, got ${JSON.stringify(scenario[field])}`)
-  const { kubernetesVersion } = scenario
-  if (kubernetesVersion !== undefined && !isKubernetesVersion(kubernetesVersion))
-    refuse(`kubernetesVersion must be one of ${JSON.stringify(kubernetesVersions)}, got ${JSON.stringify(kubernetesVersion)}`)
-  if (scenario['finally'] !== undefined && typeof scenario['finally'] !== 'function') refuse('finally must be a function')
   for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`
     if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster')
       refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
     if (typeof controller !== 'object' || controller === null || typeof controller.reconcile !== 'function')
       return refuse(`${at} must have a function \`reconcile(client, request, cache)\``)
-    checkFields(controller, ['watches', 'owns', 'reads', 'reconcile'], ` of ${at}`)
+    parse(controllerSchema, controller, (problem) => refuse(describeProblem(problem, at)))
     const all = [controller.watches, ...(controller.owns ?? []), ...(controller.reads ?? [])]
     if (!all.every((one) => typeof one?.resource === 'string' && typeof one.version === 'string'))
       refuse(
         `${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`,
       )
   }
-  return value as OwnScenario
+  return scenario as OwnScenario
 }

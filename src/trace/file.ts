@@ -3,6 +3,7 @@
  * versions, malformed records and truncated lines.
  */
 import { CodedError } from '../base/errors.js'
+import { isRecord } from '../base/records.js'
 import { type TraceFile, type TraceHeader, type TraceRecord, traceKinds } from './event.js'
 
 const traceVersion = 1
@@ -71,7 +72,7 @@ function parseLine(line: string, number: number): Record<string, unknown> {
   } catch {
     throw damaged(number, 'invalid JSON')
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw damaged(number, 'expected a JSON object')
+  if (!isRecord(value)) throw damaged(number, 'expected a JSON object')
   return value as Record<string, unknown>
 }
 

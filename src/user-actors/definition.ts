@@ -23,7 +23,7 @@ import {
   wholeNumber,
 } from '../base/schema.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
-import { problemOfExpectedCrashes } from '../sim/crash-watch.js'
+import { expectedCrashesSchema } from '../sim/crash-watch.js'
 import { type TracePresentation, userRole } from '../trace/event.js'
 import { faultKinds } from './model/protocol.js'
 import { cloneData } from './packing.js'
@@ -59,7 +59,10 @@ export function check(what: string, value: unknown, schema: Schema<unknown>): vo
 export function checkOptions(caller: string, options: object, schemas: FieldSchemas): void {
   parse(object(schemas), options, (problem) =>
     problem.type === 'unknown-field'
-      ? new CodedError('InvalidOption', `${caller}: unknown option "${problem.name}"; valid options: ${problem.known.join(', ')}`)
+      ? new CodedError(
+          'InvalidOption',
+          `${caller}: unknown option "${formatPath(problem.path)}"; valid options: ${problem.known.join(', ')}`,
+        )
       : invalid(`${caller}: ${formatPath(problem.path) || 'the options'}`, problem),
   )
 }
@@ -136,8 +139,7 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
   for (const name of options.faults?.crashable ?? []) check('defineSystem(): an entry of faults.crashable', name, oneOf(...names))
   for (const name of options.faults?.optional ?? [])
     check('defineSystem(): an entry of faults.optional', name, oneOf(...faultKinds, 'scenario', 'timers'))
-  const problem = problemOfExpectedCrashes(options.expectedCrashes, names)
-  if (problem) throw new CodedError('InvalidOption', `defineSystem(): ${problem}`)
+  checkOptions('defineSystem()', { expectedCrashes: options.expectedCrashes }, { expectedCrashes: expectedCrashesSchema(names) })
   return { ...options, type: 'actor-system' }
 }
 

@@ -77,6 +77,6 @@ t.test('a declaration that cannot match is refused', async (t) => {
   t.throws(define('a'), /must be a list/)
   t.throws(define(['a']), /must be an object that sets actor, message or both/)
   t.throws(define([{ actor: 'b' }]), /must be an actor's name \(a\)/)
-  t.throws(define([{ error: 'x' }]), /unknown field "error"/)
+  t.throws(define([{ error: 'x' }]), /unknown option "expectedCrashes\[0\].error"; valid options: actor, message/)
   t.throws(define([{ message: '' }]), /not empty/)
 })

@@ -1,4 +1,6 @@
 /** Lists the fields that a write changed. It keeps paths, and values only for an allowlist, so that no secret enters the history. */
+
+import { isRecord } from '../../base/records.js'
 import { canonicalJson } from '../meta/equality.js'
 import type { FieldChange } from './explanation.js'
 
@@ -100,7 +102,6 @@ function isEqual(a: unknown, b: unknown): boolean {
   return true
 }
 
-const isRecord = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
 const typeOf = (condition: unknown): unknown => (condition as Fields | null)?.type
 /** Conditions are named by type, because their order means nothing. */
 export const isConditions = (path: readonly Segment[]): boolean => path.length === 2 && path[0] === 'status' && path[1] === 'conditions'

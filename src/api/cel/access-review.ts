@@ -2,16 +2,12 @@
 import type { SubjectAccessReviewSpec } from '../types/authorization-v1.js'
 import { functions, type Struct } from './environment.js'
 import { CompileError, compile, type Program } from './program.js'
-import { boolType, formatType, listOf, mapOf, stringType, structType, type Type } from './types.js'
+import { declareIn, stringFields } from './structs.js'
+import { boolType, formatType, listOf, mapOf, stringType, type Type } from './types.js'
 import { CelError, fromJson } from './values.js'
 
 const structs = new Map<string, Struct>()
-const struct = (name: string, fields: Readonly<Record<string, Type>>): Type => {
-  const type = structType(`kubernetes.${name}`)
-  structs.set(type.name, { type, field: (field) => (Object.hasOwn(fields, field) ? fields[field] : undefined) })
-  return type
-}
-const stringFields = (...names: readonly string[]): Record<string, Type> => Object.fromEntries(names.map((name) => [name, stringType]))
+const struct = declareIn(structs)
 const strings = listOf(stringType)
 
 const selector = (name: string): Type =>

@@ -11,6 +11,7 @@ import { mergeLibraries } from './functions/declare.js'
 import { patchFunctions } from './functions/named-formats.js'
 import { CompileError, callCostMax, compile, type Program } from './program.js'
 import { isRestricted } from './releases.js'
+import { declareIn, stringFields } from './structs.js'
 import {
   boolType,
   dynType,
@@ -48,12 +49,7 @@ export interface Compiled {
 }
 
 const structs = new Map<string, Struct>()
-const struct = (name: string, fields: Readonly<Record<string, Type>>): Type => {
-  const type = structType(`kubernetes.${name}`)
-  structs.set(type.name, { type, field: (field) => (Object.hasOwn(fields, field) ? fields[field] : undefined) })
-  return type
-}
-const stringFields = (...names: readonly string[]): Record<string, Type> => Object.fromEntries(names.map((name) => [name, stringType]))
+const struct = declareIn(structs)
 const strings = listOf(stringType)
 const labels = mapOf(stringType, stringType)
 

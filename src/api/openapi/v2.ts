@@ -4,7 +4,7 @@ import { customDefinitions } from './custom.js'
 import { closure, type Dialect, infoOf, type Json, objectDefinition, reference, scalarDefinition } from './definitions.js'
 import { groupOperation, type Operation, operationsOf, plainOperations } from './operations.js'
 import type { Parameter } from './parameters.js'
-import { byPath, namesIn, type OpenApiOptions, ownParameters, statusTexts } from './v3.js'
+import { namesIn, type OpenApiOptions, ownParameters, pathItems, statusTexts } from './v3.js'
 
 /** GET /openapi/v2. Parameters are inlined, whereas upstream references a shared list. */
 export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
@@ -37,16 +37,7 @@ export function openApiV2(registry: Registry, options: OpenApiOptions): Json {
 }
 
 /** Builds the document's `paths` object. */
-export function pathsOf(operations: readonly Operation[]): Json {
-  const paths: Record<string, Json> = {}
-  for (const [path, { operations: own, shared }] of byPath(operations)) {
-    const item: Record<string, unknown> = {}
-    for (const operation of own) item[operation.method] = operationObject(operation, shared)
-    if (shared.length) item['parameters'] = shared.map(parameterObject)
-    paths[path] = item
-  }
-  return paths
-}
+export const pathsOf = (operations: readonly Operation[]): Json => pathItems(operations, operationObject, parameterObject)
 
 function parameterObject({ name, in: where, type, description }: Parameter): Json {
   return { uniqueItems: true, type, description, name, in: where, ...(where === 'path' ? { required: true } : {}) }

@@ -74,7 +74,7 @@ function document(
   return {
     openapi: '3.0.0',
     info: infoOf(registry.kubernetesVersion),
-    paths: pathsOf(operations),
+    paths: pathItems(operations, operationObject, parameterObject),
     components: {
       schemas,
       securitySchemes: { BearerToken: { type: 'apiKey', description: 'Bearer Token authentication', name: 'authorization', in: 'header' } },
@@ -93,7 +93,7 @@ export function namesIn(operations: readonly Operation[]): Set<string> {
 }
 
 /** Groups operations by path. Parameters that all operations of a path have become the path's (go-restful's common parameters). */
-export function byPath(operations: readonly Operation[]): Map<string, { operations: Operation[]; shared: Parameter[] }> {
+function byPath(operations: readonly Operation[]): Map<string, { operations: Operation[]; shared: Parameter[] }> {
   const paths = new Map<string, { operations: Operation[]; shared: Parameter[] }>()
   for (const operation of operations) {
     const entry = paths.get(operation.path)
@@ -119,12 +119,17 @@ export function ownParameters(operation: Operation, shared: readonly Parameter[]
 /** Response descriptions by status code. */
 export const statusTexts: Readonly<Record<string, string>> = { '200': 'OK', '201': 'Created', '202': 'Accepted', '401': 'Unauthorized' }
 
-function pathsOf(operations: readonly Operation[]): Json {
+/** Builds a document's `paths` object with the encoders of its OpenAPI version. */
+export function pathItems(
+  operations: readonly Operation[],
+  ofOperation: typeof operationObject,
+  ofParameter: typeof parameterObject,
+): Json {
   const paths: Record<string, Json> = {}
   for (const [path, { operations: own, shared }] of byPath(operations)) {
     const item: Record<string, unknown> = {}
-    for (const operation of own) item[operation.method] = operationObject(operation, shared)
-    if (shared.length) item['parameters'] = shared.map(parameterObject)
+    for (const operation of own) item[operation.method] = ofOperation(operation, shared)
+    if (shared.length) item['parameters'] = shared.map(ofParameter)
     paths[path] = item
   }
   return paths

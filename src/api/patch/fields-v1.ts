@@ -17,7 +17,7 @@ function decodeNode(fields: Record<string, unknown>): FieldSet {
 }
 
 function isCanonical(text: string, value: unknown): boolean {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
+  if (!isRecord(value)) return false
   return (text === '.' || canonicalElement(text) === text) && decodeNode(value as Record<string, unknown>) === value
 }
 

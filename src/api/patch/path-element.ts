@@ -3,7 +3,7 @@
  * and `i:<index>`. Upstream: structured-merge-diff/fieldpath (element.go, serialize-pe.go).
  */
 
-import { getOwn } from '../../base/records.js'
+import { getOwn, isRecord } from '../../base/records.js'
 import { exactJson, parseExact } from '../codec/exact-json.js'
 import type { TypeSchema } from '../schema/types.js'
 import { goJson } from '../validation/go-text.js'
@@ -127,7 +127,7 @@ const pairsOfElements = new Map<string, readonly [string, unknown][]>()
 
 function parsePairs(element: string): [string, unknown][] {
   const keys = parseExact(element.slice(2))
-  if (typeof keys !== 'object' || keys === null || Array.isArray(keys)) throw new SyntaxError(`expect { in ${element}`)
+  if (!isRecord(keys)) throw new SyntaxError(`expect { in ${element}`)
   return Object.entries(keys).sort(([a], [b]) => (a < b ? -1 : 1))
 }
 

@@ -7,6 +7,7 @@
  * ObjectMeta, r any JSON, *T pointer, [T slice and {T map. Any other name is a struct in the table.
  */
 
+import { isRecord } from '../../base/records.js'
 import { internalTypes } from '../generated/internal-types.js'
 import { metadataFields, type ObjectMeta } from '../meta/object.js'
 import { equalJson } from '../patch/json-patch.js'
@@ -111,7 +112,7 @@ export function metaForm(meta: Partial<ObjectMeta> = {}): Record<string, unknown
 }
 
 function sortedMap(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  if (!isRecord(value)) return value
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 

@@ -10,6 +10,7 @@ import { serviceAddress } from '../egress/service-address.js'
 import type { User } from '../pipeline/request.js'
 import type { Forwarding } from '../ports/forwarding.js'
 import { type HeaderValues, type NetworkAddress, reasonOf } from '../ports/outbound.js'
+import { unforwardedHeaders } from '../streaming/proxy-headers.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { hostOf } from './availability.js'
 import { type ExtensionServer, userHeaders } from './extension-server.js'
@@ -19,21 +20,6 @@ export interface ProxyOptions {
   readonly random: Random
   readonly forwarding: Forwarding | undefined
 }
-
-/** Headers that are not forwarded: hop-by-hop headers and those addressed to this server. */
-const unforwardedHeaders: ReadonlySet<string> = new Set([
-  'authorization',
-  'connection',
-  'host',
-  'keep-alive',
-  'proxy-authenticate',
-  'proxy-authorization',
-  'proxy-connection',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-])
 
 export interface ForwardedCall {
   readonly incoming: HttpRequest

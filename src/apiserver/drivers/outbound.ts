@@ -1,6 +1,7 @@
 /** Implements the Outbound port with node:https and node:http, using keep-alive connections. */
 import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { failOnAbort } from '../../pki/drivers/http-agents.js'
 import type { Outbound } from '../ports/outbound.js'
@@ -34,15 +35,10 @@ export const createOutbound = (agents: Agents): Outbound => ({
         url,
         { method, headers, agent, ...(at ? { hostname: at.host, port: at.port } : {}), ...(signal ? { signal } : {}) },
         (response) => {
-          const chunks: Buffer[] = []
-          let size = 0
-          response.on('data', (chunk: Buffer) => {
-            size += chunk.length
-            if (size > responseBytesMax) request.destroy(new Error(`the response is larger than ${responseBytesMax} bytes`))
-            else chunks.push(chunk)
-          })
-          response.once('error', failed)
-          response.once('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }))
+          readAtMost(response, responseBytesMax).then((body) => {
+            if (body) resolve({ status: response.statusCode ?? 0, body: Buffer.from(body.buffer).toString() })
+            else failed(new Error(`the response is larger than ${responseBytesMax} bytes`))
+          }, failed)
         },
       )
       // The timeout covers the whole exchange, not only idle time.

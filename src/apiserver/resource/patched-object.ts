@@ -14,7 +14,7 @@ import { formatValue } from '../../api/patch/go-format.js'
 import { equalJson } from '../../api/patch/json-patch.js'
 import type { Registry } from '../../api/registry.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
-import { getOwn } from '../../base/records.js'
+import { getOwn, isRecord } from '../../base/records.js'
 import type { FieldValidation } from './write-options.js'
 
 export type PatchForm = 'json' | 'merge' | 'strategic'
@@ -57,7 +57,7 @@ function duplicateFields({ type, text }: ParsedPatch): string[] {
 /** Formats the result for the error message. The fields that the patch changed have sorted keys, as Go encodes maps. */
 function formatResult(patched: unknown, old: KubeObject, { type, text, target }: ParsedPatch): string {
   if (type === 'strategic') return formatValue(ordered(text.value))
-  if (typeof patched !== 'object' || patched === null || Array.isArray(patched)) return exactJson(patched)
+  if (!isRecord(patched)) return exactJson(patched)
   if (target.schema.custom) return exactJson(ordered(patched))
   const wire = toWire(old, target.schema)
   const members = Object.entries(patched).map(

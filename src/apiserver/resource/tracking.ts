@@ -10,7 +10,7 @@ import { type ApplyResult, serverSideApply } from '../../api/patch/server-side-a
 import { type ResetFields, trackUpdate } from '../../api/patch/track-update.js'
 import type { Registry } from '../../api/registry.js'
 import { minorOf } from '../../base/kubernetes-version.js'
-import { cloneJson } from '../../base/records.js'
+import { cloneJson, isRecord } from '../../base/records.js'
 import { conversionOf } from './conversion.js'
 
 /** The field manager and target of a write. */
@@ -41,7 +41,7 @@ export interface Applied {
  * 500.
  */
 export function applyWrite(tracked: Tracked, { configuration, old, force }: Applied): ApplyResult {
-  if (typeof configuration !== 'object' || configuration === null || Array.isArray(configuration))
+  if (!isRecord(configuration))
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${Array.isArray(configuration) ? 'array' : typeof configuration} into Go value of type map[string]interface {}`,
     )

@@ -18,6 +18,7 @@ import type { ExchangeResponse, Forwarding, HeaderList } from '../ports/forwardi
 import { reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { containersOf, nodeOf, podOf } from './pod.js'
+import { unforwardedHeaders } from './proxy-headers.js'
 import { relink } from './relink.js'
 
 interface Options {
@@ -33,21 +34,6 @@ interface Destination extends DialTarget {
   readonly name: string
 }
 
-/** Headers that are not forwarded: hop-by-hop headers and those addressed to the API server. */
-const unforwardedHeaders: ReadonlySet<string> = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-authenticate',
-  'proxy-authorization',
-  'proxy-connection',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-  'host',
-  'authorization',
-  'content-length',
-])
 const defaultPorts = { http: 80, https: 443 }
 const htmlBytesMax = 16 * 1024 * 1024
 
@@ -99,7 +85,7 @@ async function* closingAfter(body: AsyncIterable<Uint8Array>, connection: ByteDu
 function requestHeaders(incoming: HttpRequest, to: Destination): [string, string][] {
   const headers: [string, string][] = [['Host', `${to.name}:${to.port}`]]
   for (const [name, value] of Object.entries(incoming.headers)) {
-    if (unforwardedHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-')) continue
+    if (unforwardedHeaders.has(name) || name === 'content-length' || name.startsWith(':') || name.startsWith('impersonate-')) continue
     headers.push([name, value])
   }
   headers.push(['X-Forwarded-For', incoming.remote.replace(/:\d+$/, '')], ['X-Forwarded-Proto', 'https'], ['X-Forwarded-Uri', incoming.url])
@@ -126,7 +112,7 @@ async function rewriteResponse({ status, headers, body }: ExchangeResponse, base
   const kept: Record<string, string | readonly string[]> = {}
   for (const [name, value] of headers) {
     const key = name.toLowerCase()
-    if (unforwardedHeaders.has(key) && key !== 'content-length') continue
+    if (unforwardedHeaders.has(key)) continue
     const known = getOwn(kept, key)
     put(kept, key, known === undefined ? value : [known, value].flat())
   }

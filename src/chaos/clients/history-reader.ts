@@ -5,6 +5,7 @@
  * of one stream are in the order of their events, however late they arrive. No timestamp can promise that.
  */
 import { messageOf } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import type { Operation } from '../history.js'
 import { show } from '../plan/plan-reader.js'
 import { type Invocation, type ModelName, signatures } from './signatures.js'
@@ -191,7 +192,7 @@ function objectOf(line: string): Record<string, unknown> {
   } catch {
     // Reported below, with the line.
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error(`is not a JSON object: ${show(line)}`)
+  if (!isRecord(value)) throw new Error(`is not a JSON object: ${show(line)}`)
   return value as Record<string, unknown>
 }
 

@@ -1,8 +1,10 @@
 /**
  * A strict reader for plan input. Each field is read by name, type and bounds, and fields that were never read are rejected. Errors give
- * the path, such as `steps[0].fault.kills`.
+ * the path, such as `steps[0].fault.kills`. Schemas check single values only, because the valid fields depend on those already read.
  */
 import { CodedError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
+import { anything, list, number, oneOf, parse, type Schema, string, strings, trueOrFalse, where } from '../../base/schema.js'
 import { parseDuration } from './duration.js'
 
 /** Throws code 'InvalidPlan', with `details.path`. */
@@ -29,6 +31,9 @@ export interface Bounds {
   readonly max?: number | undefined
 }
 
+const text = where(string, 'a non-empty string', (value) => value !== '')
+const texts = where(strings, 'a string or a list of strings', (all) => all.length > 0 && !all.includes(''))
+
 /** Reads one object of a plan. */
 export class PlanReader {
   readonly path: string
@@ -37,8 +42,8 @@ export class PlanReader {
   readonly #children = new Map<string, PlanReader>()
 
   constructor(value: unknown, path: string) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) refusePlan(path, `is ${show(value)}, but must be an object`)
-    this.#fields = value as Record<string, unknown>
+    if (!isRecord(value)) refusePlan(path, `is ${show(value)}, but must be an object`)
+    this.#fields = value
     this.path = path
   }
 
@@ -68,67 +73,40 @@ export class PlanReader {
     return refusePlan(this.at(name), this.#fields[name] === null ? 'has no value' : 'is missing')
   }
 
-  #typed<T>(name: string, must: string, read: (value: unknown) => T | undefined, fallback: T | undefined): T {
+  #typed<T>(name: string, schema: Schema<T>, fallback: T | undefined, normalize = (value: unknown): unknown => value): T {
     const value = this.take(name)
-    if (value === undefined) return fallback === undefined ? this.#missing(name) : fallback
-    const found = read(value)
-    return found === undefined ? refusePlan(this.at(name), `is ${show(value)}, but must be ${must}`) : found
+    if (value === undefined) return fallback ?? this.#missing(name)
+    return parse(schema, normalize(value), ({ message }) => refusePlan(this.at(name), `is ${show(value)}, but ${message}`))
   }
 
   text(name: string, fallback?: string): string {
-    return this.#typed(name, 'a non-empty string', (value) => (typeof value === 'string' && value !== '' ? value : undefined), fallback)
+    return this.#typed(name, text, fallback)
   }
 
   boolean(name: string, fallback?: boolean): boolean {
-    return this.#typed(name, 'true or false', (value) => (typeof value === 'boolean' ? value : undefined), fallback)
+    return this.#typed(name, trueOrFalse, fallback)
   }
 
   number(name: string, bounds: Bounds = {}, fallback?: number): number {
-    return this.#typed(
-      name,
-      `a number${range(bounds)}`,
-      (value) => (typeof value === 'number' && Number.isFinite(value) && inside(value, bounds) ? value : undefined),
-      fallback,
-    )
+    return this.#typed(name, bounded(`a number${range(bounds)}`, bounds, Number.isFinite), fallback)
   }
 
   integer(name: string, bounds: Bounds = {}, fallback?: number): number {
-    return this.#typed(
-      name,
-      `an integer${range(bounds)}`,
-      (value) => (typeof value === 'number' && Number.isSafeInteger(value) && inside(value, bounds) ? value : undefined),
-      fallback,
-    )
+    return this.#typed(name, bounded(`an integer${range(bounds)}`, bounds, Number.isSafeInteger), fallback)
   }
 
   /** Reads a number of milliseconds or text such as `1.5s`, and returns milliseconds. */
   duration(name: string, bounds: Bounds = {}, fallback?: number): number {
-    return this.#typed(
-      name,
-      `a duration such as 250ms or 1.5s${range(bounds, ' ms')}`,
-      (value) => {
-        const ms = parseDuration(value)
-        return ms !== undefined && inside(ms, bounds) ? ms : undefined
-      },
-      fallback,
-    )
+    return this.#typed(name, bounded(`a duration such as 250ms or 1.5s${range(bounds, ' ms')}`, bounds), fallback, parseDuration)
   }
 
   choice<T extends string>(name: string, choices: readonly T[], fallback?: T): T {
-    return this.#typed(name, `one of ${choices.join(', ')}`, (value) => choices.find((choice) => choice === String(value)), fallback)
+    return this.#typed(name, oneOf(...choices), fallback, String)
   }
 
   /** Reads a non-empty list of strings. A single string counts as a list of one. */
   texts(name: string, fallback?: readonly string[]): readonly string[] {
-    return this.#typed(
-      name,
-      'a string or a list of strings',
-      (value) => {
-        const list = Array.isArray(value) ? value : [value]
-        return list.length > 0 && list.every((one) => typeof one === 'string' && one !== '') ? (list as string[]) : undefined
-      },
-      fallback,
-    )
+    return this.#typed(name, texts, fallback, (value) => [value].flat())
   }
 
   choices<T extends string>(name: string, choices: readonly T[], fallback?: readonly T[]): readonly T[] {
@@ -139,7 +117,7 @@ export class PlanReader {
   }
 
   list(name: string): readonly unknown[] {
-    return this.#typed(name, 'a list', (value) => (Array.isArray(value) ? value : undefined), [])
+    return this.#typed(name, list(anything), [])
   }
 
   object(name: string): PlanReader {
@@ -190,8 +168,9 @@ export function show(value: unknown): string {
   return text.length > 60 ? `${text.slice(0, 57)}...` : text
 }
 
-function inside(value: number, { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY }: Bounds): boolean {
-  return value >= min && value <= max
+function bounded(expected: string, bounds: Bounds, test: (value: number) => boolean = () => true): Schema<number> {
+  const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = bounds
+  return where(number, expected, (value) => test(value) && value >= min && value <= max)
 }
 
 function range({ min, max }: Bounds, unit = ''): string {

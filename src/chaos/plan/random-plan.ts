@@ -3,6 +3,7 @@
  * subset of the fault types, because runs with every type miss bugs that runs with few types find.
  */
 import { createRandom, type Random } from '../../base/random.js'
+import { shrink } from '../../base/shrink.js'
 import { type Fault, type FaultType, faultCatalog } from '../catalog.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import { parsePlan } from './parse-plan.js'
@@ -191,11 +192,7 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
     best = candidate
     return true
   }
-  for (let size = Math.ceil(best.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
-    for (let from = 0; from < best.steps.length && best.steps.length > 1; ) {
-      const kept = best.steps.filter((_, i) => i < from || i >= from + size)
-      if (!(kept.length > 0 && (await attempt(kept)))) from += size
-    }
+  await shrink(plan.steps, async (steps) => steps.length > 0 && attempt(steps), { trialsMax: Number.POSITIVE_INFINITY })
   for (let i = 0; i < best.steps.length; i++) {
     let step = best.steps[i]
     while (step?.forMs !== undefined && step.forMs > shortMs) {

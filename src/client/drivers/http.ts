@@ -5,6 +5,7 @@
  * sent again: it rejects with 'ActorDown', an unknown outcome. A broken stream throws, and its reader opens a new one.
  */
 import type { IncomingMessage } from 'node:http'
+import { readAll } from '../../base/bytes.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import type { ApiRequest, Transport } from '../transport.js'
 import { connectionError, type EndpointOptions, type HttpCredentials, type HttpEndpoint, isRead } from './http-endpoint.js'
@@ -120,14 +121,8 @@ async function* chunksOf(response: IncomingMessage, failover: Failover, silenceM
   }
 }
 
-async function collect(response: IncomingMessage): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = []
-  try {
-    for await (const chunk of response) chunks.push(chunk as Uint8Array)
-  } catch (error) {
-    throw connectionError(error, true)
-  }
-  return Buffer.concat(chunks)
+function collect(response: IncomingMessage): Promise<Uint8Array> {
+  return readAll(response).catch((error: unknown) => Promise.reject(connectionError(error, true)))
 }
 
 function headersOf({ headers }: IncomingMessage): Record<string, string> {

@@ -3,6 +3,7 @@ import { zoneLabel } from '../../addons/cloud/protocol.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import { csiNodes, leases, nodes, pods, type ResourceType } from '../../client/resources.js'
 import { isConflict } from '../../client/status-error.js'
 import { kubeletLabelsOf, taintOf } from '../config/node-config.js'
@@ -92,8 +93,7 @@ function problemOf({ name, labels, taints = [], capacity, timeoutMs: _, signal: 
   // It becomes a label value, and part of actor names and paths.
   if (name !== undefined && !/^[a-z0-9]([-a-z0-9]{0,48}[a-z0-9])?$/.test(name))
     return 'name must be at most 50 lower-case letters, digits and dashes'
-  if ([labels, capacity].some((one) => one !== undefined && (one === null || typeof one !== 'object' || Array.isArray(one))))
-    return 'labels and capacity must be objects'
+  if ([labels, capacity].some((one) => one !== undefined && !isRecord(one))) return 'labels and capacity must be objects'
   return Array.isArray(taints) ? undefined : 'taints must be an array'
 }
 

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
+import { readAtMost } from '../../base/bytes.js'
 import { CodedError, codeOf, messageOf, type WireError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { respondToPings } from '../../base/websocket-pings.js'
@@ -114,13 +115,10 @@ async function respond({ routes, assets, credentials }: Site, request: IncomingM
   sendJson(response, 200, { result: await call(parseObject(await readBody(request)) as never, left.signal) })
 }
 
-/** An oversized body is read to its end, so that the sender receives the error. */
 async function readBody(request: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = []
-  let room = messageMiBMax * 2 ** 20
-  for await (const chunk of request) if ((room -= chunk.length) >= 0) chunks.push(chunk)
-  if (room < 0) throw new CodedError('RequestEntityTooLarge', `The request is larger than ${messageMiBMax} MiB`)
-  return Buffer.concat(chunks).toString()
+  const body = await readAtMost(request, messageMiBMax * 2 ** 20, { drain: true })
+  if (!body) throw new CodedError('RequestEntityTooLarge', `The request is larger than ${messageMiBMax} MiB`)
+  return Buffer.from(body.buffer).toString()
 }
 
 function parseObject(text: string): object {

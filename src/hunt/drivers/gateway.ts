@@ -7,6 +7,7 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
+import { readAtMost } from '../../base/bytes.js'
 import { routerAddresses } from '../../base/cluster-names.js'
 import { lingerMsMax } from '../../base/linger.js'
 import { issueByClusterCa } from '../../cluster/handle/drivers/test-certificates.js'
@@ -90,18 +91,13 @@ async function forward(
 ): Promise<void> {
   const closed = new AbortController()
   response.once('close', () => closed.abort())
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of request) {
-    size += chunk.length
-    if (size <= bodyBytesMax) chunks.push(chunk)
-  }
-  if (size > bodyBytesMax) return void response.writeHead(413).end('Request entity too large\n')
+  const body = await readAtMost(request, bodyBytesMax, { drain: true })
+  if (!body) return void response.writeHead(413).end('Request entity too large\n')
   const { method = 'GET', url: path = '/' } = request
   const headers = Object.fromEntries(
     Object.entries(request.headers).flatMap(([name, value]) => (localHeaders.includes(name) ? [] : [[name, String(value)]])),
   )
-  for await (const frame of serve({ method, path, headers, body: Buffer.concat(chunks) }, closed.signal, client)) {
+  for await (const frame of serve({ method, path, headers, body: Buffer.from(body.buffer) }, closed.signal, client)) {
     if ('head' in frame) response.writeHead(frame.head.status, frame.head.headers).flushHeaders()
     else if (!response.write(frame.bytes)) await once(response, 'drain', { signal: closed.signal })
   }

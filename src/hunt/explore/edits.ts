@@ -1,6 +1,7 @@
 /** Changes to a JSON object, as plain data. */
+
+import { isRecord } from '../../base/records.js'
 import { isSame } from '../../chaos/invariants/kubernetes/same.js'
-import { isRecord } from '../options.js'
 
 export type Path = readonly (string | number)[]
 

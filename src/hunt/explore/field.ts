@@ -1,6 +1,6 @@
 /** A field of a custom resource: its place, its schema and the sample's value. */
 import type { Schema } from '../../api/validation/apiextensions/schema-parts.js'
-import { isRecord } from '../options.js'
+import { isRecord } from '../../base/records.js'
 import { type Path, valueAt } from './edits.js'
 
 export interface Field {

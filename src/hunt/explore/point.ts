@@ -1,5 +1,6 @@
 /** One test of --explore, as a plan file holds it. */
-import { isRecord } from '../options.js'
+
+import { isRecord } from '../../base/records.js'
 import type { Edit, Path } from './edits.js'
 
 export interface ExplorePoint {

@@ -1,6 +1,6 @@
 /** Meaningful values for the Kubernetes types that CRDs embed. A schema alone would give values that no pod can run with. */
 import { Quantity } from '../../api/meta/quantity.js'
-import { isRecord } from '../options.js'
+import { isRecord } from '../../base/records.js'
 import { ancestorsOf, type Field, isNamed } from './field.js'
 
 /** The sim runtime fails to pull an image with this in its name or tag, and no registry has one. */

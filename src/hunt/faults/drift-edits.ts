@@ -1,7 +1,7 @@
 /** Chooses the fields of an owned object that a person might edit, and makes the edit. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { textOfBase64, toBase64 } from '../../base/bytes.js'
-import { isRecord } from '../options.js'
+import { isRecord } from '../../base/records.js'
 
 type Keys = readonly string[]
 

@@ -1,8 +1,9 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
 import { CodedError } from '../../base/errors.js'
+import { isRecord } from '../../base/records.js'
 import { digestOf } from '../digest.js'
 import { sampleChangesProblem } from '../explore/point.js'
-import { isRecord, namedFaults, type Settings } from '../options.js'
+import { namedFaults, type Settings } from '../options.js'
 import type { HuntResult, ReportedResult } from '../types.js'
 
 /** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */

@@ -1,7 +1,8 @@
 /** Checks the options of library calls at run time, because JavaScript callers have no compiler. */
 import { CodedError } from '../../base/errors.js'
 import { nearest } from '../../base/nearest.js'
-import { anyObject, formatPath, matches, object, type Path, type Problem, parse, type Schema } from '../../base/schema.js'
+import { isRecord } from '../../base/records.js'
+import { formatPath, object, type Path, type Problem, parse, type Schema } from '../../base/schema.js'
 
 /** A schema for every option in `Options`. The compiler reports an option that has none. */
 export type OptionSchemas<Options> = Readonly<Record<keyof Options, Schema<unknown>>>
@@ -12,8 +13,6 @@ interface Context {
   /** Names the call in a warning. */
   readonly call?: string
 }
-
-const isObject = (value: unknown): value is object => matches(anyObject, value)
 
 /** Throws InvalidOption for a value of the wrong type, and emits a process warning for an unknown name. */
 export function checkTypes(options: unknown, schemas: OptionSchemas<unknown>, context: Context): void {
@@ -33,7 +32,7 @@ function errorFor(problem: Problem, context: Context): CodedError | undefined {
 
 /** Checks the options argument of a call. An option that is null counts as not set. */
 export function checkCall<Options>(call: string, options: Options | undefined, fields: OptionSchemas<Options>): void {
-  if (isObject(options)) {
+  if (isRecord(options)) {
     const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null)
     checkTypes(Object.fromEntries(given), fields, { action: `call ${call}`, call })
   } else if (options !== undefined && options !== null) warn(`The options of ${call} are ignored: ${describe(options)} is not an object.`)
@@ -73,7 +72,7 @@ export function withCheckedOptions<Api extends object>(name: string, api: Api, s
 
 /** Not an event or a test context, which a method gets when it is used as a callback. */
 export const isPlainObject = (value: unknown): boolean =>
-  isObject(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+  isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
 
 function invalid({ action }: Context, path: Path, problem: string): CodedError {
   const option = formatPath(path) || 'options'
@@ -85,7 +84,7 @@ function describe(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value === 'function' || typeof value === 'bigint') return `a ${typeof value}`
   if (Array.isArray(value)) return `an array of ${[...new Set(value.map((item) => `${typeof item}s`))].join(' and ') || 'length 0'}`
-  return isObject(value) ? 'an object' : String(value)
+  return isRecord(value) ? 'an object' : String(value)
 }
 
 function warnUnknown({ call }: Context, path: Path, name: string, known: readonly string[]): void {

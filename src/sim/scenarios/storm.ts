@@ -4,7 +4,6 @@
  * checked on every change in the store. Finally, it must keep serving while one replica stays broken.
  */
 import type { Deployment } from '../../api/types/apps-v1.js'
-import type { Job } from '../../api/types/batch-v1.js'
 import type { Service } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { deployments, jobs, services } from '../../client/resources.js'
@@ -13,6 +12,7 @@ import { isDirected, runChecked } from './checkers.js'
 import { clusterMustServe } from './liveness/cluster.js'
 import { pickMinority } from './liveness/minority.js'
 import type { Scenario } from './scenario.js'
+import { job as batch } from './tour/objects.js'
 
 const namespace = 'default'
 const labels = { app: 'web' }
@@ -36,16 +36,6 @@ const service: Service = {
   kind: 'Service',
   metadata: { name: 'web', namespace },
   spec: { selector: labels, ports: [{ port: 80 }] },
-}
-const batch: Job = {
-  apiVersion: 'batch/v1',
-  kind: 'Job',
-  metadata: { name: 'batch', namespace },
-  spec: {
-    completions: 3,
-    parallelism: 2,
-    template: { spec: { restartPolicy: 'Never', containers: [{ name: 'once', image: 'busybox:1', command: ['true'] }] } },
-  },
 }
 
 export const storm: Scenario = {

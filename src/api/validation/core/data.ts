@@ -1,7 +1,7 @@
 /** Validates ConfigMaps and Secrets: keys, total size, the keys that each Secret type requires, and `immutable`. */
 
 import { textOfBase64 } from '../../../base/bytes.js'
-import { getOwn } from '../../../base/records.js'
+import { getOwn, isRecord } from '../../../base/records.js'
 import { exact } from '../../codec/exact-json.js'
 import { JsonSyntaxError, parseJson } from '../../codec/json-text.js'
 import type { ConfigMap, Secret } from '../../types/core-v1.js'
@@ -108,7 +108,7 @@ function validateJsonObject(data: Data, key: string): FieldError[] {
 function jsonError(text: string): string | undefined {
   try {
     const value = exact(parseJson(text).value)
-    if (value === null || (typeof value === 'object' && !Array.isArray(value))) return undefined
+    if (value === null || isRecord(value)) return undefined
     const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
     return `json: cannot unmarshal ${kind} into Go value of type map[string]interface {}`
   } catch (error) {

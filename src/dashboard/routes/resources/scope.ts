@@ -1,4 +1,6 @@
 /** The Resources view's access to the API: HTTPS, as the administrator. */
+
+import { readAll } from '../../../base/bytes.js'
 import { CodedError } from '../../../base/errors.js'
 import { type DiscoveredResource, discover } from '../../../client/discovery.js'
 import type { ResourceType } from '../../../client/resources.js'
@@ -38,10 +40,8 @@ export async function openStream({ transport }: Connection, path: string, header
 }
 
 async function errorOf(status: number, body: AsyncIterable<Uint8Array>): Promise<Error> {
-  const chunks: Uint8Array[] = []
-  for await (const chunk of body) chunks.push(chunk)
+  const text = new TextDecoder().decode(await readAll(body))
   // Only the log of an unscheduled pod has this status.
   if (status === 204) return new CodedError('NotRunning', 'The pod has no node yet. The Scheduling tab shows why')
-  const text = Buffer.concat(chunks).toString()
   return text.startsWith('{') ? apiErrorOf(JSON.parse(text)) : new CodedError('RequestFailed', `HTTP ${status}: ${text}`)
 }

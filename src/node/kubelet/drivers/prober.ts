@@ -70,9 +70,10 @@ async function checkHttp(connect: Connect, first: HttpRequest, userAgent: string
     const response = await get(connect, target, userAgent)
     const { statusCode: status = 0, headers } = response
     if (status < 200 || status >= 400) return { ok: false, message: `HTTP probe failed with statuscode: ${status}` }
-    if (status < 300) return { ok: true, message: String(await readBody(response)) }
+    if (status < 300) return { ok: true, message: String(await readTruncated(response)) }
     const to = headers.location ? new URL(headers.location, urlOf(target)) : undefined
-    if (to?.hostname !== target.host) return { ok: true, message: `Probe terminated redirects, Response body: ${await readBody(response)}` }
+    if (to?.hostname !== target.host)
+      return { ok: true, message: `Probe terminated redirects, Response body: ${await readTruncated(response)}` }
     const scheme = to.protocol === 'https:' ? 'https' : 'http'
     target = { ...target, scheme, path: to.pathname + to.search, port: Number(to.port) || (scheme === 'https' ? 443 : 80) }
   }
@@ -94,7 +95,7 @@ async function get(
   return (await once(sent.end(), 'response'))[0]
 }
 
-async function readBody(stream: AsyncIterable<Buffer>): Promise<Buffer> {
+async function readTruncated(stream: AsyncIterable<Buffer>): Promise<Buffer> {
   let body = Buffer.alloc(0)
   for await (const chunk of stream) {
     body = Buffer.concat([body, chunk])
@@ -131,7 +132,7 @@ async function checkGrpc(
     })
     const headers: Record<string, string> = {}
     for (const event of ['response', 'trailers']) stream.on(event, (received) => Object.assign(headers, received))
-    const body = await readBody(stream.end(healthCheckRequest(service)))
+    const body = await readTruncated(stream.end(healthCheckRequest(service)))
     const { 'grpc-status': code = '0', 'grpc-message': description = '' } = headers
     if (code !== '0') throw new Error(`rpc error: code = ${code} desc = ${description}`)
     // Field 1 of HealthCheckResponse.

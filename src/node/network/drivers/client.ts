@@ -1,11 +1,10 @@
 /** An actor's side of the pod network's socket (server.ts). */
 
 import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { postRequest, sendRequest } from '../../../kernel/drivers/socket-request.js'
+import { openTunnel, postRequest, sendRequest } from '../../../kernel/drivers/socket-request.js'
 import type { DialTarget, NetworkClient } from '../protocol.js'
 
 const reconnectMs = 100
@@ -34,16 +33,4 @@ export function connectNetwork(socketPath: string): NetworkClient {
 }
 
 /** Connects to an address in the pod network. Errors have the `code`, `address` and `port` of a failed net.connect(). */
-export async function dialPodNetwork(socketPath: string, target: DialTarget, signal?: AbortSignal): Promise<Socket> {
-  const headers = { target: encodeURIComponent(JSON.stringify(target)) }
-  const request = await sendRequest(socketPath, { method: 'CONNECT', path: 'cluster:1', headers, signal })
-  const [response, socket, head] = (await once(request, 'connect')) as [IncomingMessage, Socket, Buffer]
-  socket.on('error', () => {})
-  if (response.statusCode !== 200) {
-    socket.destroy()
-    const { code, message } = JSON.parse(decodeURIComponent(String(response.headers['error'])))
-    throw Object.assign(new Error(message), { code, address: target.host, port: target.port })
-  }
-  if (head.length > 0) socket.unshift(head)
-  return socket
-}
+export const dialPodNetwork: (socketPath: string, target: DialTarget, signal?: AbortSignal) => Promise<Socket> = openTunnel

@@ -1,6 +1,8 @@
 /** `agnhost crd-conversion-webhook` converts a custom resource between v1, which has `hostPort`, and v2, which has `host` and `port`. */
+
+import { text as readText } from 'node:stream/consumers'
 import type { Flags } from './flags.js'
-import { bodyOf, certificateOf, log, notFound, reply, serveHttp, urlOf } from './serve.js'
+import { certificateOf, log, notFound, reply, serveHttp, urlOf } from './serve.js'
 
 interface Converted {
   readonly apiVersion: string
@@ -19,7 +21,7 @@ export function crdConversionWebhook(flags: Flags): void {
     const { pathname } = urlOf(request)
     if (pathname === '/readyz') return reply(response, 200, 'ok')
     if (pathname !== '/crdconvert') return notFound(response)
-    const { apiVersion, kind, request: review } = JSON.parse(await bodyOf(request)) as ConversionReview
+    const { apiVersion, kind, request: review } = JSON.parse(await readText(request)) as ConversionReview
     log('converting %d objects to %s', review.objects.length, review.desiredAPIVersion)
     let outcome: object
     try {

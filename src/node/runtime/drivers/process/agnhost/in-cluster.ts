@@ -2,9 +2,10 @@
 import { createHash, createPublicKey, type JsonWebKey, verify } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'
+import { text as readText } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Flags } from './flags.js'
-import { bodyOf, fail, log } from './serve.js'
+import { fail, log } from './serve.js'
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount'
 const readToken = () => readFileSync(`${account}/token`, 'utf8')
@@ -16,7 +17,7 @@ export function getFromApi(path: string, token = readToken()): Promise<string> {
   const options = { ca: readFileSync(`${account}/ca.crt`), headers: { authorization: `Bearer ${token}` }, timeout: 30_000 }
   return new Promise((resolve, reject) => {
     const request = get(url, options, (response) => {
-      const received = bodyOf(response)
+      const received = readText(response)
       received.then((text) => (response.statusCode === 200 ? resolve(text) : reject(new Error(`${response.statusCode}: ${text}`))), reject)
     })
     request.on('timeout', () => request.destroy(new Error('timeout'))).on('error', reject)

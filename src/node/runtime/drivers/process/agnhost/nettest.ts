@@ -1,8 +1,10 @@
 /** `agnhost nettest` makes the pods of a Service contact each other, and reports which peers each has reached. */
+
+import { text as readText } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Flags } from './flags.js'
 import { getFromApi } from './in-cluster.js'
-import { bodyOf, log, notFound, onTerminate, podHostname, reply, serveHttp, urlOf } from './serve.js'
+import { log, notFound, onTerminate, podHostname, reply, serveHttp, urlOf } from './serve.js'
 
 const rounds = 15
 const pauseMs = 5_000
@@ -41,7 +43,7 @@ export function nettest(flags: Flags): void {
       }
       case '/write': {
         try {
-          const { Source } = JSON.parse(await bodyOf(request)) as { Source?: string }
+          const { Source } = JSON.parse(await readText(request)) as { Source?: string }
           if (Source) state.Received[Source] = (state.Received[Source] ?? 0) + 1
           else state.Errors.push(`${state.Hostname}: Got request with no source`)
         } catch (error) {

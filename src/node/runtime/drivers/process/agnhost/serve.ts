@@ -5,6 +5,7 @@ import { createServer, get, type IncomingMessage, type RequestListener, type Ser
 import { createServer as createSecureServer } from 'node:https'
 import type { Server } from 'node:net'
 import { hostname } from 'node:os'
+import { text as readText } from 'node:stream/consumers'
 import { format } from 'node:util'
 import type { Flags } from './flags.js'
 
@@ -79,16 +80,10 @@ export const notFound = (response: ServerResponse): void => reply(response, 404,
 
 export const urlOf = (request: IncomingMessage): URL => new URL(request.url ?? '/', 'http://pod')
 
-export async function bodyOf(stream: AsyncIterable<unknown>): Promise<string> {
-  const parts: Buffer[] = []
-  for await (const part of stream) parts.push(part as Buffer)
-  return Buffer.concat(parts).toString()
-}
-
 /** GETs a URL and returns the body. Rejects after five seconds without data. */
 export function fetchText(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const request = get(url, { timeout: 5000, agent: false }, (response) => bodyOf(response).then(resolve, reject))
+    const request = get(url, { timeout: 5000, agent: false }, (response) => readText(response).then(resolve, reject))
     request.on('timeout', () => request.destroy(new Error(`Get "${url}": context deadline exceeded`))).on('error', reject)
   })
 }

@@ -1,6 +1,8 @@
 /** `agnhost webhook` serves test admission webhooks, which deny or mutate objects that contain certain markers. */
+
+import { text as readText } from 'node:stream/consumers'
 import type { Flags } from './flags.js'
-import { bodyOf, certificateOf, log, notFound, reply, serveHttp, urlOf } from './serve.js'
+import { certificateOf, log, notFound, reply, serveHttp, urlOf } from './serve.js'
 
 interface Container {
   readonly name: string
@@ -115,7 +117,7 @@ export function webhook(flags: Flags): void {
     if (pathname === '/readyz') return reply(response, 200, 'ok')
     const review = webhooks[pathname]
     if (!review) return notFound(response)
-    const { apiVersion, kind, request: admissionRequest } = JSON.parse(await bodyOf(request)) as AdmissionReview
+    const { apiVersion, kind, request: admissionRequest } = JSON.parse(await readText(request)) as AdmissionReview
     log('%s: %s %s', pathname, admissionRequest.operation, admissionRequest.name ?? '')
     const { patch, ...result } = await review(admissionRequest)
     const patched = patch ? { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') } : {}
