@@ -41,18 +41,57 @@ export interface WorkQueue extends TriggerQueue {
 /** Timers stop while a laptop sleeps, so a long delay is compared with the wall clock this often. */
 const wallCheckMs = 30_000
 
-export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
+/** Keeps at most one timer for each key: the earliest. */
+function createKeyTimers(clock: Clock): { set(key: string, delayMs: number, fire: () => void): void; clear(): void } {
+  const delayed = new Map<string, { at: number; timer: Timer }>()
+  return {
+    set(key, delayMs, fire) {
+      const at = clock.monotonic() + delayMs
+      const known = delayed.get(key)
+      if (known && known.at <= at) return
+      known?.timer.cancel()
+      const wallAt = clock.now() + delayMs
+      function wait(ms: number): void {
+        const timer = clock.after(Math.min(ms, wallCheckMs), () => {
+          const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
+          if (left > 0) return wait(left)
+          delayed.delete(key)
+          fire()
+        })
+        delayed.set(key, { at, timer })
+      }
+      wait(delayMs)
+    },
+    clear() {
+      for (const { timer } of delayed.values()) timer.cancel()
+      delayed.clear()
+    },
+  }
+}
+
+/** The returned function reserves a token, and gives the longer of the wait for it and the backoff, in milliseconds. */
+function createRateLimiter(clock: Clock, options: WorkQueueOptions): (earlierFailures: number) => number {
   const { itemDelayMsMin = 5, itemDelayMsMax = 1_000_000, overallPerSecond = 10, overallBurst = 100 } = options
+  let tokens = overallBurst
+  let refilledAt = clock.monotonic()
+  return (earlierFailures) => {
+    const now = clock.monotonic()
+    tokens = Math.min(overallBurst, tokens + ((now - refilledAt) / 1000) * overallPerSecond) - 1
+    refilledAt = now
+    return Math.max(Math.min(itemDelayMsMax, itemDelayMsMin * 2 ** earlierFailures), (-tokens / overallPerSecond) * 1000)
+  }
+}
+
+export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const waiting = new Set<string>()
   const processing = new Set<string>()
   const causes = new QueueCauses(clock)
   const dirty = new Set<string>()
   const failures = new Map<string, number>()
-  const delayed = new Map<string, { at: number; timer: Timer }>()
+  const delayed = createKeyTimers(clock)
+  const retryDelayMs = createRateLimiter(clock, options)
   const takers: ((key: string | undefined) => void)[] = []
   let isShutDown = false
-  let tokens = overallBurst
-  let refilledAt = clock.monotonic()
 
   function take(key: string): string {
     processing.add(key)
@@ -77,29 +116,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   function schedule(key: string, delayMs: number, cause = causes.current(key)): void {
     if (isShutDown) return
     if (delayMs <= 0) return add(key, cause)
-    const at = clock.monotonic() + delayMs
-    const known = delayed.get(key)
-    if (known && known.at <= at) return
-    known?.timer.cancel()
-    const wallAt = clock.now() + delayMs
-    function wait(ms: number): void {
-      const timer = clock.after(Math.min(ms, wallCheckMs), () => {
-        const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
-        if (left > 0) return wait(left)
-        delayed.delete(key)
-        add(key, causes.fired(key, cause))
-      })
-      delayed.set(key, { at, timer })
-    }
-    wait(delayMs)
-  }
-  /** Reserves a token, and returns the milliseconds until it becomes available. */
-  function takeToken(): number {
-    const now = clock.monotonic()
-    tokens = Math.min(overallBurst, tokens + ((now - refilledAt) / 1000) * overallPerSecond)
-    refilledAt = now
-    tokens--
-    return tokens >= 0 ? 0 : (-tokens / overallPerSecond) * 1000
+    delayed.set(key, delayMs, () => add(key, causes.fired(key, cause)))
   }
   return {
     add,
@@ -118,7 +135,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       const before = failures.get(key) ?? 0
       failures.set(key, before + 1)
       causes.repeat(key, 'retry')
-      schedule(key, Math.max(Math.min(itemDelayMsMax, itemDelayMsMin * 2 ** before), takeToken()))
+      schedule(key, retryDelayMs(before))
     },
     forget: (key) => void failures.delete(key),
     failures: (key) => failures.get(key) ?? 0,
@@ -142,7 +159,6 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       isShutDown = true
       waiting.clear()
       dirty.clear()
-      for (const { timer } of delayed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)
     },

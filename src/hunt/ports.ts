@@ -1,4 +1,4 @@
-/** The files, processes and sockets that a hunt uses. drivers/hunt.ts supplies them. */
+/** The files, processes and sockets that a hunt uses. The files in drivers/ supply them. */
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'

@@ -146,7 +146,7 @@ export interface HuntProgress {
 export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint | SlowPoint
 
 /** One request of the operator. */
-export interface Place {
+export interface RequestPosition {
   readonly change: number
   /** Such as 'update widgets.example.com/status'. */
   readonly request: string
@@ -156,26 +156,26 @@ export interface Place {
   readonly occurrence: number
 }
 
-export interface WritePoint extends Place {
+export interface WritePoint extends RequestPosition {
   readonly fault: 'crash-after' | 'crash-before' | 'lost-response' | 'conflict'
 }
 
-export interface ErrorPoint extends Place {
+export interface ErrorPoint extends RequestPosition {
   readonly fault: 'api-error'
   readonly code: (typeof errorCodes)[number]
 }
 
-export interface LagPoint extends Place {
+export interface LagPoint extends RequestPosition {
   readonly fault: 'lagging-cache'
   /** Such as 'deployments.apps'. */
   readonly resource: string
 }
 
-export interface EarlyPoint extends Place {
+export interface EarlyPoint extends RequestPosition {
   readonly fault: 'early-change'
 }
 
-export interface SlowPoint extends Place {
+export interface SlowPoint extends RequestPosition {
   readonly fault: 'slow-response'
 }
 

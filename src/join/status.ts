@@ -39,7 +39,10 @@ export async function joinedNodeProblems(node: StartedNode, crashes: readonly Ac
   ]
 }
 
-/** The request also moves the transport to a server that responds, which is the one that the status names. */
+/**
+ * Returns the problems of this host's Node object. The request also makes the transport fail over if its API server is down, so that the
+ * status shows a server that responds.
+ */
 async function readOwnNode({ plan, credentials: { transport, servers } }: StartedNode, timeoutMs: number): Promise<Problem[]> {
   const { name } = plan.settings
   const lost = (text: string) => [{ actor: 'node', message: `The Node "${name}" ${text}` }]

@@ -49,12 +49,12 @@ export function* explain(question: Question): Walk<Explanation> {
 }
 
 /** The write that answers a question, and the later writes that are shown with it. */
-interface Answer extends Pick<Explanation, 'question' | 'field'> {
+interface FoundWrite extends Pick<Explanation, 'question' | 'field'> {
   readonly found: WriteRecord | ChainCut
   readonly later?: readonly WriteRecord[]
 }
 
-function findWrite(of: ObjectWrites, { object, field, resourceVersion, stored }: Question): Answer {
+function findWrite(of: ObjectWrites, { object, field, resourceVersion, stored }: Question): FoundWrite {
   const segments = field === undefined ? undefined : parseField(field)
   if (resourceVersion !== undefined && (segments || !/^\d{1,16}$/.test(resourceVersion)))
     throw badRequest('resourceVersion must be a whole number, and cannot be combined with a field')

@@ -46,18 +46,18 @@ function dropUnlessKept<Root>({ paths, keptBy = paths, drop }: GatedFields<Root>
   else for (const { parent, name } of found) delete parent[name]
 }
 
-interface Place {
+interface FieldLocation {
   readonly parent: Record<string, unknown>
   readonly name: string
 }
 
-function find(root: unknown, paths: readonly string[]): Place[] {
-  const found: Place[] = []
+function find(root: unknown, paths: readonly string[]): FieldLocation[] {
+  const found: FieldLocation[] = []
   for (const path of paths) collect(root, path.split('.'), found)
   return found
 }
 
-function collect(value: unknown, [step = '', ...rest]: readonly string[], found: Place[]): void {
+function collect(value: unknown, [step = '', ...rest]: readonly string[], found: FieldLocation[]): void {
   if (typeof value !== 'object' || value === null) return
   const parent = value as Record<string, unknown>
   if (step.endsWith('?')) return collect(parent[step.slice(0, -1)] ?? parent, rest, found)

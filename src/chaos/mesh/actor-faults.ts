@@ -6,7 +6,7 @@ import { parseSample, type Sample } from '../pods/selector.js'
 
 export const actorLabels = ['troupe.dev/actor', 'troupe.dev/role']
 
-/** A fault's `sample` field belongs to its step. */
+/** Returns unparsed faults. One may have a `sample` field, from the experiment's `mode`, which the caller must move to the fault's step. */
 export function actorFaultsOf(kind: string, spec: PlanReader): Record<string, unknown>[] {
   switch (kind) {
     case 'PodChaos':
@@ -161,7 +161,7 @@ const verbsOfMethod: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 }
 
-/** Requests are the API server's; `path` is not known to the vocabulary, so it must be absent or `*`. */
+/** Converts HTTPChaos to a fault of the API server. Those faults cannot select requests by URL, so `path` must be absent or `*`. */
 function httpFault(spec: PlanReader): Record<string, unknown> {
   const side = spec.choice('target', ['Request', 'Response'])
   if (spec.has('path') && spec.text('path') !== '*')

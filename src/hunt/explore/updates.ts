@@ -12,7 +12,7 @@ import type { Snapshot } from './trial.js'
 type Update = Exclude<Stage, 'a' | 'b'>
 type Mismatch = Omit<Problem, 'trial'>
 
-/** Undefined if nothing is wrong, or if more time or what further rounds show to be random explains it. */
+/** Returns undefined if the updates are right. A difference does not count if it goes away with more time, or varies between rounds. */
 export async function checkUpdates(experiment: Experiment, first: Round): Promise<ExploreOutcome | undefined> {
   const crash = crashIn(experiment, first)
   if (crash) {
@@ -110,10 +110,16 @@ function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiff
   const { baseline } = experiment.bench
   const [before, after] = [{ ab: at.a, ba: at.b, aba: at.ab }[stage], at[stage]]
   if (!at.a || !before || !after || !baseline.isWorking(at.a) || isTrigger(experiment, at)) return undefined
-  // An operator can refuse the way back from a version that works, as with a scale-down. It must leave one that does not work.
   const refusal = baseline.refusal(after, before)
-  if (stage === 'aba' && !baseline.isWorking(before) && (!refusal || experiment.point.check === 'rollback')) return 'NotRecovered'
-  if (stage !== 'aba' && !(at.b && baseline.isWorking(at.b) && !isStalled(experiment, at.a, at.b))) return undefined
+  if (stage === 'aba') {
+    // An operator may refuse to revert a spec that works, as with a scale-down. It must recover from a broken one.
+    const revertsBrokenSpec = !baseline.isWorking(before)
+    const isValidRefusal = refusal && experiment.point.check !== 'rollback'
+    if (revertsBrokenSpec && !isValidRefusal) return 'NotRecovered'
+  } else {
+    const newSpecWorks = at.b && baseline.isWorking(at.b) && !isStalled(experiment, at.a, at.b)
+    if (!newSpecWorks) return undefined
+  }
   if (refusal) experiment.notes.add(`The operator refused a change of ${experiment.name}: ${refusal.slice(0, 200)}`)
   if (refusal || isCreateOnly(experiment.field)) return undefined
   return stage === 'ab' ? 'UpdateDiffers' : 'NotReverted'

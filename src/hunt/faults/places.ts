@@ -1,7 +1,7 @@
 /** Places in the operator's sequence of requests: which ones all fault-free runs reach, and when a run has reached one. */
 import type { Exchange, Recording, Write } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
-import type { Place, Point } from '../types.js'
+import type { Point, RequestPosition } from '../types.js'
 import { isAtLeast, isText, type Learned, type RunControl } from './fault.js'
 
 export const placeFields = {
@@ -11,11 +11,11 @@ export const placeFields = {
   occurrence: isAtLeast(1),
 }
 
-export function selects(place: Omit<Place, 'occurrence'>, { change, request }: Exchange): boolean {
+export function selects(place: Omit<RequestPosition, 'occurrence'>, { change, request }: Exchange): boolean {
   return place.change === change && place.request === request.label && (place.object ?? request.object) === request.object
 }
 
-export type RequestPoint = Extract<Point, Place>
+export type RequestPoint = Extract<Point, RequestPosition>
 
 /** The request of a fault-free run at which the point would act. */
 export function exchangeAt(point: RequestPoint, { requests, writes }: Recording): Exchange | undefined {
@@ -30,7 +30,7 @@ export function writeAt(point: RequestPoint, run: Recording): Write | undefined 
 }
 
 export interface Placed<E extends Exchange> {
-  readonly place: Place
+  readonly place: RequestPosition
   /** From the first run. */
   readonly exchange: E
   /** Such as '"create secrets default/a" (change 1)'. */
@@ -70,7 +70,7 @@ export const commonWrites = (runs: Learned['runs']): Placed<Write>[] =>
 
 /** Hooks that call `reached` once, before the write at this place is sent. */
 export function beforeWriteAt(
-  place: Place,
+  place: RequestPosition,
   run: RunControl,
   reached: (request: ClientRequest) => Promise<void>,
 ): { beforeWrite(request: ClientRequest): Promise<void>; afterWrite(request: ClientRequest): Promise<void> } {

@@ -10,6 +10,7 @@ import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
+import type { Client } from '../../client/client.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
 import { reportedStatus } from './gated-features.js'
@@ -38,27 +39,6 @@ export function createStatusSync(
   let sentVersion = ''
   let delay: Timer | undefined
 
-  /** Reports whether the pod was deleted or replaced by another of the same name. A conflict alone does not prove that. */
-  async function isGone(): Promise<boolean> {
-    const { name, namespace = '', uid } = pod().metadata
-    try {
-      return (await client.get(pods, name, { namespace })).metadata.uid !== uid
-    } catch (error) {
-      // Forbidden means that a pod of this name now runs on another node, so this node may not read it.
-      return isNotFound(error) || reasonOf(error) === 'Forbidden'
-    }
-  }
-
-  /** Reports whether another writer has changed the phase or a condition since the last status write. */
-  function isOverwritten(status: PodStatus): boolean {
-    const { metadata, status: current } = pod()
-    if (sentVersion === '' || compareResourceVersions(metadata.resourceVersion ?? '', sentVersion) <= 0) return false
-    const differs = (status.conditions ?? []).some(
-      (own) => current?.conditions?.find(({ type }) => type === own.type)?.status !== own.status,
-    )
-    return differs || current?.phase !== status.phase
-  }
-
   async function send(): Promise<void> {
     while (pending && !context.signal.aborted) {
       const status = pending
@@ -79,12 +59,12 @@ export function createStatusSync(
         sent = updated.status
         sentVersion = updated.metadata.resourceVersion ?? ''
         // The watch can deliver a later write before this response arrives.
-        if (isOverwritten(status)) pending ??= status
+        if (isOverwritten(status, sentVersion, pod())) pending ??= status
       } catch (error) {
         if (
           isNotFound(error) ||
           reasonOf(error) === 'Invalid' ||
-          ((isConflict(error) || reasonOf(error) === 'Forbidden') && (await isGone()))
+          ((isConflict(error) || reasonOf(error) === 'Forbidden') && (await isGone(client, pod())))
         ) {
           context.log.debug('pod status dropped', { pod: name, error: messageOf(error) })
           continue
@@ -104,7 +84,7 @@ export function createStatusSync(
     push(full) {
       const status = reportedStatus(full, config)
       const text = exactJson(status)
-      if (text === sentText && (running || !isOverwritten(status))) return
+      if (text === sentText && (running || !isOverwritten(status, sentVersion, pod()))) return
       sentText = text
       pending = status
       const isCreating = !sent?.startTime && status.containerStatuses?.every(({ state }) => state?.waiting?.reason === 'ContainerCreating')
@@ -117,18 +97,40 @@ export function createStatusSync(
     },
     async deleteObject() {
       await running
-      const { name, namespace = '', uid } = pod().metadata
-      try {
-        const cause = { read: versionOf(pods, pod()), fields: [deletionField], reason: 'its containers had stopped' }
-        await withCause(client, cause).delete(pods, name, {
-          namespace,
-          gracePeriodSeconds: 0,
-          ...(uid ? { preconditions: { uid } } : {}),
-        })
-      } catch (error) {
-        if (!isNotFound(error) && !(isConflict(error) && (await isGone()))) throw error
-      }
+      await deletePod(client, pod())
     },
+  }
+}
+
+/** Reports whether the pod was deleted or replaced by another of the same name. A conflict alone does not prove that. */
+async function isGone(client: Client, pod: Pod): Promise<boolean> {
+  const { name, namespace = '', uid } = pod.metadata
+  try {
+    return (await client.get(pods, name, { namespace })).metadata.uid !== uid
+  } catch (error) {
+    // Forbidden means that a pod of this name now runs on another node, so this node may not read it.
+    return isNotFound(error) || reasonOf(error) === 'Forbidden'
+  }
+}
+
+/** Reports whether another writer has changed the phase or a condition since the last status write. */
+function isOverwritten(status: PodStatus, sentVersion: string, { metadata, status: current }: Pod): boolean {
+  if (sentVersion === '' || compareResourceVersions(metadata.resourceVersion ?? '', sentVersion) <= 0) return false
+  const differs = (status.conditions ?? []).some((own) => current?.conditions?.find(({ type }) => type === own.type)?.status !== own.status)
+  return differs || current?.phase !== status.phase
+}
+
+async function deletePod(client: Client, pod: Pod): Promise<void> {
+  const { name, namespace = '', uid } = pod.metadata
+  try {
+    const cause = { read: versionOf(pods, pod), fields: [deletionField], reason: 'its containers had stopped' }
+    await withCause(client, cause).delete(pods, name, {
+      namespace,
+      gracePeriodSeconds: 0,
+      ...(uid ? { preconditions: { uid } } : {}),
+    })
+  } catch (error) {
+    if (!isNotFound(error) && !(isConflict(error) && (await isGone(client, pod)))) throw error
   }
 }
 

@@ -2,6 +2,11 @@
 import { Keyspace } from '../mvcc/keyspace.js'
 import { StoreState } from '../state.js'
 
+/** As in etcd, an empty store has revision 1. */
+const firstWriteRevision = 2
+/** Bounds the temporary list of one scan. It does not affect the result. */
+const keysPerScan = 512
+
 /**
  * Returns the state at `revision`. Keys, versions and history are rewound, but leases, users and alarms are not. Throws code 'Compacted' or
  * 'FutureRevision'.
@@ -12,10 +17,10 @@ export function stateAt(state: StoreState, revision: number): StoreState {
   const error = keyspace.readError(revision)
   if (error) throw error
   const { compactRevision, history } = keyspace
-  const firstWrite = Math.max(compactRevision, 2)
+  const firstWrite = Math.max(compactRevision, firstWriteRevision)
   const earlier = new Keyspace(firstWrite - 1)
   for (let after: string | undefined, more = true; more; ) {
-    const { items, last } = keyspace.baseAfter(after, firstWrite, 512)
+    const { items, last } = keyspace.baseAfter(after, firstWrite, keysPerScan)
     for (const item of items) earlier.restore(item)
     after = last
     more = last !== undefined

@@ -37,16 +37,17 @@ const progressStates = 2_000
 interface Node {
   readonly position: Position
   readonly key: string
-  readonly trail: Trail | undefined
+  readonly choicePath: ChoicePath | undefined
   /** Deliveries that another branch has taken, and that commute with every step since. */
   readonly asleep: readonly Choice[]
   /** On a second visit, the ids of the choices that were asleep in the first. */
   readonly only?: readonly string[]
 }
 
-interface Trail {
+/** The choices that led to a state, as a linked list from the last one back. */
+interface ChoicePath {
   readonly id: string
-  readonly before: Trail | undefined
+  readonly before: ChoicePath | undefined
 }
 
 export async function explore(model: Model, options: ExploreOptions): Promise<Explored> {
@@ -65,7 +66,7 @@ class Search {
   readonly #covered = { states: 0, transitions: 0, skipped: 0, runs: 0, depth: 0 }
   readonly #runOn = new RunOn()
   /** The ends of runs that still have timers. */
-  readonly #ends: Pick<Node, 'position' | 'trail'>[] = []
+  readonly #ends: Pick<Node, 'position' | 'choicePath'>[] = []
   #isRefused = false
   #next: Node[] = []
   #failed: string[] | undefined
@@ -101,9 +102,9 @@ class Search {
   }
 
   async #runEndsOn(): Promise<void> {
-    for (const { position, trail } of this.#ends.splice(0)) {
+    for (const { position, choicePath } of this.#ends.splice(0)) {
       const last = await this.#runOn.from(this.#model, position, this.#covered.transitions)
-      if (last.verdict?.outcome === 'failed') this.#failed ??= [...idsOf(trail), ...idsTo(last).slice(1)]
+      if (last.verdict?.outcome === 'failed') this.#failed ??= [...idsOf(choicePath), ...idsTo(last).slice(1)]
       if (last.verdict?.outcome === 'inconclusive') this.#inconclusive ??= last.verdict
     }
   }
@@ -120,7 +121,7 @@ class Search {
     }
   }
 
-  async #expand({ position, key, trail, asleep, only }: Node): Promise<void> {
+  async #expand({ position, key, choicePath, asleep, only }: Node): Promise<void> {
     const model = this.#model
     const taken = [...asleep]
     if (model.options.merge && !only)
@@ -133,18 +134,18 @@ class Search {
       if (isAsleep && position.world.budget.crashes === 0) continue
       const next = await model.take(position, choice)
       if (!isAsleep) {
-        this.#visit(next, trail, next.isLocal ? taken.filter(({ actor }) => actor !== choice.actor) : [])
+        this.#visit(next, choicePath, next.isLocal ? taken.filter(({ actor }) => actor !== choice.actor) : [])
         if (next.isLocal && !this.#options.unreduced) taken.push(choice)
       }
-      for (const cut of only ? [] : model.interruptions(next)) this.#visit(await model.take(position, cut), trail, [])
+      for (const cut of only ? [] : model.interruptions(next)) this.#visit(await model.take(position, cut), choicePath, [])
     }
   }
 
-  #visit(reached: Position, before: Trail | undefined, asleep: readonly Choice[]): void {
+  #visit(reached: Position, before: ChoicePath | undefined, asleep: readonly Choice[]): void {
     const { choice, verdict, world } = reached
-    const trail = choice && { id: choice.id, before }
+    const choicePath = choice && { id: choice.id, before }
     if (choice) this.#covered.transitions++
-    if (verdict?.outcome === 'failed') this.#failed ??= idsOf(trail)
+    if (verdict?.outcome === 'failed') this.#failed ??= idsOf(choicePath)
     if (verdict?.outcome === 'inconclusive') this.#inconclusive ??= verdict
     if (world.refused) [this.#isRefused, this.#inconclusive] = [true, verdict]
     const key = keyOf(world, this.#intern)
@@ -157,8 +158,9 @@ class Search {
     if (!known) this.#covered.states++
     if (!known && verdict) this.#covered.runs++
     const position = { ...reached, previous: undefined, events: none, visible: none }
-    if (!known && position.beyond) this.#ends.push({ position, trail })
-    if (!verdict) this.#next.push({ position, key, trail, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
+    if (!known && position.beyond) this.#ends.push({ position, choicePath })
+    if (!verdict)
+      this.#next.push({ position, key, choicePath, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
   }
 
   readonly #intern = (text: string): number => {
@@ -180,8 +182,8 @@ function hasCycle(next: ReadonlyMap<string, string>): boolean {
   return false
 }
 
-function idsOf(last: Trail | undefined): string[] {
+function idsOf(last: ChoicePath | undefined): string[] {
   const ids: string[] = []
-  for (let trail = last; trail; trail = trail.before) ids.push(trail.id)
+  for (let choicePath = last; choicePath; choicePath = choicePath.before) ids.push(choicePath.id)
   return ids.reverse()
 }

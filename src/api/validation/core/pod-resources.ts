@@ -48,7 +48,9 @@ function aggregate({ containers, initContainers }: PodSpec, part: 'requests' | '
   const peak = new Map<string, Quantity>()
   const add = (to: Map<string, Quantity>, name: string, value: Quantity): void =>
     void to.set(name, (to.get(name) ?? Quantity.zero).add(value))
-  const raise = (name: string, value: Quantity): void => void ((peak.get(name) ?? Quantity.zero).cmp(value) < 0 && peak.set(name, value))
+  const raise = (name: string, value: Quantity): void => {
+    if ((peak.get(name) ?? Quantity.zero).cmp(value) < 0) peak.set(name, value)
+  }
   for (const container of containers ?? []) for (const [name, value] of listOf(container)) add(sum, name, value)
   for (const container of initContainers ?? [])
     for (const [name, value] of listOf(container)) {

@@ -41,7 +41,10 @@ export function isPlainLoss({ loss, delay, duplicate, corrupt, rate }: TrafficEf
   return loss !== undefined && !loss.correlation && !(delay ?? duplicate ?? corrupt ?? rate)
 }
 
-/** On the node's end of the link, because a drop inside the pod would be reported to the sender. */
+/**
+ * Drops a share of the pod's outgoing packets with nftables. The rule is on the node's end of the pod's link: inside the pod, a drop would
+ * make the sender's system call fail, whereas real loss is silent.
+ */
 export async function dropRandomly(scope: FaultScope, effect: Traffic, network: PodNetwork): Promise<void> {
   const { uid, ip, node } = scope.pod.config
   const peers = await resolvePeers(effect.peers)
@@ -88,7 +91,8 @@ export async function shape(scope: FaultScope, effect: Traffic, network: PodNetw
   await tc(namespace, addClass('eth0', '1:1', qdisc))
   await scope.addCountingTable(classifyInPod(peers, '1:1'), namespace, affectedShare(effect))
   if (!peers) return
-  // A rate is each pod's own. Other effects are shared, because some kernels allow only one duplicating netem on a link.
+  // On the nodes' links, pods with the same effect share a traffic class, because some kernels allow only one duplicating netem on a link.
+  // A rate limit needs a class for each pod, or the pods would share the bandwidth.
   const id = classes.idOf(qdisc, effect.bandwidth || effect.rate ? config.ip : undefined)
   await scope.onEveryNode(network, async (node) => {
     for (const link of ['eth0', ...peersOn(network, node, peers).map(({ uid }) => podInterface(uid))]) {
