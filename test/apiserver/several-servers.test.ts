@@ -7,7 +7,7 @@ import t from 'tap'
 import { deployments, endpointSlices, endpoints } from '../../src/client/resources.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { simulate } from '../../src/sim/simulation.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)

@@ -23,7 +23,7 @@ import { gatedRequest, usableSlices } from '../../src/scheduler/devices/gated-fe
 import { simulate } from '../../src/sim/simulation.js'
 import { changeable } from '../support/gate-cases.js'
 import { deployment, podSpec } from '../support/manifests.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { podOf, type Tools, tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)

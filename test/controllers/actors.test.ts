@@ -16,7 +16,8 @@ import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
 import { readyPod, writePod } from '../support/controller-harness.js'
-import { createMemoryApi, type Loose, type MemoryApi } from '../support/memory-api.js'
+import { createMemoryApi, type MemoryApi } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 /** The in-memory API as an actor. Its data survives a restart, as the store's would. */
 const apiActor: Behaviour<ApiServerProtocol, unknown, MemoryApi> = {

@@ -20,7 +20,7 @@ import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { podCertificateCleanerController } from '../../src/controllers/podcertificaterequest-cleaner/controller.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createControllerHarness } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const collection = 'certificatesigningrequests.certificates.k8s.io'
 const pki = createPki({ clusterName: 'test', dnsNames: [], ipAddresses: [] })

@@ -9,7 +9,7 @@ import { maxSurgeOf, maxUnavailableOf, newReplicasOf, scaleDownOld, scaleProport
 import { templateHash } from '../../src/controllers/framework/template-hash.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
 import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
 const template = (image: string) => ({ metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'c', image }] } })

@@ -16,7 +16,7 @@ import {
 import { componentSettings } from '../../src/cluster/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
 import { deviceEviction } from '../../src/controllers/device-taint-eviction/reconcile.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playScenarios, podOf, type Tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)

@@ -10,7 +10,7 @@ import { legacyTokenCleanerController } from '../../src/controllers/legacy-servi
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'

@@ -11,7 +11,7 @@ import { rootCaCertificatePublisherController } from '../../src/controllers/root
 import { serviceAccountController } from '../../src/controllers/serviceaccount/controller.js'
 import { serviceAccountTokenController } from '../../src/controllers/serviceaccount-token/controller.js'
 import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const served = [
   ['v1', 'pods', 'Pod', true],

@@ -9,7 +9,7 @@ import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals
 import { podFor } from '../../src/controllers/job/pods.js'
 import { planJob } from '../../src/controllers/job/reconcile.js'
 import { type ControllerHarness, createControllerHarness, writePod } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
 const job = (spec: Loose, more: Loose = {}): Job => ({

@@ -9,7 +9,7 @@ import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
 import { taintEvictionController } from '../../src/controllers/taint-eviction/controller.js'
 import { evictionTime } from '../../src/controllers/taint-eviction/reconcile.js'
 import { type ControllerHarness, createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
 const node = (name: string, conditions: Record<string, string> = { Ready: 'True' }, more: Loose = {}): Node => ({

@@ -8,7 +8,7 @@ import { formatTime } from '../../src/client/time.js'
 import { planReplicas, rankForDeletion, replicaSetStatus } from '../../src/controllers/framework/replicas.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
 import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
 const replicaSet = (replicas: number, more: Loose = {}): ReplicaSet => ({

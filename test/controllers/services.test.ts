@@ -10,7 +10,7 @@ import { endpointSliceController } from '../../src/controllers/endpointslice/con
 import { planSlices } from '../../src/controllers/endpointslice/reconcile.js'
 import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
 import { createControllerHarness, readyPod, writePod } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 const service = (spec: Loose = {}): Service => ({
   apiVersion: 'v1',

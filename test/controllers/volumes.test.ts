@@ -1,7 +1,7 @@
 /** Tests the binding, provisioning, protection and reclaiming of PersistentVolumes and their claims. */
 import t from 'tap'
 import { persistentVolumeClaims as claims, events, pods, storageClasses, persistentVolumes as volumes } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playScenarios, podOf, type Tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)

@@ -8,7 +8,7 @@ import { fieldSupport, type Support } from '../../src/node/kubelet/pod-fields.js
 import { featuresOf as ociFeatures } from '../../src/node/runtime/drivers/oci/info.js'
 import { featuresOf as processFeatures } from '../../src/node/runtime/drivers/process/features.js'
 import { imageTable } from '../../src/node/runtime/images.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 /** AppArmor support is read from the machine, so it is set here. */
 const oci = (host) => ({ ...ociFeatures({ controllers: [], podRanges: host.uidCount > 1 ? [{}] : [], ...host }), appArmor: !host.rootless })

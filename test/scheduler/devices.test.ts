@@ -3,7 +3,7 @@ import t from 'tap'
 import { readinessOf } from '../../src/scheduler/devices/readiness.js'
 import { loadDeviceSelectors } from '../../src/scheduler/devices/selectors.js'
 import { writeWithStatus } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { addGroup } from './groups.js'
 import { createSchedulerHarness, kubelets, type SchedulerHarness } from './harness.js'
 

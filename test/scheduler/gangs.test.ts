@@ -1,6 +1,6 @@
 /** Tests all-or-nothing scheduling of a PodGroup's pods. */
 import t from 'tap'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { addGroup, addMember, bound, scheduled } from './groups.js'
 import { createSchedulerHarness, kubelets } from './harness.js'
 

@@ -1,5 +1,5 @@
 /** Helpers that create and inspect PodGroups and their pods in scheduler tests. */
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import type { SchedulerHarness } from './harness.js'
 
 export const addGroup = (harness: SchedulerHarness, name: string, schedulingPolicy: Loose, spec: Loose = {}) =>

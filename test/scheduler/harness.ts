@@ -10,7 +10,8 @@ import type { SchedulerConfig } from '../../src/scheduler/config.js'
 import type { PluginChoice } from '../../src/scheduler/framework/runtime.js'
 import { type RunningScheduler, runScheduler } from '../../src/scheduler/scheduler.js'
 import { type ControllerHarness, createControllerHarness, type TestActor, writeWithStatus } from '../support/controller-harness.js'
-import type { Loose, MemoryApiOptions } from '../support/memory-api.js'
+import type { MemoryApiOptions } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 
 export interface SchedulerHarness extends ControllerHarness {
   schedule(options?: { config?: SchedulerConfig; plugins?: readonly PluginChoice[]; ports?: Loose }): TestActor & RunningScheduler

@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { node, pod } from './harness.js'
 import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
 

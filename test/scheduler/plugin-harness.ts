@@ -9,7 +9,7 @@ import type { Handle, NodeScore, Plugin, PluginFactory } from '../../src/schedul
 import { type PodInfo, podInfoOf } from '../../src/scheduler/framework/pod-info.js'
 import { Framework, type Services } from '../../src/scheduler/framework/runtime.js'
 import { type PluginName, pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { pod } from './harness.js'
 
 interface PluginHarness {

@@ -10,7 +10,7 @@ import { podRequests } from '../../src/scheduler/framework/resources.js'
 import { Framework } from '../../src/scheduler/framework/runtime.js'
 import { tolerates } from '../../src/scheduler/framework/taints.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { node, pod } from './harness.js'
 import { at, harnessFor, infoOf, requests } from './plugin-harness.js'
 

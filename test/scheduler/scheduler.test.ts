@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Plugin } from '../../src/scheduler/framework/plugin.js'
 import { success } from '../../src/scheduler/framework/status.js'
 import { writeWithStatus } from '../support/controller-harness.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { createSchedulerHarness, kubelets, type SchedulerHarness } from './harness.js'
 
 const condition = (harness: SchedulerHarness, name: string) =>

@@ -15,7 +15,8 @@ import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { type Controller, type ControllerPorts, runController } from '../../src/controllers/framework/controller.js'
 import type { Context } from '../../src/kernel/context.js'
-import { createMemoryApi, type Loose, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
+import { createMemoryApi, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
+import type { Loose } from './resource-harness.js'
 
 export interface TestActor {
   readonly context: Context

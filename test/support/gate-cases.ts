@@ -2,7 +2,7 @@
 import { type GateName, gateAt, gateTable } from '../../src/api/gates/history.js'
 import { componentsOf, requiredApis } from '../../src/cluster/config/gate-effects.js'
 import { deployment, podSpec, service, widgetCrd } from './manifests.js'
-import type { Loose } from './memory-api.js'
+import type { Loose } from './resource-harness.js'
 
 export interface GateCase {
   readonly gate: GateName

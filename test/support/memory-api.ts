@@ -1,10 +1,13 @@
 /**
  * An in-memory Kubernetes API for client and controller tests. It supports resourceVersions, optimistic concurrency, finalizers, graceful
- * deletion, the status subresource, patches, and watches with a compactable history. It has no schemas and validates nothing. Its behaviour
- * depends only on the requests, the clock and the seed.
+ * deletion, the status subresource, patches, and watches with a compactable history. It sets no defaults and validates nothing. Its behaviour
+ * depends only on the requests, the clock and the seed. Prefer workload-harness.ts, which runs the real API.
  */
 
 import { ApiError, alreadyExists, conflict, expired, forbidden, notFound, objectWasModified } from '../../src/api/meta/status.js'
+import { applyMergePatch } from '../../src/api/patch/merge-patch.js'
+import { applyStrategicMerge } from '../../src/api/patch/strategic-merge.js'
+import { builtinRegistry } from '../../src/api/registry.js'
 import type { ApiRequest, ApiResponse } from '../../src/apiserver/protocol.js'
 import type { Clock } from '../../src/base/clock.js'
 import { sleep } from '../../src/base/clock.js'
@@ -14,9 +17,7 @@ import type { ApiObject } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { matcherOf } from '../../src/controllers/framework/selector.js'
-
-// biome-ignore lint/suspicious/noExplicitAny: objects of any kind
-export type Loose = any
+import type { Loose } from './resource-harness.js'
 
 interface Target {
   readonly resource: string
@@ -71,6 +72,7 @@ export interface MemoryApi {
   bookmark(): void
 }
 
+const registry = builtinRegistry()
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
@@ -204,7 +206,7 @@ export function createMemoryApi({
         return replace(name, old, merged(old, body, target.subresource))
       }
       case 'PATCH': {
-        const next = patched(old, body, request.headers?.['content-type'] ?? '')
+        const next = patched(target, old, body, request.headers?.['content-type'] ?? '')
         if (next.metadata.uid !== old.metadata.uid)
           throw conflict(
             resourceOf(name),
@@ -362,40 +364,11 @@ function merged(old: Loose, next: Loose, subresource: string): Loose {
   return copy
 }
 
-function patched(old: Loose, patch: Loose, type: string): Loose {
-  const next = structuredClone(old)
-  if (type.startsWith('application/json-patch')) throw new ApiError(415, 'UnsupportedMediaType', type)
-  return merge(next, patch, type.startsWith('application/strategic'))
-}
-
-const mergeKeys: Readonly<Record<string, string>> = { ownerReferences: 'uid', conditions: 'type', taints: 'key', reservedFor: 'uid' }
-
-function merge(target: Loose, patch: Loose, strategic: boolean): Loose {
-  for (const [key, value] of Object.entries<Loose>(patch)) {
-    if (strategic && key.startsWith('$deleteFromPrimitiveList/')) {
-      const field = key.slice(key.indexOf('/') + 1)
-      target[field] = (target[field] ?? []).filter((one: Loose) => !value.includes(one))
-      if (target[field].length === 0) delete target[field]
-    } else if (value === null) delete target[key]
-    else if (strategic && Array.isArray(value) && key === 'finalizers') target[key] = [...new Set([...(target[key] ?? []), ...value])]
-    else if (strategic && Array.isArray(value) && mergeKeys[key]) target[key] = mergeList(target[key] ?? [], value, mergeKeys[key])
-    else if (typeof value === 'object' && !Array.isArray(value)) target[key] = merge(target[key] ?? {}, value, strategic)
-    else target[key] = value
-  }
-  return target
-}
-
-function mergeList(list: Loose[], patch: Loose[], by: string): Loose[] {
-  const result = [...list]
-  for (const one of patch) {
-    const at = result.findIndex((other) => other[by] === one[by])
-    if (one.$patch === 'delete') {
-      if (at < 0) throw new ApiError(422, 'Invalid', 'nothing to delete')
-      result.splice(at, 1)
-    } else if (at < 0) result.push(one)
-    else result[at] = { ...result[at], ...one }
-  }
-  return result
+function patched(target: Target, old: Loose, patch: Loose, type: string): Loose {
+  if (type.startsWith('application/merge-patch')) return applyMergePatch(structuredClone(old), patch)
+  const kind = registry.findResource(target)
+  if (!kind || !type.startsWith('application/strategic')) throw new ApiError(415, 'UnsupportedMediaType', type)
+  return applyStrategicMerge(structuredClone(old), patch, kind.schema)
 }
 
 function view(object: Loose, { headers }: ApiRequest): Loose {

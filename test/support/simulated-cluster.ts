@@ -5,7 +5,7 @@ import type { ComponentSettings } from '../../src/cluster/config/options.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { simulate } from '../../src/sim/simulation.js'
-import type { Loose } from './memory-api.js'
+import type { Loose } from './resource-harness.js'
 
 /** Returns common helpers for scenarios. Objects are untyped, as in YAML, and are in the `default` namespace. */
 export function tools(hand: ScenarioContext) {

@@ -1,7 +1,7 @@
 /** Helpers for the tests of `why` on a simulated cluster. */
 import { sleep } from '../../src/base/clock.js'
 import type { ResourceType } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { podOf, type Tools } from '../support/simulated-cluster.js'
 
 export const wait = ({ hand }: Tools, seconds: number): Promise<void> => sleep(hand.context.clock, seconds * 1000)

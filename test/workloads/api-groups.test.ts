@@ -3,7 +3,7 @@
  */
 import t from 'tap'
 import { nodes, resourceType } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, type Tools } from '../support/simulated-cluster.js'
 import { checkApi, update } from './api-operations.js'
 

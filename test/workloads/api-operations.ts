@@ -1,7 +1,7 @@
 /** Conformance checks that apply to any resource: discovery lists it, and each of its verbs works. */
 import type { ApiObject, ResourceType } from '../../src/client/resources.js'
 import type { WatchEvent } from '../../src/client/watch-stream.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import type { Tools } from '../support/simulated-cluster.js'
 import type { Assert } from './common.js'
 

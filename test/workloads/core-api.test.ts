@@ -1,7 +1,7 @@
 /** Conformance tests for the core kinds that involve only the API server. Each test is named after the upstream test that it follows. */
 import t from 'tap'
 import { configMaps, events, leases, pods, type ResourceType, resourceType, secrets } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 import { update } from './api-operations.js'
 import type { Assert } from './common.js'

@@ -1,7 +1,7 @@
 /** Conformance tests for the garbage collector. Each test is named after the upstream test that it follows. */
 import t from 'tap'
 import { type ApiObject, deployments, pods, replicaSets, resourceType } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 
 t.setTimeout(120_000)

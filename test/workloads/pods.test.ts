@@ -1,7 +1,7 @@
 /** Conformance tests for Pods that need no real container. Each test is named after the upstream test that it follows. */
 import t from 'tap'
 import { pods, resourceType } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 import { collect, update } from './api-operations.js'
 import { type Assert, isReady } from './common.js'

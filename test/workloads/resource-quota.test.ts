@@ -10,7 +10,7 @@ import {
   secrets,
   services,
 } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 import { update } from './api-operations.js'
 import type { Assert } from './common.js'

@@ -4,7 +4,7 @@
  */
 import t, { type Test } from 'tap'
 import { nodes, pods, replicaSets, resourceType } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 import { collect, update } from './api-operations.js'
 import { isReady } from './common.js'

@@ -12,7 +12,7 @@ import {
   subjectAccessReviews,
 } from '../../src/client/resources.js'
 import { createRequest } from '../support/certificate-request.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
 import { checkApi, update } from './api-operations.js'
 

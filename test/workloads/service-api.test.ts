@@ -1,7 +1,7 @@
 /** Conformance tests for the networking APIs that send no traffic. Each test is named after the upstream test that it follows. */
 import t from 'tap'
 import { endpointSlices, endpoints, pods, resourceType, serviceCidrs, services } from '../../src/client/resources.js'
-import type { Loose } from '../support/memory-api.js'
+import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf, type Tools } from '../support/simulated-cluster.js'
 import { checkApi, collect, update } from './api-operations.js'
 

@@ -1,7 +1,7 @@
 /** Allocation cases: claims, the slices available to node `here`, and the result, which matches Kubernetes' own allocator. */
 import type { Node } from '../../../src/api/types/core-v1.js'
 import type { Device, DeviceClass, DeviceConstraint, ResourceClaim, ResourceSlice } from '../../../src/api/types/resource-v1.js'
-import type { Loose } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 
 export interface Case {
   readonly slices: readonly ResourceSlice[]

@@ -9,8 +9,9 @@ import { createRandom } from '../../../src/base/random.js'
 import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
 import type { DnsResponse } from '../../../src/node/dns/message.js'
-import { createMemoryApi, type Loose, type MemoryApi } from '../../support/memory-api.js'
+import { createMemoryApi, type MemoryApi } from '../../support/memory-api.js'
 import { noLoopbackRange } from '../../support/platform.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { realContext, until } from '../support/kubelet-harness.js'
 
 const port = 10_053

@@ -9,7 +9,7 @@ import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js
 import { featuresOf } from '../../../src/node/runtime/drivers/process/features.js'
 import { createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
-import type { Loose } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {

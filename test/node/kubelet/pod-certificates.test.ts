@@ -12,7 +12,7 @@ import { createObjectCache } from '../../../src/node/kubelet/object-cache.js'
 import { createPodCertificates } from '../../../src/node/kubelet/pod-certificates.js'
 import { type VolumeSources, volumeContent } from '../../../src/node/kubelet/volumes.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
-import type { Loose } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { createResourceHarness } from '../../support/resource-harness.js'
 
 const requests = 'podcertificaterequests.certificates.k8s.io'

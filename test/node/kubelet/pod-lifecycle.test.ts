@@ -5,7 +5,7 @@ import { backoff } from '../../../src/node/kubelet/container-lifecycle.js'
 import { advance } from '../../../src/node/kubelet/pod-lifecycle.js'
 import { newPodState, type PodAction, type PodEvent, type PodState } from '../../../src/node/kubelet/pod-state.js'
 import { podStatus, qosClassOf } from '../../../src/node/kubelet/status.js'
-import type { Loose } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 
 const epoch = Date.UTC(2026, 0, 1)
 

@@ -10,7 +10,8 @@ import { kubeletPorts } from '../../../src/node/kubelet/drivers/ports.js'
 import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/launch.js'
 import { probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
 import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
-import { createMemoryApi, type Loose } from '../../support/memory-api.js'
+import { createMemoryApi } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { nodeTransport, openStream, realContext, until } from '../support/kubelet-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'troupe-kl-'))

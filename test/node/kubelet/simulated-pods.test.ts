@@ -6,7 +6,7 @@ import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js
 import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/simulated-plan.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
-import type { Loose } from '../../support/memory-api.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function simulate(

@@ -9,8 +9,9 @@ import { createUserspaceForwarder } from '../../../src/node/network/drivers/user
 import { type Forward, forwardKey } from '../../../src/node/network/forward.js'
 import { proxyActor } from '../../../src/node/proxy/actor.js'
 import { forwardingTable } from '../../../src/node/proxy/rules.js'
-import { createMemoryApi, type Loose } from '../../support/memory-api.js'
+import { createMemoryApi } from '../../support/memory-api.js'
 import { noLoopbackRange } from '../../support/platform.js'
+import type { Loose } from '../../support/resource-harness.js'
 import { realContext, until } from '../support/kubelet-harness.js'
 
 const service = (name: string, spec: Loose, more: Loose = {}): Loose => ({
