@@ -3,6 +3,7 @@
  * with TLS verified, and checks the token's signature. The token is sent only to a server that the pinned CA vouches for.
  */
 import { createHmac } from 'node:crypto'
+import { readAtMost } from '../base/bytes.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { createHttpTransport, type HttpTransportOptions } from '../client/drivers/http.js'
 import type { NodeConnection } from '../client/drivers/node-kubeconfig.js'
@@ -31,18 +32,13 @@ interface Response {
 export async function fetchClusterInfo(options: HttpTransportOptions, signal: AbortSignal): Promise<Response> {
   const transport = createHttpTransport(options)
   const sentAt = Date.now()
-  const body: Uint8Array[] = []
-  let size = 0
   const timer = setTimeout(transport.close, responseWaitMs)
   try {
     const { status, headers, chunks } = await transport.open({ method: 'GET', path, headers: {} }, { signal })
     checkClock(Date.parse(headers['date'] ?? ''), sentAt)
-    for await (const chunk of chunks) {
-      size += chunk.length
-      if (size > responseBytesMax) throw new CodedError('JoinRefused', "the server's cluster-info is larger than 2 MiB")
-      body.push(chunk)
-    }
-    return { status, body: Buffer.concat(body).toString(), servers: [...new Set([transport.server(), options.server].flat())] }
+    const body = await readAtMost(chunks, responseBytesMax)
+    if (!body) throw new CodedError('JoinRefused', "the server's cluster-info is larger than 2 MiB")
+    return { status, body: Buffer.from(body.buffer).toString(), servers: [...new Set([transport.server(), options.server].flat())] }
   } catch (error) {
     if (!(error instanceof CodedError && error.cause)) throw error
     throw new CodedError('ServerUnreachable', `no connection to ${options.server}: ${messageOf(error.cause)}`, { cause: error })
