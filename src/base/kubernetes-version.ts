@@ -1,4 +1,4 @@
-/** The Kubernetes releases that a cluster can be. See docs/guides/kubernetes-versions.md. */
+/** The Kubernetes releases that a cluster can be. See docs/reference/kubernetes-versions.md. */
 
 /** Oldest first. */
 export const kubernetesVersions = ['1.34', '1.35', '1.36'] as const

@@ -58,9 +58,9 @@ export interface Cluster extends TestApi, AsyncDisposable {
   restart(name: string): Promise<void>
   /** Injects faults and runs chaos plans; see docs/guides/chaos.md. */
   readonly chaos: ClusterChaos
-  /** Status, membership and snapshots of the store; see docs/guides/backup.md. */
+  /** Status, membership and snapshots of the store; see docs/guides/storage.md. */
   readonly store: ClusterStore
-  /** The members of a hub; see docs/guides/federation.md. */
+  /** The members of a hub; see docs/guides/machines.md. */
   readonly federation: Federation
   /** Supervision events, from the moment the iteration begins. */
   readonly events: AsyncIterable<ClusterEvent>

@@ -1,4 +1,4 @@
-/** `troupe/join`: runs one node of a cluster in this process. See docs/guides/join.md. */
+/** `troupe/join`: runs one node of a cluster in this process. See docs/guides/machines.md. */
 import { existsSync } from 'node:fs'
 import { readdir, realpath, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'

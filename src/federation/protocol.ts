@@ -1,4 +1,4 @@
-/** The public interface of federation; see docs/guides/federation.md. */
+/** The public interface of federation; see docs/guides/machines.md. */
 
 export interface FederationMember {
   readonly name: string

@@ -290,7 +290,7 @@ export interface Finding extends Evidence {
   readonly plan: object
 }
 
-/** What a fault really did, in the unit that docs/guides/hunt-faults.md gives for it. */
+/** What a fault really did, in the unit that docs/reference/hunt.md gives for it. */
 export interface Effect {
   readonly fault: HuntFault | 'plan'
   readonly measured: number

@@ -86,7 +86,7 @@ async function run(directory: string): Promise<number> {
   for (const { state, name, message } of specs)
     console.log(`${state}  ${name}${message && `\n    ${message.slice(0, 600).replaceAll('\n', '\n    ')}`}`)
   if (!focus) {
-    const page = join(root, 'docs/reference/conformance.md')
+    const page = join(root, 'docs/results.md')
     const minutes = Math.round((Date.now() - startedAt) / 60_000)
     writeFileSync(
       page,

@@ -1,4 +1,4 @@
-/** Reads Ginkgo's JSON report, and renders one run as a section of docs/reference/conformance.md. */
+/** Reads Ginkgo's JSON report, and renders one run as a section of docs/results.md. */
 import { existsSync, readFileSync } from 'node:fs'
 
 export interface SpecResult {

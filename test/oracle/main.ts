@@ -1,4 +1,4 @@
-/** `npm run oracle`: compares Troupe with the kube-apiserver in TROUPE_UPSTREAM_BIN. docs/guides/kubernetes-versions.md has the options. */
+/** `npm run oracle`: compares Troupe with the kube-apiserver in TROUPE_UPSTREAM_BIN. docs/contributing.md has the options. */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
 import { compare, type Score } from './compare.js'

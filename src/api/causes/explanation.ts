@@ -94,7 +94,7 @@ export interface ChainCut {
 /** Something that an object waits for now. */
 export interface Blocker {
   readonly object: ObjectName
-  /** One word, such as 'Unschedulable', 'Finalizer' or 'NotFound'. docs/guides/why.md lists them. */
+  /** One word, such as 'Unschedulable', 'Finalizer' or 'NotFound'. docs/reference/why.md lists them. */
   readonly reason: string
   /** Continues a sentence that begins with the object's name, as in 'is cordoned'. */
   readonly message: string

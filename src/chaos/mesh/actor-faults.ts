@@ -1,4 +1,4 @@
-/** A Chaos Mesh experiment that selects actors, as the nearest actor faults. docs/guides/chaos-mesh.md has the table. */
+/** A Chaos Mesh experiment that selects actors, as the nearest actor faults. docs/reference/chaos-mesh.md has the table. */
 import { parseDuration } from '../plan/duration.js'
 import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
 import { percent } from '../pods/parse-effects.js'

@@ -166,7 +166,7 @@ export const clusterOptions = {
   }),
   /**
    * Kubernetes version: '1.34', '1.35' or '1.36'. Default: the version of the data directory, or '1.36' for a new one. A data directory
-   * can move to a newer version but not back. See docs/guides/kubernetes-versions.md.
+   * can move to a newer version but not back. See docs/reference/kubernetes-versions.md.
    */
   kubernetesVersion: option(typed<string>({ inCall: either(string, number), inFile: either(string, number), format: 'text' }), {
     flag: '--kubernetes-version <version>',
@@ -197,7 +197,7 @@ export const clusterOptions = {
     format: 'runtimes',
     help: 'Container runtime: oci, cri, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci, and sim on Windows',
   }),
-  /** Only for `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/docker.md. */
+  /** Only for `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
   container: option({
     ...group<ContainerOptions>(containerOptions),
     inCall: custom<ContainerOptions>('left out, because only "troupe up" can start a container', () => false),
@@ -205,7 +205,7 @@ export const clusterOptions = {
   /** Address the API server listens on. Default 127.0.0.1. */
   host: option(text, { default: '127.0.0.1', flag: '--host <address>', help: 'Address the API server listens on' }),
   /**
-   * The IPv4 address at which other hosts reach this one, for a cluster that they can join; see docs/guides/join.md. `host` then
+   * The IPv4 address at which other hosts reach this one, for a cluster that they can join; see docs/guides/machines.md. `host` then
    * defaults to it, and `nodes` to 0.
    */
   advertiseAddress: option(text, {
@@ -255,7 +255,7 @@ export const clusterOptions = {
   store: option(switchable(group<{ readonly etcd: ExternalEtcd }>(storeOptions))),
   /**
    * With `store`: a file with the keys that control-plane hosts share. It is written if it does not exist.
-   * See docs/guides/high-availability.md.
+   * See docs/guides/machines.md.
    */
   pki: option(text, {
     range: where(string, 'the path of a file', Boolean),
@@ -309,7 +309,7 @@ export const clusterOptions = {
     flag: '--chaos',
     help: 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them',
   }),
-  /** Add-ons to enable: 'all', or any of 'metrics', 'logs', 'cloud' and 'ingress'. See docs/guides/addons.md. Default 'none'. */
+  /** Add-ons to enable: 'all', or any of 'metrics', 'logs', 'cloud' and 'ingress'. See docs/reference/addons.md. Default 'none'. */
   addons: option(switchable(textOrTexts), {
     flag: '--addons <list>',
     help: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: none)',
@@ -320,7 +320,7 @@ export const clusterOptions = {
     format: 'addonOptions',
     help: 'Set an option of an add-on (repeatable)',
   }),
-  /** Makes the cluster a federation hub, which runs no pods and propagates objects to members; see docs/guides/federation.md. */
+  /** Makes the cluster a federation hub, which runs no pods and propagates objects to members; see docs/guides/machines.md. */
   federation: option(toggleOrGroup<FederationOptions>(federationOptions), {
     flag: '--federation',
     help: 'Start a federation hub, which runs no pods and propagates objects to member clusters',
@@ -340,7 +340,7 @@ export const clusterOptions = {
   }),
   /**
    * Milliseconds that containers get to exit when the cluster stops, at most an hour. Default 10,000 with `dataDir`, 1,000 for
-   * `troupe up --ephemeral`, and otherwise 0, which kills them. See docs/guides/life-cycle.md.
+   * `troupe up --ephemeral`, and otherwise 0, which kills them. See docs/guides/clusters.md.
    */
   stopGraceMs: option(milliseconds, {
     range: stopGraceRange,
@@ -421,7 +421,7 @@ export const clusterOptions = {
     flag: '--seed <seed>',
     help: "Seed for the actors' random number generators",
   }),
-  /** Writes periodic store snapshots to a directory; see docs/guides/backup.md. Off by default. */
+  /** Writes periodic store snapshots to a directory; see docs/guides/storage.md. Off by default. */
   backup: option(switchable(group<BackupOptions>(backupOptions))),
   /** Aborting it cancels the start, or stops the running cluster. */
   signal: option({ inCall: signal }),

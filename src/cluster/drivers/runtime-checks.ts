@@ -114,7 +114,7 @@ function warningChecks(warnings: readonly string[], findings: readonly OciFindin
     return explained.has(name) ? [] : [{ name, status: 'warning', message, fix }]
   })
   const others = warnings.filter((text) => !serverChecks.some(({ warning }) => warning.test(text)))
-  const fix = 'See "Running without root" in docs/guides/runtimes.md'
+  const fix = 'See "Running without root" in docs/guides/clusters.md'
   return [...known, ...others.map((message): Check => ({ name: 'oci', status: 'warning', message, fix }))]
 }
 

@@ -37,7 +37,7 @@ export interface ClusterStore {
   changeMember(action: 'add' | 'remove' | 'promote', name: string): Promise<void>
   /** Transfers leadership to the named replica, or chooses one. Resolves to the new leader. Rejects with 'InvalidRequest' and 'NoLeader'. */
   moveLeader(to?: string): Promise<string>
-  /** Streams a snapshot file that contains every acknowledged write (docs/guides/backup.md). */
+  /** Streams a snapshot file that contains every acknowledged write (docs/guides/storage.md). */
   snapshot(): AsyncIterable<Uint8Array>
   /** Reclaims disk space from the write-ahead logs. */
   defragment(): Promise<void>

@@ -23,7 +23,7 @@ export interface CreatedToken extends TokenInfo {
   readonly joinCommand: string
 }
 
-/** Bootstrap tokens, with which nodes join the cluster; see docs/guides/join.md. */
+/** Bootstrap tokens, with which nodes join the cluster; see docs/guides/machines.md. */
 export interface ClusterTokens {
   /** Resolves when the token can be used. */
   create(options?: TokenOptions): Promise<CreatedToken>

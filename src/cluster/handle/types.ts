@@ -22,7 +22,7 @@ export interface TestApi {
   apply(source: ManifestSource, options?: ApplyOptions): Promise<Unstructured[]>
   /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
-  /** Returns the chain of causes behind an object, its deletion or one field, and what it waits for. See docs/guides/why.md. */
+  /** Returns the chain of causes behind an object, its deletion or one field, and what it waits for. See docs/reference/why.md. */
   why(ref: ObjectRef, options?: WhyOptions): Promise<Explanation>
   /** Waits until the object does not exist. */
   waitFor(ref: AnyRef, condition: 'deleted' | 'delete' | '--for=delete', options?: NamespaceOptions): Promise<undefined>

@@ -1,4 +1,4 @@
-/** --explore: tests changes to a sample that are generated from its CRD's schema. See docs/guides/hunt-explore.md. */
+/** --explore: tests changes to a sample that are generated from its CRD's schema. See docs/reference/hunt.md. */
 import type { RepairTimer } from '../search/repair-timer.js'
 import type { Testbed } from '../testbed.js'
 import { configChangedInPlace } from './application.js'

@@ -1,4 +1,4 @@
-/** The changes that hunt makes to the objects of an installation. docs/guides/hunt-in-cluster.md lists them. */
+/** The changes that hunt makes to the objects of an installation. docs/reference/hunt.md lists them. */
 import type { Container, PodSpec } from '../../api/types/core-v1.js'
 import { routerAddresses } from '../../base/cluster-names.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'

@@ -1,4 +1,4 @@
-/** The CPU and memory usage of a simulated container, from its pod's annotations. See docs/guides/addons.md. */
+/** The CPU and memory usage of a simulated container, from its pod's annotations. See docs/reference/addons.md. */
 import { parseDuration } from '../../api/meta/duration.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Pod } from '../../api/types/core-v1.js'
