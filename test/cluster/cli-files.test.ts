@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { openDataDir } from '../../src/cluster/drivers/data-dir.js'
@@ -136,4 +136,9 @@ t.test('a cluster is found, and stopped, from another PID namespace', namespaces
   t.match(inContainer('up', '--name', 'host', '--json'), { status: 0, stdout: `"pid":${pid}` })
   t.match(inContainer('down', '--name', 'host'), { status: 0, stderr: /is down/ })
   t.notOk(existsSync(at('slash/lock')))
+})
+
+t.test('a relative --kubeconfig is printed as an absolute path', async (t) => {
+  const { stdout } = await up(t, 'relative', ...small, '--ephemeral', '--kubeconfig', relative('.', at('relative')))
+  t.equal(JSON.parse(stdout).kubeconfig, at('relative'))
 })

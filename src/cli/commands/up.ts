@@ -139,6 +139,8 @@ async function readOptions(flags: UpFlags, command: readonly string[]): Promise<
   const engine = directory === undefined ? undefined : containerOf(directory)?.engine
   const given = recalled?.options ?? (await applyClusterFlags(file, flags))
   const { ephemeral = false, ...cluster } = { ...(engine && { container: { engine } }), ...given }
+  // The path is printed for other shells, which may be in other folders.
+  if (cluster.kubeconfig) cluster.kubeconfig = resolve(cluster.kubeconfig)
   const isCri = String(cluster.runtime) === 'cri'
   const remembered = recalled && { recalled, containerRuntimeEndpoint: recalled.containerRuntimeEndpoint }
   return { ephemeral, ...flags, ...remembered, name, isCri, cluster: isCri ? { ...cluster, runtime: 'auto' } : cluster }
