@@ -63,7 +63,15 @@ function probeSources({ plan, events }: Run): Source[] {
     .filter(({ check }) => check.type !== 'actor' && check.type !== 'object')
     .map(({ name }) => ({
       source: `probe "${name}"`,
-      samples: checks.filter(({ probe }) => probe === name).map(({ atMs, ms = 0, ok }) => ({ atMs: round(atMs - ms), ms, ok })),
+      samples: checks
+        .filter(({ probe }) => probe === name)
+        .map(({ atMs, ms = 0, ok, phase }, i, own) => ({
+          atMs: round(atMs - ms),
+          ms,
+          ok,
+          // Probes pause while the cluster recovers.
+          ...(phase === 'after' && own[i - 1]?.phase === 'during' && { afterPause: true }),
+        })),
     }))
 }
 

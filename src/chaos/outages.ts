@@ -8,6 +8,8 @@ export interface Sample {
   readonly ok: boolean
   /** A rejected comparison is no sign of an outage. */
   readonly kind?: 'read' | 'write' | 'rejected'
+  /** Nothing was observed for some time before it. */
+  readonly afterPause?: boolean
 }
 
 export interface Interval {
@@ -15,6 +17,8 @@ export interface Interval {
   readonly toMs: number
   /** It had not ended when it was last observed. */
   readonly ongoing?: boolean
+  /** It ended at some time after `toMs`, while nothing observed it. */
+  readonly endUnknown?: boolean
 }
 
 /** A successful operation was blocked if it took this long, and this many times the median. */
@@ -37,6 +41,10 @@ function gapsOf(samples: readonly Sample[], endsWith: 'success' | 'failure'): In
   let lastSuccessMs = Number.NEGATIVE_INFINITY
   let open: Interval | undefined
   for (const sample of samples) {
+    if (open && sample.ok && sample.afterPause) {
+      gaps.push({ ...open, endUnknown: true })
+      open = undefined
+    }
     const [fromMs, toMs] = [Math.max(lastSuccessMs, sample.atMs), endOf(sample)]
     if (!sample.ok || toMs - fromMs >= blockedMs) open = { fromMs: Math.min(fromMs, open?.fromMs ?? fromMs), toMs }
     if (!sample.ok) continue

@@ -42,6 +42,12 @@ t.test('tolerance is a share of the time, whether checks hang or fail at once', 
     }
 })
 
+t.test('an outage does not grow while the probe pauses', async (t) => {
+  const run = (toMs) => outage(15_000, toMs, false).run(during({ tolerance: 1, phases: ['during', 'after'] }))
+  t.match(reportText(await run(19_950)), 'longest outage: at least 4.9 s')
+  t.match(reportText(await run(18_000)), 'longest outage: 3 s')
+})
+
 t.test('no time is counted twice when a check overruns its interval', async (t) => {
   const script = scriptedStage()
   script.respond = () => script.wait(130).then(() => false)

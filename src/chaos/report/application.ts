@@ -18,11 +18,13 @@ export function applicationFacts({ application }: ChaosResult): Record<string, s
   const { total, underFaults, sources, workloadsWatched } = application
   const sum = (field: 'ok' | 'failed'): number => total.operations.reduce((all, one) => all + one[field], 0)
   const outageMs = Math.max(0, ...total.operations.map((one) => one.longestOutageMs))
-  const isOngoing = sources.some(({ outages }) => outages.some(({ ongoing, fromMs, toMs }) => ongoing && toMs - fromMs + 1 >= outageMs))
+  const longest = sources.flatMap(({ outages }) => outages).filter(({ fromMs, toMs }) => toMs - fromMs + 1 >= outageMs)
+  const isOngoing = longest.some(({ ongoing }) => ongoing)
+  const bound = longest.some(({ endUnknown }) => endUnknown) ? 'at least ' : ''
   const sawOutages = outageMs > 0 || underFaults.operations.some(isObserved)
   return {
     ...(sources.length > 0 && { 'operations failed': `${sum('failed')} of ${sum('ok') + sum('failed')}` }),
-    ...(sawOutages && { [isOngoing ? 'longest outage, not over' : 'longest outage']: outageOf(outageMs) }),
+    ...(sawOutages && { [isOngoing ? 'longest outage, not over' : 'longest outage']: bound + outageOf(outageMs) }),
     ...(workloadsWatched > 0 && {
       'container restarts': String(total.containerRestarts),
       'pods replaced': String(total.podsReplaced),

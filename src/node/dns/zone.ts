@@ -1,5 +1,5 @@
 /**
- * The records of the cluster domain. Follows the Kubernetes DNS specification (kubernetes/dns docs/specification.md, schema 1.1.0), and
+ * The records of the cluster domain. Follows the Kubernetes DNS specification (kubernetes/dns/docs/specification.md, schema 1.1.0), and
  * CoreDNS's kubernetes plugin where the specification is silent. The functions are pure.
  *
  * A name exists if it has records or a name below it exists (RFC 8020). A response without records is NODATA if the name exists, and
