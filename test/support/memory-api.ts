@@ -4,6 +4,7 @@
  * depends only on the requests, the clock and the seed. Prefer workload-harness.ts, which runs the real API.
  */
 
+import { disabledTables } from '../../src/api/generated/disabled.js'
 import { ApiError, alreadyExists, conflict, expired, forbidden, notFound, objectWasModified } from '../../src/api/meta/status.js'
 import { applyMergePatch } from '../../src/api/patch/merge-patch.js'
 import { applyStrategicMerge } from '../../src/api/patch/strategic-merge.js'
@@ -72,7 +73,7 @@ export interface MemoryApi {
   bookmark(): void
 }
 
-const registry = builtinRegistry()
+const registry = builtinRegistry({ apisOn: Object.keys(disabledTables) })
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
