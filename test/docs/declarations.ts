@@ -16,7 +16,7 @@ const declarationsIn = (file: ts.SourceFile): Declaration[] =>
   file.statements.flatMap((node) => (ts.isVariableStatement(node) ? [...node.declarationList.declarations] : node.name ? [node] : []))
 
 /** Undefined for a global, or a name from another package. */
-export function declarationOf(name: string, file: ts.SourceFile): Declaration | undefined {
+function declarationOf(name: string, file: ts.SourceFile): Declaration | undefined {
   const local = declarationsIn(file).find((node) => node.name.text === name)
   if (local) return local
   for (const { moduleSpecifier, importClause, exportClause } of file.statements) {
