@@ -86,21 +86,6 @@ function insertAt(code, text, offsets) {
   return changed + code.slice(from)
 }
 
-/**
- * Writes `{ ...a, b }` as the equivalent `{ ...null, ...a, b }`. V8 in Node 20 creates a new hidden class for every object that starts
- * as a copy and then gains properties, which slows down all code that reads such objects. Line numbers do not change.
- */
-function steadyShapes(code) {
-  if (!code.includes('...')) return code
-  const offsets = []
-  simple(parse(code, { ecmaVersion: 'latest', sourceType: 'module' }), {
-    ObjectExpression({ start, properties }) {
-      if (properties.length > 1 && properties[0].type === 'SpreadElement') offsets.push(start + 1)
-    },
-  })
-  return insertAt(code, ' ...null,', offsets)
-}
-
 /** Writes `importModule(x)` for `import(x)`, which is not available to code that node:vm runs. */
 function withoutImport(code) {
   if (!code.includes('import(')) return code
@@ -127,7 +112,7 @@ async function transpile(source, typeScript) {
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
     define: usesRealTime ? realTimeGlobals : {},
   })
-  let text = steadyShapes(code)
+  let text = code
   if (source === etcdClientSource) text = mustReplace(text, '"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`, source)
   if (usesRealTime && code.includes('__realTime.'))
     text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
