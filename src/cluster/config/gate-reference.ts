@@ -29,6 +29,7 @@ troupe up --kube-apiserver-arg feature-gates=PodLevelResources=false,InPlacePodL
 - When the API server turns off one of those, or ${followsApiServer.join(', ')}, the other components follow. The API server follows its
   kubelets in turning off KubeletFineGrainedAuthz.
 - Without APIServerIdentity, the API server keeps its Lease under another label.
+- A gate given by name gets a warning if it has no effect in any component that it was given to.
 - Quota, limit ranges, autoscalers and volume binding still count a stored field whose gate is off.
 ${groupedList(implemented, (name) => requiredApis[name] && `Available only in ${defaultKubernetesVersion}, with \`${requiredApis[name]}\``)}
 
