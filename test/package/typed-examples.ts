@@ -25,19 +25,19 @@ function examplesOf(page, blocks = codeBlocks(page)) {
   })
 }
 
-const operator = 'docs/examples/operator'
-const operatorFiles = ['operator.mjs', 'operator.test.mjs'].map((file) => ({
-  language: 'js',
-  file,
-  text: readFileSync(join(root, operator, file), 'utf8'),
-}))
+/** The modules in a folder of docs/examples, in the form of code blocks. */
+const modulesIn = (folder) =>
+  readdirSync(join(root, folder))
+    .filter((file) => file.endsWith('.mjs'))
+    .map((file) => ({ language: 'js', file, text: readFileSync(join(root, folder, file), 'utf8') }))
 const programs = join(root, 'test/package/programs')
 const jestGlobals = ['test', 'expect', 'beforeAll'].map((name) => `declare const ${name}: typeof import('@jest/globals').${name}`)
 /** For an example that continues an earlier one. */
 const givenCluster = "declare const cluster: import('troupe').Cluster"
 const files = new Map([
   ...pages.filter((page) => page.endsWith('.md')).flatMap((page) => examplesOf(page)),
-  ...examplesOf(operator, operatorFiles),
+  ...examplesOf('docs/examples/operator', modulesIn('docs/examples/operator')),
+  ...examplesOf('docs/guides/simulate.md', modulesIn('docs/examples/simulate')),
   ...readdirSync(programs).map((name) => [join(programs, name), { source: readFileSync(join(programs, name), 'utf8'), isChecked: true }]),
   [join(root, 'example-globals.d.ts'), { source: [...jestGlobals, givenCluster].join('\n') }],
 ])

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { troupeVersion } from '../../src/base/version.js'
 import { defineSystem, runOnThreads, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
 import { parseTrace } from '../../src/trace/file.js'
 import { readRun } from '../../src/trace/run.js'
@@ -41,7 +42,7 @@ t.test('a seed decides the run', { timeout }, async (t) => {
   t.equal(await hash(1), await hash('1'))
   t.not(await hash(1), await hash(2))
   const { checked: _, notChecked: __, ...swept } = await sweep(tour, { seeds: 20, strategy: 'portfolio' })
-  t.same(swept, { outcome: 'passed', runs: 20, failed: [] })
+  t.same(swept, { outcome: 'passed', runs: 20, failed: [], troupeVersion })
 })
 
 t.test('a failed run names its cause', async (t) => {
