@@ -7,6 +7,7 @@ import { Piscina } from 'piscina'
 import { CodedError, fromWire, type WireError } from '../../base/errors.js'
 import { pnpFlags } from '../../base/node-flags.js'
 import { requireNode } from '../../base/require-node.js'
+import { reserveStdioListeners } from './stdio-listeners.js'
 
 /** A job's return value. Expected failures are returned as coded errors, and bugs are thrown. */
 export type JobOutcome<Result> = { readonly result: Result } | { readonly error: WireError }
@@ -44,6 +45,7 @@ export function createJobPool({
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
     env: { ...process.env, NODE_OPTIONS: '' } as Record<string, string>,
   })
+  const releaseListeners = reserveStdioListeners(threadsMax)
   // Piscina reorders queued jobs that have an AbortSignal, so jobs wait here until a thread is free.
   const waiting: (() => void)[] = []
   let running = 0
@@ -71,7 +73,7 @@ export function createJobPool({
     close() {
       closed = true
       // Piscina's close() waits for running jobs, and hangs if a job's thread exits meanwhile.
-      return pool.destroy()
+      return pool.destroy().finally(releaseListeners)
     },
   }
 }

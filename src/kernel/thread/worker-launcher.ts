@@ -4,7 +4,7 @@
  */
 
 import { fileURLToPath } from 'node:url'
-import { type ResourceLimits, Worker } from 'node:worker_threads'
+import { type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
 import { limits } from '../../base/limits.js'
 import { pnpFlags } from '../../base/node-flags.js'
 import type { ExitReason, StartSpec } from '../host.js'
@@ -12,6 +12,7 @@ import { isBundle } from './bundle.js'
 import type { ThreadStart } from './messages.js'
 import { openProcess } from './process-worker.js'
 import type { FromSharedWorker, ToSharedWorker } from './shared-worker.js'
+import { reserveStdioListeners } from './stdio-listeners.js'
 import type { WorkerEvents, WorkerHandle } from './worker-handle.js'
 
 export interface WorkerLauncher {
@@ -29,8 +30,13 @@ export interface WorkerLauncherOptions {
   readonly spares?: Readonly<Record<string, number>>
 }
 
-/** Workers must not inherit a test runner's loader or a debugger's flags. */
-const cleanEnvironment = () => ({ execArgv: pnpFlags(process), env: { ...process.env, NODE_OPTIONS: '' } })
+function startWorker(entry: URL, options: WorkerOptions): Worker {
+  // Workers must not inherit a test runner's loader or a debugger's flags.
+  const worker = new Worker(entry, { ...options, execArgv: pnpFlags(process), env: { ...process.env, NODE_OPTIONS: '' } })
+  worker.stdout.once('end', reserveStdioListeners(1))
+  return worker
+}
+
 const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
 const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 /** Spares are created only this long after the last start, so that they do not slow down actors that are needed now. */
@@ -52,7 +58,7 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
   let isClosed = false
 
   const newSharedWorker = (name: string, heapMiB: number) =>
-    new Worker(sharedWorkerEntry, { name, workerData: name, ...cleanEnvironment(), resourceLimits: limitsOf(heapMiB) })
+    startWorker(sharedWorkerEntry, { name, workerData: name, resourceLimits: limitsOf(heapMiB) })
 
   const forget = (name: string, thread: SharedThread) => {
     if (shared.get(name) === thread) shared.delete(name)
@@ -109,12 +115,11 @@ export function createWorkerLauncher({ entryOf, heapMiBDefault, spares: wanted =
       if (spec.placement?.type === 'process') return openProcess(entry, start, heapMiB, events)
       const transferList = [start.control, start.host]
       const newDedicatedWorker = () =>
-        new Worker(isBundle(entry.href) ? bundleEntry : entry, {
+        startWorker(isBundle(entry.href) ? bundleEntry : entry, {
           name: start.address.name,
           argv: [fileURLToPath(entry), ...(spec.codeCache ? [spec.codeCache] : [])],
           workerData: start,
           transferList,
-          ...cleanEnvironment(),
           resourceLimits: limitsOf(heapMiB),
         })
       const spare = takeSpare(spec)
