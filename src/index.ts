@@ -39,7 +39,17 @@ export type { RawOptions } from './cluster/handle/raw-request.js'
 export type { ApiResource } from './cluster/handle/resource-mapper.js'
 export type { ClusterTokens, CreatedToken, TokenInfo, TokenOptions } from './cluster/handle/token-types.js'
 export type { TraceOptions, TraceRecording } from './cluster/handle/trace-feed.js'
-export type { Checkpoint, ClusterClock, ClusterCloud, ClusterNodes, NodeOptions } from './cluster/handle/types.js'
+export type {
+  BusyActor,
+  Checkpoint,
+  ClusterClock,
+  ClusterCloud,
+  ClusterNodes,
+  NodeOptions,
+  PendingTimer,
+  ResetDifference,
+  Settled,
+} from './cluster/handle/types.js'
 export type { WaitCondition } from './cluster/handle/wait.js'
 export type { ClusterWebhooks, WebhookServing } from './cluster/handle/webhooks.js'
 export { type Blocker, type CauseStep, type ChainCut, type Explanation, formatExplanation, type WhyOptions } from './cluster/handle/why.js'

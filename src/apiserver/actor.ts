@@ -59,6 +59,7 @@ const drainMs = 2_000
 export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiServerPorts> = {
   role: 'apiserver',
   async init(context, config, given) {
+    context.activity?.reportOnlyDeclared()
     const ports = { ...given, ...(config.podNetwork && given.throughPodNetwork?.(config.podNetwork)) }
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)
@@ -163,6 +164,8 @@ function instance(
     ...more,
     calls: {
       request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
+      progress: () => resources.progress(),
+      writers: ({ keys }) => resources.writers(keys),
       causes: async (object) => (causes ? [await causes.settled(object)] : []),
       isAsBootstrapped: (resource) => resources.isAsBootstrapped(resource).catch(() => false),
       withdraw: () =>

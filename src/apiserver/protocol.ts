@@ -9,6 +9,7 @@ import type { GroupVersionResource } from '../api/meta/object.js'
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
 import type { Versioned } from '../base/kubernetes-version.js'
 import type { NamedCertificate } from '../http/listener.js'
+import type { CacheGoals } from '../kernel/activity.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { ProxyClient } from './aggregation/extension-server.js'
 import type { AuditSettings } from './audit/protocol.js'
@@ -40,6 +41,21 @@ export type ApiFrame =
   | { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } }
   | { readonly bytes: Uint8Array }
 
+/** Names a resource in CacheGoals. */
+export const goalKeyOf = ({ group, version, resource }: GroupVersionResource): string => `${group}/${version}/${resource}`
+
+/** What one server knows about the writes to the store. Heartbeats do not count as writes of Troupe's actors. */
+export interface WriteProgress {
+  /** The store's revision, read after the call arrived. */
+  readonly revision: number
+  /** The revision of each served resource's last change. */
+  readonly goals: CacheGoals
+  /** The last write that one of Troupe's actors made through this server. */
+  readonly lastOwnWrite?: { readonly revision: number; readonly writer: string; readonly what: string }
+  /** The revision of the last change to a resource that an outside client is watching, or 0. */
+  readonly watchedRevision: number
+}
+
 export interface ApiServerProtocol extends Protocol {
   calls: {
     /**
@@ -47,6 +63,10 @@ export interface ApiServerProtocol extends Protocol {
      * message: use `open` then.
      */
     request: { params: ApiRequest; result: ApiResponse }
+    /** For the barrier. Each watch of an actor gets a bookmark, unless it has had one since its resource's last change. */
+    progress: { params: Record<never, never>; result: WriteProgress }
+    /** Who has written each of these store keys through this server during the current reset. */
+    writers: { params: { readonly keys: readonly string[] }; result: readonly (readonly string[])[] }
     /** Removes the server from the endpoints of default/kubernetes before its host stops. Returns false if the store write failed. */
     withdraw: { params: Record<never, never>; result: boolean }
     /** Whether this server created the resource's objects in an empty store, and nobody has written any since. */

@@ -9,29 +9,53 @@ export interface Timer {
   cancel(): void
 }
 
+/**
+ * What an actor is doing, as the barrier (client/barrier.ts) tells it apart:
+ * - 'cache': a cache lacks a change that is in the store.
+ * - 'work': work that is queued or running.
+ * - 'container': a container is starting or stopping.
+ * - 'removal': a pod that a reset has removed is still on its node.
+ * - 'timer': nothing happens until a timer fires.
+ */
+export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer'
+
+/** Why a timer is set. It does not affect when the timer fires. */
+export interface TimerPurpose {
+  /** A heartbeat repeats for ever in an idle cluster, and is not reported. */
+  readonly kind: TaskKind | 'heartbeat'
+  readonly what: string
+  /** If the timer is one step of a longer wait: when that wait ends, on Clock.monotonic(). */
+  readonly dueAt?: number
+}
+
+export const asHeartbeat: TimerPurpose = { kind: 'heartbeat', what: '' }
+export const asWork = (what: string): TimerPurpose => ({ kind: 'work', what })
+export const asTimer = (what: string): TimerPurpose => ({ kind: 'timer', what })
+
 export interface Clock {
   /** Wall time, whole milliseconds since the Unix epoch. May jump. Use for timestamps only. */
   now(): number
   /** Milliseconds from an arbitrary start; never goes back. Use for durations and deadlines. */
   monotonic(): number
-  /** Runs `run` once, no sooner than `delayMs` from now. */
-  after(delayMs: number, run: () => void): Timer
-  /** Runs `run` every `periodMs`, starting after one period. Missed ticks are skipped. */
+  /** Runs `run` once, no sooner than `delayMs` from now. Without a purpose, a short delay counts as work and a long one as a timer. */
+  after(delayMs: number, run: () => void, purpose?: TimerPurpose): Timer
+  /** Runs `run` every `periodMs`, starting after one period. Missed ticks are skipped. It counts as a heartbeat. */
   every(periodMs: number, run: () => void): Timer
 }
 
 /** Resolves after `delayMs`, or rejects with the signal's reason when it is aborted first. */
-export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal, purpose?: TimerPurpose): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason)
     const abort = () => {
       timer.cancel()
       reject(signal?.reason)
     }
-    const timer = clock.after(delayMs, () => {
+    const fire = (): void => {
       signal?.removeEventListener('abort', abort)
       resolve()
-    })
+    }
+    const timer = clock.after(delayMs, fire, purpose)
     signal?.addEventListener('abort', abort, { once: true })
   })
 }

@@ -8,7 +8,7 @@ import { exactJson, parseExact } from '../api/codec/exact-json.js'
 import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
 import { readAll } from '../base/bytes.js'
-import { type Clock, sleep } from '../base/clock.js'
+import { asWork, type Clock, sleep } from '../base/clock.js'
 import { retryAfterMs } from '../base/retry-after.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'
@@ -273,7 +273,7 @@ function createRequester({ transport, clock, userAgent }: ClientConfig): Request
       const response = await transport.request(cause ? { ...sent, cause } : sent, callOptions(options))
       const wait = response.status === 429 || response.status >= 500 ? retryAfterMs(response.headers, clock.now()) : undefined
       if (wait === undefined || retries === retriesMax) return response
-      await sleep(clock, wait, options.signal)
+      await sleep(clock, wait, options.signal, asWork(`retrying ${request.method} ${request.path}`))
     }
   }
   async function json<R>(

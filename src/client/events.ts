@@ -3,9 +3,10 @@
  * from similar events)", and each object's events are rate limited. Recording never blocks or fails, because events are only informational.
  */
 import type { Event, ObjectReference } from '../api/types/core-v1.js'
-import { sleep } from '../base/clock.js'
+import { asTimer, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
+import { forgetful } from '../kernel/resets.js'
 import type { Client } from './client.js'
 import { type ApiObject, events } from './resources.js'
 import { isNamespaceTerminating, isNotFound, reasonOf } from './status-error.js'
@@ -56,14 +57,24 @@ export interface RecorderOptions {
 }
 
 export function createEventRecorder({ context, client, component, host }: RecorderOptions): EventRecorder {
-  const { clock, log, signal } = context
+  const { clock, log, signal, resets } = context
   const queue: (() => Promise<void>)[] = []
   let dropped = 0
   let wake: (() => void) | undefined
-  const correlator = createCorrelator()
+  const correlator = forgetful(resets, createCorrelator)
+  /** Ends the wait before a retry. */
+  let giveUp: AbortController | undefined
+  const dropAll = (): void => {
+    queue.length = 0
+    giveUp?.abort()
+    wake?.()
+  }
+  resets?.onPhase(dropAll, signal)
 
   async function send(event: Event, series: Series): Promise<void> {
-    for (let attempt = 1; attempt <= attemptsMax; attempt++)
+    const began = resets?.state.resets
+    const isObsolete = (): boolean => signal.aborted || resets?.state.resets !== began
+    for (let attempt = 1; attempt <= attemptsMax && !isObsolete(); attempt++)
       try {
         if (series.count > 1)
           try {
@@ -73,19 +84,20 @@ export function createEventRecorder({ context, client, component, host }: Record
           } catch (error) {
             if (!isNotFound(error)) throw error
           }
-        await client.create(events, event, { signal })
+        if (!isObsolete()) await client.create(events, event, { signal })
         return
       } catch (error) {
-        if (signal.aborted) return
+        if (isObsolete()) return
         // A Status means that the server rejected the event. Retry only if there was no response.
         if (reasonOf(error) !== undefined) {
           if (!isNamespaceTerminating(error)) log.debug('event refused', { event: event.metadata.name, error: messageOf(error) })
           return
         }
-        await sleep(clock, retryDelayMs, signal).catch(() => undefined)
+        giveUp = new AbortController()
+        await sleep(clock, retryDelayMs, giveUp.signal, asTimer('retrying to send an Event')).catch(() => undefined)
       }
   }
-  signal.addEventListener('abort', () => wake?.(), { once: true })
+  signal.addEventListener('abort', dropAll, { once: true })
   context.spawn('events', async () => {
     while (!signal.aborted) {
       if (dropped > 0 && queue.length < queueEventsMax / 2) {
@@ -102,9 +114,10 @@ export function createEventRecorder({ context, client, component, host }: Record
   })
   return {
     event(object, type, reason, message) {
+      if (resets && resets.state.phase !== 'running') return
       const now = clock.now()
       const reference = 'metadata' in object ? referenceTo(object) : object
-      const found = correlator.correlate(reference, type, reason, message, now)
+      const found = correlator().correlate(reference, type, reason, message, now)
       if (!found) return
       if (queue.length >= queueEventsMax) return void dropped++
       const { series } = found

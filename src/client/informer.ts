@@ -4,11 +4,14 @@
  *
  * It also reports its progress, so that a controller can wait until it has observed its own writes (consistency.ts).
  */
+
+import { eitherSignal } from '../base/abort.js'
 import type { Context } from '../kernel/context.js'
 import { type Delivery, deliver, noteRead } from './causes.js'
 import type { Client, ListOptions } from './client.js'
 import { createIndexer, type IndexFunction, type Lister } from './indexer.js'
-import { createReflector } from './reflector.js'
+import type { KeptWatches, WatchReader } from './kept-watches.js'
+import { createReflector, reflectorEnvironment } from './reflector.js'
 import { type ApiObject, compareResourceVersions, keyOf, type ResourceType } from './resources.js'
 
 export interface InformerHandler<T extends ApiObject> {
@@ -52,10 +55,17 @@ export interface InformerOptions<T extends ApiObject> {
   readonly isOutput?: boolean
   /** Stops this informer before its actor stops. */
   readonly signal?: AbortSignal
+  /** The client is that of another cluster, to which this one's barrier and resets do not apply. */
+  readonly isRemote?: boolean
+}
+
+/** A component's context has its watches (component.ts). */
+export interface InformerContext extends Context {
+  readonly watches?: KeptWatches
 }
 
 export function createInformer<T extends ApiObject>(
-  context: Context,
+  context: InformerContext,
   client: Client,
   resource: ResourceType<T>,
   options: InformerOptions<T> = {},
@@ -67,9 +77,9 @@ export function createInformer<T extends ApiObject>(
   let listsAsked = 0
   let listSeen = 0
 
-  function put(object: T, list?: Delivery['list']): void {
+  function put(object: T, list?: Delivery['list'], isTrimmed = false): void {
     delete object.metadata.managedFields
-    options.trim?.(object)
+    if (!isTrimmed) options.trim?.(object)
     const old = cache.get(keyOf(object))
     // The object was deleted and recreated between two observations, so report a delete and an add.
     if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object), undefined, list)
@@ -88,32 +98,31 @@ export function createInformer<T extends ApiObject>(
       for (const handler of handlers) handler.delete?.(last ?? old)
     })
   }
-  const reflector = createReflector<T>({
-    client,
+  function replace(items: readonly T[], at: string, trimmed?: ReadonlySet<T>): void {
+    const list = listSeen === 0 ? 'start' : 'relist'
+    resourceVersion = at
+    listSeen = listsAsked
+    const kept = new Set(items.map(keyOf))
+    for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
+    for (const object of items) {
+      const known = cache.get(keyOf(object))?.metadata
+      // Compare the uid too, because a restored store reuses resourceVersions.
+      if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid)
+        put(object, list, trimmed?.has(object))
+    }
+    for (const resolve of waiting.splice(0)) resolve()
+  }
+  const reader: WatchReader<T> = {
     resource,
-    clock: context.clock,
-    random: context.random,
-    log: context.log,
-    problem: (key, message) => context.problem?.(key, message),
-    signal: options.signal ? AbortSignal.any([context.signal, options.signal]) : context.signal,
+    signal: options.signal ? eitherSignal(context.signal, options.signal) : context.signal,
     ...(options.select ? { select: options.select } : {}),
+    cached: () => cache.list(),
+    inherit: replace,
     sink: {
       listing() {
         listsAsked++
       },
-      replace(items, at) {
-        const list = listSeen === 0 ? 'start' : 'relist'
-        resourceVersion = at
-        listSeen = listsAsked
-        const kept = new Set(items.map(keyOf))
-        for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
-        for (const object of items) {
-          const known = cache.get(keyOf(object))?.metadata
-          // Compare the uid too, because a restored store reuses resourceVersions.
-          if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid) put(object, list)
-        }
-        for (const resolve of waiting.splice(0)) resolve()
-      },
+      replace,
       apply(type, object, at) {
         resourceVersion = at
         if (type === 'DELETED') {
@@ -125,7 +134,10 @@ export function createInformer<T extends ApiObject>(
         resourceVersion = at
       },
     },
-  })
+  }
+  const actor = options.isRemote ? undefined : context
+  const reflector =
+    actor?.watches?.reflectorFor(reader) ?? createReflector<T>({ ...reflectorEnvironment(context), ...reader, client, actor })
   return {
     resource,
     cache: {

@@ -12,21 +12,26 @@
  * same moment.
  */
 
+import { goalKeyOf } from '../apiserver/protocol.js'
 import { assert } from '../base/assert.js'
-import { type Clock, sleep } from '../base/clock.js'
+import { asHeartbeat, type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import type { Logger } from '../base/log.js'
 import type { Random } from '../base/random.js'
-import { createBackoff } from './backoff.js'
+import type { CacheGoals, Task } from '../kernel/activity.js'
+import type { Context } from '../kernel/context.js'
+import { type Backoff, createBackoff } from './backoff.js'
 import type { Client, ListOptions } from './client.js'
 import { type ApiObject, compareResourceVersions, type ResourceType } from './resources.js'
-import { isExpired } from './status-error.js'
-import { createStuckReport } from './stuck-report.js'
+import { isExpired, reasonOf } from './status-error.js'
+import { createStuckReport, type StuckReport } from './stuck-report.js'
 
 /** The page size of a list. For actors, the server also limits a page's bytes. */
 const pageItems = 500
 /** A watch's timeout is between this many seconds and twice as many (minWatchTimeout in reflector.go). */
 const watchSecondsMin = 300
+/** After this many error responses in a row, the barrier no longer waits for the cache, and reports the next attempt as a timer. */
+const refusalsAwaited = 3
 
 export interface ReflectorSink<T extends ApiObject> {
   /** Called before each list request. */
@@ -47,6 +52,8 @@ export interface ReflectorOptions<T extends ApiObject> {
   readonly log: Logger
   /** Context.problem: called while listing or watching keeps failing, and with undefined afterwards. */
   readonly problem?: ((key: string, message: string | undefined) => void) | undefined
+  /** The actor that reports this cache to the barrier. Absent for a cache of another cluster. */
+  readonly actor?: Pick<Context, 'activity' | 'resets'> | undefined
   /** Stops the reflector. */
   readonly signal: AbortSignal
 }
@@ -61,22 +68,97 @@ export interface Reflector {
 }
 
 export function createReflector<T extends ApiObject>(options: ReflectorOptions<T>): Reflector {
-  const { client, resource, select = {}, sink, clock, random, log, signal } = options
-  // With jitter, a server that has returned is found within 30 s.
-  const backoff = createBackoff(random, { firstMs: 20, maxMs: 15_000 })
-  const name = [resource.resource, resource.group].filter(Boolean).join('.')
-  const key = ['informer', name, select.namespace, select.labelSelector, select.fieldSelector].filter(Boolean).join(' ')
-  const stuck = createStuckReport(clock, (cause) => options.problem?.(key, cause && `Cannot list and watch ${name}: ${cause}`))
-  let position = ''
-  let watching: AbortController | undefined
-  let relistWanted = true
+  return new ListWatcher(options)
+}
 
-  function advance(resourceVersion: string): void {
-    checkReflector(position, resourceVersion)
-    position = resourceVersion
+class ListWatcher<T extends ApiObject> implements Reflector {
+  readonly #options: ReflectorOptions<T>
+  readonly #name: string
+  readonly #backoff: Backoff
+  readonly #stuck: StuckReport
+  #position = ''
+  /** The sink has every event up to this revision. An event does not prove that of its own revision, which may have several. */
+  #completeThrough = -1
+  #watching: AbortController | undefined
+  #relistWanted = true
+  #refusals = 0
+  /** Set during the backoff after a failure. */
+  #retry: { readonly at: number; readonly skip: AbortController } | undefined
+
+  constructor(options: ReflectorOptions<T>) {
+    const { resource, select = {}, clock, random } = options
+    const name = [resource.resource, resource.group].filter(Boolean).join('.')
+    const key = ['informer', name, select.namespace, select.labelSelector, select.fieldSelector].filter(Boolean).join(' ')
+    this.#options = options
+    this.#name = name
+    // With jitter, a server that has returned is found within 30 s.
+    this.#backoff = createBackoff(random, { firstMs: 20, maxMs: 15_000 })
+    this.#stuck = createStuckReport(clock, (cause) => options.problem?.(key, cause && `Cannot list and watch ${name}: ${cause}`))
   }
-  async function list(): Promise<void> {
-    relistWanted = false
+
+  async run(): Promise<void> {
+    const { resource, log, signal, actor } = this.#options
+    const interrupt = (): void => {
+      this.#watching?.abort(signal.reason)
+      this.#retry?.skip.abort()
+    }
+    signal.addEventListener('abort', interrupt, { once: true })
+    actor?.activity?.declare((goals) => this.#tasks(goals), signal)
+    // A reset may have removed the cause of the failures.
+    actor?.resets?.onPhase((phase) => (phase === 'held' || phase === 'restored') && this.#forgetFailures(), signal)
+    while (!signal.aborted)
+      try {
+        if (this.#relistWanted) await this.#list()
+        if (!this.#relistWanted && !signal.aborted) await this.#watch()
+      } catch (error) {
+        if (signal.aborted) break
+        const wasInterrupted = this.#watching?.signal.aborted && this.#relistWanted
+        this.#watching = undefined
+        if (wasInterrupted) continue
+        this.#stuck.failed(error)
+        this.#refusals = reasonOf(error) === undefined ? 0 : this.#refusals + 1
+        if (isExpired(error)) this.#relistWanted = true
+        else log.debug('watch broken', { resource: resource.resource, position: this.#position, error: messageOf(error) })
+        await this.#backOff()
+      }
+    this.#stuck.clear()
+  }
+
+  relist(): void {
+    this.#relistWanted = true
+    this.#watching?.abort(new Error('relist'))
+  }
+
+  position(): string {
+    return this.#position
+  }
+
+  /** A resource without a goal is not in the cluster's store: it is no longer served, or an extension server has it. */
+  #tasks(goals: CacheGoals): Task[] {
+    const { resource, clock } = this.#options
+    if (this.#completeThrough >= (goals[goalKeyOf(resource)] ?? -1)) return []
+    if (!this.#retry || this.#refusals < refusalsAwaited) return [{ kind: 'cache', what: `updating its cache of ${this.#name}` }]
+    return [{ kind: 'timer', what: `retrying to watch ${this.#name}`, inMs: Math.max(0, Math.ceil(this.#retry.at - clock.monotonic())) }]
+  }
+
+  #forgetFailures(): void {
+    this.#refusals = 0
+    this.#backoff.reset()
+    this.#retry?.skip.abort()
+  }
+
+  async #backOff(): Promise<void> {
+    const { clock } = this.#options
+    const delayMs = this.#backoff.next()
+    this.#retry = { at: clock.monotonic() + delayMs, skip: new AbortController() }
+    // #tasks() reports this wait if the cache is behind.
+    await sleep(clock, delayMs, this.#retry.skip.signal, asHeartbeat).catch(() => undefined)
+    this.#retry = undefined
+  }
+
+  async #list(): Promise<void> {
+    const { client, resource, select, sink, signal } = this.#options
+    this.#relistWanted = false
     try {
       sink.listing()
       const items: T[] = []
@@ -91,71 +173,57 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
         resourceVersion = page.resourceVersion
         token = page.continue
       } while (token !== '')
-      position = resourceVersion
+      this.#position = resourceVersion
+      this.#completeThrough = Number(resourceVersion) || 0
       sink.replace(items, resourceVersion)
     } catch (error) {
       // The list failed, so there is no position to watch from.
-      relistWanted = true
+      this.#relistWanted = true
       throw error
     }
   }
-  async function watch(): Promise<void> {
-    if (relistWanted) return
-    watching = new AbortController()
+
+  async #watch(): Promise<void> {
+    const { client, resource, select, sink, clock, random } = this.#options
+    this.#watching = new AbortController()
+    const { signal } = this.#watching
     const events = await client.watch(resource, {
       ...select,
-      resourceVersion: position,
+      resourceVersion: this.#position,
       allowWatchBookmarks: true,
       omitManagedFields: true,
       timeoutSeconds: watchSecondsMin + random.below(watchSecondsMin),
-      signal: AbortSignal.any([signal, watching.signal]),
+      signal,
     })
-    stuck.watchOpened()
+    this.#stuck.watchOpened()
     const openedAt = clock.monotonic()
     let seen = 0
     for await (const { type, object } of events) {
-      if (watching.signal.aborted) return
-      const resourceVersion = object.metadata.resourceVersion ?? position
-      advance(resourceVersion)
+      if (signal.aborted) return
+      const resourceVersion = object.metadata.resourceVersion ?? this.#position
+      checkReflector(this.#position, resourceVersion)
+      this.#position = resourceVersion
+      this.#completeThrough = (Number(resourceVersion) || 0) - (type === 'BOOKMARK' ? 0 : 1)
       if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
       else sink.apply(type, object, resourceVersion)
       if (++seen > 1) continue
-      backoff.reset()
-      stuck.clear()
+      this.#forgetFailures()
+      this.#stuck.clear()
     }
-    if (watching.signal.aborted) return
+    if (signal.aborted) return
     // Back off if the server ends watches immediately after accepting them.
-    if (seen === 0 && clock.monotonic() - openedAt < 1000) await sleep(clock, backoff.next(), signal)
-    else backoff.reset()
-  }
-
-  return {
-    async run() {
-      while (!signal.aborted)
-        try {
-          if (relistWanted) await list()
-          await watch()
-        } catch (error) {
-          if (signal.aborted) break
-          const wasInterrupted = watching?.signal.aborted && relistWanted
-          watching = undefined
-          if (wasInterrupted) continue
-          stuck.failed(error)
-          if (isExpired(error)) relistWanted = true
-          else log.debug('watch broken', { resource: resource.resource, position, error: messageOf(error) })
-          await sleep(clock, backoff.next(), signal).catch(() => undefined)
-        }
-      stuck.clear()
-    },
-    relist() {
-      relistWanted = true
-      watching?.abort(new Error('relist'))
-    },
-    position: () => position,
+    if (seen === 0 && clock.monotonic() - openedAt < 1000) await this.#backOff()
+    else this.#forgetFailures()
   }
 }
 
 /** Asserts invariant 1 for a step from one position to the next. */
 function checkReflector(position: string, next: string): void {
   assert(compareResourceVersions(position, next) <= 0, `a watch never goes back: from ${position} to ${next}`)
+}
+
+/** The options that a reflector takes from the actor in which it runs. */
+export function reflectorEnvironment(context: Context): Omit<ReflectorOptions<ApiObject>, 'client' | 'resource' | 'select' | 'sink'> {
+  const { clock, random, log, signal } = context
+  return { clock, random, log, signal, actor: context, problem: (key, message) => context.problem?.(key, message) }
 }

@@ -1,5 +1,5 @@
 /** Reports a reflector that keeps failing. Short failures, such as a restart of the API server, are not reported. */
-import type { Clock, Timer } from '../base/clock.js'
+import { asHeartbeat, type Clock, type Timer } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 
 const stuckAfterMs = 10_000
@@ -34,7 +34,7 @@ export function createStuckReport(clock: Clock, report: (cause: string | undefin
     },
     watchOpened() {
       probation?.cancel()
-      if (failingSince !== undefined) probation = clock.after(healthyAfterMs, clear)
+      if (failingSince !== undefined) probation = clock.after(healthyAfterMs, clear, asHeartbeat)
     },
   }
 }

@@ -8,7 +8,7 @@
 
 import type { ApiFrame, ApiServerProtocol } from '../apiserver/protocol.js'
 import { readAll } from '../base/bytes.js'
-import { sleep } from '../base/clock.js'
+import { asWork, sleep } from '../base/clock.js'
 import { CodedError, codeOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import type { Stream } from '../kernel/stream.js'
@@ -57,9 +57,8 @@ export function createActorTransport(context: Context): Transport {
   /** Reads a response that is too large for one message. */
   async function streamed(params: ApiRequest, signal: AbortSignal, deadline: number): Promise<ApiResponse> {
     const late = new AbortController()
-    const timer = clock.after(Math.max(1, deadline - clock.monotonic()), () =>
-      late.abort(new CodedError('DeadlineExceeded', `Timed out reading ${params.path}`)),
-    )
+    const expire = (): void => late.abort(new CodedError('DeadlineExceeded', `Timed out reading ${params.path}`))
+    const timer = clock.after(Math.max(1, deadline - clock.monotonic()), expire, asWork(`reading ${params.path}`))
     const either = AbortSignal.any([signal, late.signal])
     try {
       const { chunks, ...head } = await open(params, { signal: either })
@@ -106,7 +105,7 @@ async function serverOrDelay(context: Context, name: string, delayMs: number, si
     if (event.type === 'up') woken.abort(woken)
   })
   try {
-    await sleep(context.clock, delayMs, AbortSignal.any([signal, woken.signal]))
+    await sleep(context.clock, delayMs, AbortSignal.any([signal, woken.signal]), asWork('waiting for an API server'))
   } catch (reason) {
     if (reason !== woken) throw reason
     // An overloaded server is reported as up immediately, so pause briefly to avoid spinning.

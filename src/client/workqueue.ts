@@ -4,7 +4,8 @@
  * number of objects bounds the queue. Each key keeps the trigger that queued it, for `troupe why` (queue-causes.ts).
  */
 import { assert } from '../base/assert.js'
-import type { Clock, Timer } from '../base/clock.js'
+import { asHeartbeat, asTimer, asWork, type Clock, type Timer, type TimerPurpose } from '../base/clock.js'
+import type { Task } from '../kernel/activity.js'
 import { currentTrigger, type RankedTrigger, type TriggerQueue } from './causes.js'
 import { QueueCauses } from './queue-causes.js'
 
@@ -21,7 +22,8 @@ export interface WorkQueueOptions {
 export interface WorkQueue extends TriggerQueue {
   /** The default trigger is the informer event that is being handled. */
   add(key: string, trigger?: RankedTrigger): void
-  addAfter(key: string, delayMs: number): void
+  /** A heartbeat is a periodic check that is expected to change nothing. */
+  addAfter(key: string, delayMs: number, isHeartbeat?: boolean): void
   /** Requeues a key that its worker could not process yet, with the same trigger. */
   postpone(key: string, delayMs: number): void
   /** Requeues a failed key after its own backoff or the token bucket's delay, whichever is longer. */
@@ -35,29 +37,37 @@ export interface WorkQueue extends TriggerQueue {
   done(key: string): void
   /** The number of keys that are ready to be processed. */
   readonly size: number
+  /** The keys that are with a worker or postponed, for Activity.declare(). */
+  tasks(): Task[]
   shutDown(): void
 }
 
 /** Timers stop while a laptop sleeps, so a long delay is compared with the wall clock this often. */
 const wallCheckMs = 30_000
+/** The barrier waits for the first retries, which often follow a mere conflict. It reports a longer backoff as a timer. */
+const awaitedRetryMsMax = 100
 
 /** Keeps at most one timer for each key: the earliest. */
-function createKeyTimers(clock: Clock): { set(key: string, delayMs: number, fire: () => void): void; clear(): void } {
+function createKeyTimers(clock: Clock): {
+  set(key: string, delayMs: number, purpose: TimerPurpose, fire: () => void): void
+  clear(): void
+} {
   const delayed = new Map<string, { at: number; timer: Timer }>()
   return {
-    set(key, delayMs, fire) {
+    set(key, delayMs, purpose, fire) {
       const at = clock.monotonic() + delayMs
       const known = delayed.get(key)
       if (known && known.at <= at) return
       known?.timer.cancel()
       const wallAt = clock.now() + delayMs
       function wait(ms: number): void {
-        const timer = clock.after(Math.min(ms, wallCheckMs), () => {
+        const check = (): void => {
           const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
           if (left > 0) return wait(left)
           delayed.delete(key)
           fire()
-        })
+        }
+        const timer = clock.after(Math.min(ms, wallCheckMs), check, { ...purpose, dueAt: at })
         delayed.set(key, { at, timer })
       }
       wait(delayMs)
@@ -86,6 +96,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   const waiting = new Set<string>()
   const processing = new Set<string>()
   const causes = new QueueCauses(clock)
+  const postponed = new Map<string, Timer>()
   const dirty = new Set<string>()
   const failures = new Map<string, number>()
   const delayed = createKeyTimers(clock)
@@ -95,6 +106,8 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
 
   function take(key: string): string {
     processing.add(key)
+    postponed.get(key)?.cancel()
+    postponed.delete(key)
     causes.begin(key)
     return key
   }
@@ -113,21 +126,27 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     }
     taker(take(key))
   }
-  function schedule(key: string, delayMs: number, cause = causes.current(key)): void {
+  function schedule(key: string, delayMs: number, purpose: TimerPurpose, cause = causes.current(key)): void {
     if (isShutDown) return
     if (delayMs <= 0) return add(key, cause)
-    delayed.set(key, delayMs, () => add(key, causes.fired(key, cause)))
+    delayed.set(key, delayMs, purpose, () => add(key, causes.fired(key, cause)))
   }
   return {
     add,
-    addAfter(key, delayMs) {
+    addAfter(key, delayMs, isHeartbeat) {
       const cause = currentTrigger(key) ?? causes.current(key)
       if (delayMs > 0) causes.setDeadline(key, delayMs, cause)
-      schedule(key, delayMs, cause)
+      schedule(key, delayMs, isHeartbeat ? asHeartbeat : asTimer(`reconciling ${key}`), cause)
     },
     postpone(key, delayMs) {
       causes.repeat(key)
-      schedule(key, delayMs)
+      const cause = causes.current(key)
+      // tasks() reports the key. The timer is cancelled if an event brings the key back first.
+      if (!isShutDown)
+        postponed.set(
+          key,
+          clock.after(delayMs, () => add(key, causes.fired(key, cause)), asHeartbeat),
+        )
     },
     triggerOf: (key) => causes.current(key),
     wrote: (key, resourceVersion) => causes.wrote(key, resourceVersion),
@@ -135,7 +154,8 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       const before = failures.get(key) ?? 0
       failures.set(key, before + 1)
       causes.repeat(key, 'retry')
-      schedule(key, retryDelayMs(before))
+      const delayMs = retryDelayMs(before)
+      schedule(key, delayMs, (delayMs <= awaitedRetryMsMax ? asWork : asTimer)(`retrying ${key}`))
     },
     forget: (key) => void failures.delete(key),
     failures: (key) => failures.get(key) ?? 0,
@@ -155,10 +175,12 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     get size() {
       return waiting.size
     },
+    tasks: () => [...processing, ...postponed.keys()].map((key) => ({ kind: 'work', what: `reconciling ${key}` })),
     shutDown() {
       isShutDown = true
       waiting.clear()
       dirty.clear()
+      for (const timer of postponed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)
     },

@@ -45,10 +45,11 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
  * running between runs. Not public.
  */
 export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolean): Promise<Cluster> {
-  return startOnBestRuntime({ spares: 0, ...options }, { isForHunt: true, skipsMinReady }, () => {})
+  const purpose: Purpose = { skipsSimulatedWaits: true, keepsControllersActive: true, sharesSchedulerThread: true, skipsMinReady }
+  return startOnBestRuntime({ spares: 0, ...options }, purpose, () => {})
 }
 
-type Purpose = Pick<ClusterSettings, 'isForHunt' | 'skipsMinReady'>
+type Purpose = Pick<ClusterSettings, 'skipsSimulatedWaits' | 'keepsControllersActive' | 'sharesSchedulerThread' | 'skipsMinReady'>
 
 async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
   checkOptions(given)

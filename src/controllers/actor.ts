@@ -3,8 +3,7 @@
  * messages, authenticated as the actor's own Kubernetes user.
  */
 
-import { createClient } from '../client/client.js'
-import { whileLeading } from '../client/leadership.js'
+import { runComponent } from '../client/component.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
 import type { ControllerConfig } from './config.js'
@@ -23,15 +22,13 @@ export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, Co
   },
 }
 
-function begin(context: Context, controller: Controller, settings: ControllerConfig, ports: ControllerPorts): Instance<ControllerProtocol> {
-  const idle = new IdleTracker(context)
-  let inspect: (() => unknown) | undefined
-  whileLeading(context, settings.election, (transport) => {
-    const client = createClient({ transport, clock: context.clock, userAgent: controller.name })
-    inspect = runController(controller, { context, client, settings, ports, idle })
+function begin(actor: Context, controller: Controller, settings: ControllerConfig, ports: ControllerPorts): Instance<ControllerProtocol> {
+  const running = runComponent(actor, { userAgent: controller.name, election: settings.election }, (context, client) => {
+    const idle = new IdleTracker(context)
+    return { idle, inspect: runController(controller, { context, client, settings, ports, idle }) }
   })
   return {
-    inspect: () => inspect?.() ?? { controller: controller.name, standby: true },
-    calls: { idle: (_params, { signal }) => inspect !== undefined && idle.isIdle(signal) },
+    inspect: () => running()?.inspect() ?? { controller: controller.name, standby: true },
+    calls: { idle: (_params, { signal }) => running()?.idle.isIdle(signal) ?? false },
   }
 }

@@ -1,7 +1,6 @@
 /** The behaviour of a hub's three federation actors. */
 
-import { createClient } from '../client/client.js'
-import { whileLeading } from '../client/leadership.js'
+import { runComponent } from '../client/component.js'
 import { type ControllerKit, type Reconcile, runController } from '../controllers/framework/controller.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { NoProtocol } from '../kernel/protocol.js'
@@ -16,8 +15,8 @@ const workers = 32
 
 export const federationActor: Behaviour<NoProtocol, FederationConfig, { readonly connect: Connect }> = {
   role: 'federation',
-  init(context, config, { connect }) {
-    const { name } = context.self
+  init(actor, config, { connect }) {
+    const { name } = actor.self
     const start = (kit: ControllerKit): Reconcile => {
       const controller = {
         cluster: () => new ClusterController(kit, connect, config.failureThresholdMs),
@@ -26,11 +25,9 @@ export const federationActor: Behaviour<NoProtocol, FederationConfig, { readonly
       }[config.controller]()
       return (key) => controller.reconcile(key)
     }
-    let inspect = (): unknown => ({ standby: true })
-    whileLeading(context, config.election, (transport) => {
-      const client = createClient({ transport, clock: context.clock, userAgent: name })
-      inspect = runController({ name, workers, start }, { context, client })
-    })
-    return { inspect: () => inspect() }
+    const inspect = runComponent(actor, { userAgent: name, election: config.election }, (context, client) =>
+      runController({ name, workers, start }, { context, client }),
+    )
+    return { inspect: () => inspect()?.() ?? { standby: true } }
   },
 }

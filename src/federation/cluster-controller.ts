@@ -41,7 +41,10 @@ export class ClusterController {
     } else if (finalizers?.includes(clusterFinalizer)) await ensureNamespace(kit.client, spaceName)
     else return void (await addFinalizer(kit, clusters, cluster, clusterFinalizer))
     await this.#updateStatus(cluster)
-    return { requeueAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3) }
+    return {
+      requeueAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3),
+      isHeartbeat: !deletionTimestamp,
+    }
   }
 
   /** The condition changes only after the threshold, in both directions, so a flapping member does not move replicas back and forth. */

@@ -83,7 +83,7 @@ export class ExecutionController {
     if (watched.has(pathOf(resource))) return
     this.#watched.set(connection, watched.add(pathOf(resource)))
     const select = { labelSelector: `${managedLabel}=true`, metadataOnly: true }
-    const informer = createInformer(context, connection.client, resource, { select, signal: connection.signal })
+    const informer = createInformer(context, connection.client, resource, { select, signal: connection.signal, isRemote: true })
     const { apiVersion, kind } = manifestOf(work)
     informer.addHandler(
       onAnyChange(({ metadata }) => queue.add(`${work.metadata.namespace}/${workNameOf({ apiVersion, kind, metadata })}`)),

@@ -6,7 +6,7 @@ import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.
 import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
 import { isRepairable, symptomsOf } from './symptoms.js'
-import { type Testbed, untilIdle, untilKubernetesRests, untilPodsRest } from './testbed.js'
+import { type Testbed, untilContainersRest, untilIdle, untilPodsRest } from './testbed.js'
 import type { Difference, Failure, Point } from './types.js'
 
 interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
@@ -70,7 +70,7 @@ export class StateChecker {
     while (
       (await this.#outliveLastExit()) ||
       (await untilPodsRest(this.#testbed, deadline, signal)) ||
-      (!wasActive && (await untilKubernetesRests(this.#testbed, deadline, signal)))
+      (!wasActive && (await untilContainersRest(this.#testbed, deadline, signal)))
     )
     if (!wasActive) await this.#readOutside(signal)
   }

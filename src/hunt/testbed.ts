@@ -12,8 +12,8 @@ import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
 import type { OperatorNetwork } from './operator/network.js'
 import type { Operator } from './operator.js'
-import { type Settings, simulatesPods } from './options.js'
-import { hasPendingWrite } from './pending-writes.js'
+import type { Settings } from './options.js'
+import { hasPendingContainer } from './pending-containers.js'
 import type { Launcher } from './ports.js'
 import type { Workload } from './workload.js'
 
@@ -30,6 +30,8 @@ export interface Testbed {
   /** Absent for an operator in pods, which have their own network. */
   readonly network?: OperatorNetwork
   readonly read: FieldReader
+  /** Waits for Troupe's own actors. False if they are still busy after some seconds, although no fault hinders them. */
+  settle(signal: AbortSignal): Promise<boolean>
 }
 
 const tickMs = 20
@@ -38,8 +40,6 @@ const longIdleMs = 1_000
 const longTickMs = 100
 /** Idle time counts on from here only when the last change has reached every watcher. */
 const drainAfterMs = 100
-/** An operator that polls keeps the actors at work for ever. */
-const drainRoundsMax = 8
 /** Jobs compete for the CPUs, so an operator that mostly waits for one gets more time. */
 const starvedTimeoutsMax = 3
 
@@ -61,8 +61,9 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     const hasChanged = (): boolean => seen !== observer.lastChange || caches !== operator.caches
     let isBusy = hasChanged() || operator.isStarting() || operator.isBusy()
     if (!isBusy && (isLast || idleMs === drainAfterMs)) {
-      await drainActors(testbed, hasChanged)
-      isBusy = operator.isBusy()
+      const isSettled = await testbed.settle(signal)
+      await observer.catchUp()
+      isBusy = !isSettled || operator.isBusy()
     }
     if (hasChanged() || operator.isStarting()) {
       longestMs = Math.max(longestMs, idleMs)
@@ -91,16 +92,12 @@ export async function untilPodsRest({ workload, observer, read, clock }: Testbed
   return !isMoving()
 }
 
-/** False if Kubernetes had no write pending, or still has one at the deadline. */
-export async function untilKubernetesRests(
-  { observer, read, clock, system, settings }: Testbed,
-  deadline: number,
-  signal: AbortSignal,
-): Promise<boolean> {
+/** False if no container was about to start or exit, or one still is at the deadline. */
+export async function untilContainersRest({ observer, read, clock }: Testbed, deadline: number, signal: AbortSignal): Promise<boolean> {
   const isPending = (): boolean => {
     const latest = [...new Map(observer.events.map((event) => [event.key, event])).values()]
     const events = latest.filter(({ object }) => object.kind !== 'Pod' || read(object))
-    return hasPendingWrite(events, system.supervisor.names(), clock.monotonic(), simulatesPods(settings))
+    return hasPendingContainer(events, clock.monotonic())
   }
   if (!isPending()) return false
   while (clock.monotonic() < deadline) {
@@ -108,23 +105,6 @@ export async function untilKubernetesRests(
     if (!isPending()) return true
   }
   return false
-}
-
-/** Returns when no actor has handled a message for a whole round of requests. A thread that is starting or waiting for a CPU delays this. */
-async function drainActors({ system: { supervisor }, observer }: Testbed, hasChanged: () => boolean): Promise<void> {
-  const progressOf = async (name: string): Promise<string> => {
-    const incarnation = supervisor.incarnation(name)
-    const health = await incarnation?.ready.then(() => incarnation.health()).catch(() => undefined)
-    return `${health?.handled}+${health?.mailbox}`
-  }
-  // The store is reached by catchUp(), which is itself a message to it.
-  const names = supervisor.names().filter((name) => !name.startsWith('store-'))
-  for (let round = 0, before: string | undefined; round < drainRoundsMax && !hasChanged(); round++) {
-    const progress = (await Promise.all(names.map(progressOf))).join()
-    await observer.catchUp()
-    if (progress === before) return
-    before = progress
-  }
 }
 
 function notSettled({ operator, observer: { lastChange }, settings }: Testbed, began: number): CodedError {

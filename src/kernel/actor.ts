@@ -10,6 +10,7 @@ import { createIds } from '../base/ids.js'
 import { limits } from '../base/limits.js'
 import { createLogger } from '../base/log.js'
 import { createMetrics } from '../base/metrics.js'
+import { type ActivityQuery, type ActivityReport, ActivityTracker, startingReport } from './activity.js'
 import { type Address, formatAddress } from './address.js'
 import type { Behaviour, Instance } from './behaviour.js'
 import type { ActorRef, Context, MonitorEvent } from './context.js'
@@ -26,6 +27,7 @@ import { type ClockOffset, OffsetClock } from './offset-clock.js'
 import type { Platform } from './platform.js'
 import { createPoisonFilter, culpritOf, isRequest, type PoisonState, type RequestEnvelope } from './poison.js'
 import type { Protocol } from './protocol.js'
+import { ResetTracker } from './resets.js'
 import { Session, type SessionHost } from './session.js'
 import type { StreamHandle } from './stream-end.js'
 import { createTracer, type TraceEvent, type TraceObserver } from './tracer.js'
@@ -52,6 +54,7 @@ export interface RunningActor {
   accept(link: Link): void
   directory(event: MonitorEvent): void
   health(): ActorHealth
+  activity(query: ActivityQuery): ActivityReport
   inspect(): unknown
   metrics(): string
   trace(): TraceEvent[]
@@ -116,6 +119,8 @@ class Actor implements RunningActor, SessionHost {
   /** The clock for the kernel's own deadlines. It is subject to clock faults, but not to clock advances. */
   readonly #clock: Clock
   readonly #offsetClock: OffsetClock
+  readonly #activity: ActivityTracker
+  readonly #resets: ResetTracker
   readonly #problems = new Map<string, string>()
   readonly #stopping = new AbortController()
   /** The session used to send to each peer, by name. A dead incarnation's session is replaced, never reused. */
@@ -143,6 +148,11 @@ class Actor implements RunningActor, SessionHost {
     this.#faults = createFaultSet((id, count) => platform.faultHit?.(id, count))
     const faultyClock = createFaultyClock(platform.clock, this.#faults)
     this.#offsetClock = new OffsetClock(faultyClock)
+    this.#activity = new ActivityTracker(this.#offsetClock)
+    this.#resets = new ResetTracker(
+      () => this.#offsetClock.now(),
+      (run) => this.#unlessPaused(run),
+    )
     this.#clock = guardClock(faultyClock, (run) => this.#unlessPaused(run))
     this.#directory = createDirectory((run) => platform.defer(() => this.#unlessPaused(run)))
     this.tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic(), platform.tracing)
@@ -205,6 +215,9 @@ class Actor implements RunningActor, SessionHost {
       },
       faults: this.#faults,
       outside: this.tracer.outside,
+      activity: this.#activity,
+      resets: this.#resets,
+      manyListeners: (signal) => this.#platform.manyListeners?.(signal),
     }
   }
 
@@ -467,6 +480,17 @@ class Actor implements RunningActor, SessionHost {
       ...(problems.length > 0 ? { problems } : {}),
       ...(this.#paused ? { paused: true } : {}),
     }
+  }
+
+  activity(query: ActivityQuery): ActivityReport {
+    if (query.reset) this.#resets.enter(query.reset)
+    if (!this.#instance) return startingReport
+    const tasks = this.#activity.tasks(query, () => [
+      ...(this.#mailbox.size > 0 ? [`${this.#mailbox.size} queued messages`] : []),
+      ...[...this.#open].filter(({ pending }) => pending > 0).map(({ peerName }) => `waiting for a response from ${peerName}`),
+    ])
+    if (!query.reset && this.#resets.state.phase !== 'running') tasks.push({ kind: 'work', what: 'a reset' })
+    return { tasks, isPaused: this.#paused }
   }
 
   inspect(): unknown {

@@ -7,9 +7,11 @@ import type { Ids } from '../base/ids.js'
 import type { Logger } from '../base/log.js'
 import type { Metrics } from '../base/metrics.js'
 import type { Random } from '../base/random.js'
+import type { Activity } from './activity.js'
 import type { Address } from './address.js'
 import type { Faults } from './faults.js'
 import type { Protocol } from './protocol.js'
+import type { Resets } from './resets.js'
 import type { Stream } from './stream.js'
 import type { OutsideTracer } from './tracer.js'
 
@@ -53,6 +55,12 @@ export interface Context {
   readonly faults?: Faults
   /** Records exchanges with clients that are not actors. Absent when there is no host. */
   readonly outside?: OutsideTracer
+  /** Declares work that the kernel cannot see. Absent when there is no host. */
+  readonly activity?: Activity
+  /** Absent when there is no host. */
+  readonly resets?: Resets
+  /** Lifts the listener limit of a signal that stands in for `signal`. */
+  manyListeners?(signal: AbortSignal): void
 }
 
 export interface SupervisorRequest {

@@ -111,7 +111,7 @@ export function guardClock(clock: Clock, guard: (run: () => void) => void): Cloc
   return {
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
-    after: (delayMs, run) => clock.after(delayMs, () => guard(run)),
+    after: (delayMs, run, purpose) => clock.after(delayMs, () => guard(run), purpose),
     every: (periodMs, run) => clock.every(periodMs, () => guard(run)),
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Timer } from '../base/clock.js'
+import type { ActivityQuery, ActivityReport } from './activity.js'
 import type { ActorHealth } from './actor.js'
 import type { Address } from './address.js'
 import type { SupervisorRequest } from './context.js'
@@ -85,6 +86,8 @@ export interface Incarnation {
   /** A timer that does not count the time for which the machine kept the actor from running. Absent in virtual time. */
   deadline?(ms: number, run: () => void): Timer
   health(): Promise<ActorHealth>
+  /** The supervisor has received the requests that the actor made before this report. */
+  activity(query: ActivityQuery): Promise<ActivityReport>
   inspect(): Promise<unknown>
   deadLetters(): Promise<DeadLetterReport>
   metrics(): Promise<string>

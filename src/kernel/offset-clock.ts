@@ -2,7 +2,7 @@
  * Advancing the cluster's clock. Each actor's Context.clock runs ahead of its platform's by an offset that the host sets. The
  * kernel's own timers (call deadlines, heartbeats, the supervisor) use the platform's clock and are not affected.
  */
-import type { Clock, Timer } from '../base/clock.js'
+import { asHeartbeat, type Clock, type Timer, type TimerPurpose } from '../base/clock.js'
 
 /** Milliseconds by which now() is ahead, and by which monotonic() and timers are. Neither ever decreases. */
 export interface ClockOffset {
@@ -10,9 +10,14 @@ export interface ClockOffset {
   readonly timersMs: number
 }
 
-interface Pending {
-  readonly run: () => void
+export interface PendingTimer {
+  readonly delayMs: number
   readonly dueAt: number
+  readonly purpose: TimerPurpose | undefined
+}
+
+interface Pending extends PendingTimer {
+  readonly run: () => void
   timer?: Timer
 }
 
@@ -33,8 +38,12 @@ export class OffsetClock implements Clock {
     return this.#base.monotonic() + this.#offset.timersMs
   }
 
-  after(delayMs: number, run: () => void): Timer {
-    const pending: Pending = { run, dueAt: this.monotonic() + delayMs }
+  pending(): Iterable<PendingTimer> {
+    return this.#pending
+  }
+
+  after(delayMs: number, run: () => void, purpose?: TimerPurpose): Timer {
+    const pending: Pending = { run, delayMs, purpose, dueAt: this.monotonic() + delayMs }
     this.#pending.add(pending)
     this.#arm(pending, delayMs)
     return {
@@ -47,10 +56,10 @@ export class OffsetClock implements Clock {
 
   every(periodMs: number, run: () => void): Timer {
     const tick = (): void => {
-      timer = this.after(periodMs, tick)
+      timer = this.after(periodMs, tick, asHeartbeat)
       run()
     }
-    let timer = this.after(periodMs, tick)
+    let timer = this.after(periodMs, tick, asHeartbeat)
     return { cancel: () => timer.cancel() }
   }
 

@@ -7,7 +7,7 @@ import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
 
 /** Calls that leave nothing behind after a reset. Every other call, also one that is added later, ends the sharing of the cluster. */
 const undoable = new Set([
-  ...['apply', 'delete', 'waitFor', 'checkpoint', 'reset', 'diagnostics', 'status', 'actors', 'crashes', 'journal'],
+  ...['apply', 'delete', 'waitFor', 'settled', 'checkpoint', 'reset', 'diagnostics', 'status', 'actors', 'crashes', 'journal'],
   ...['get', 'list', 'create', 'update', 'patch', 'delete', 'logs', 'apiResources', 'apiVersions', 'version'].map(
     (name) => `client.${name}`,
   ),
@@ -82,6 +82,12 @@ export class Lease {
     return !this.#lasting && this.#pending === 0
   }
 
+  /** Keeps the cluster from being passed on, after a reset that failed. */
+  spoil(): void {
+    this.#lasting = true
+    this.isPristine = false
+  }
+
   #track<T extends object>(target: T, prefix: string): T {
     const members = new Map<string, { readonly value: unknown; readonly tracked: unknown }>()
     const get = (_: T, member: string | symbol): unknown => {
@@ -112,6 +118,7 @@ export class Lease {
     if (path === 'journal') return this.#ownEntries(result as AsyncIterable<JournalEntry>)
     if (synchronous.test(path)) return result
     this.#pending++
+    if (path === 'reset') Promise.resolve(result).catch(() => this.spoil())
     return Promise.resolve(result).finally(() => this.#pending--)
   }
 

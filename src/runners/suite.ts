@@ -1,7 +1,7 @@
 /** The hooks behind one useCluster() call. */
 import { describeCrashes } from '../base/crash-report.js'
 import { CodedError, messageOf } from '../base/errors.js'
-import type { Cluster, ClusterOptions } from '../index.js'
+import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
 import type { Lease } from './lease.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
@@ -31,7 +31,17 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     if (typeof value !== 'boolean') throw new CodedError('InvalidOption', `Cannot use a cluster: ${name} must be true or false`)
   let lease: Lease | undefined
   let cluster: Cluster | undefined
-  let undo: (() => Promise<void> | undefined) | undefined
+  /** The state before the current test. Its checkpoint is absent for the state after the start. */
+  let beforeTest: { readonly checkpoint: Checkpoint | undefined } | undefined
+  /** If the reset fails, `beforeTest` stays set. */
+  const undo = async (): Promise<void> => {
+    if (!beforeTest) return
+    await cluster?.reset(beforeTest.checkpoint).catch((error: unknown) => {
+      lease?.spoil()
+      throw error
+    })
+    beforeTest = undefined
+  }
   const reported = new Set<string>()
   const reportCrashes = (): void => {
     const crashes = cluster?.crashes().filter((crash) => !reported.has(JSON.stringify(crash))) ?? []
@@ -58,12 +68,13 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     // Taken for each test, so that what any beforeAll hook has set up stays.
     async beforeEach() {
       if (!reset) return
-      const checkpoint = lease?.isPristine ? undefined : await cluster?.checkpoint()
-      undo = () => cluster?.reset(checkpoint)
+      // What a failed reset has left must not become part of a checkpoint. No test runs until that reset has succeeded.
+      await undo()
+      beforeTest = { checkpoint: lease?.isPristine ? undefined : await cluster?.checkpoint() }
     },
     async afterEach() {
       try {
-        await undo?.()
+        await undo()
       } finally {
         reportCrashes()
       }

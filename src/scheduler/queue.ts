@@ -15,7 +15,7 @@
 import type { Trigger } from '../api/causes/explanation.js'
 import type { Pod } from '../api/types/core-v1.js'
 import { assert } from '../base/assert.js'
-import type { Clock, Timer } from '../base/clock.js'
+import { asTimer, type Clock, type Timer } from '../base/clock.js'
 import { Heap } from '../base/heap.js'
 import { currentTrigger } from '../client/causes.js'
 import { type ClusterEvent, podChanges } from './framework/events.js'
@@ -386,10 +386,12 @@ class PriorityQueue implements SchedulingQueue {
     if (this.#counts.active > 0 || this.#peekEarly()) {
       for (const resolve of this.#waiters.splice(0)) resolve()
     } else if (next) {
-      this.#wake = this.#options.clock.after(Math.max(0, next.entry.backoffUntil - this.#options.clock.monotonic()), () => {
+      const { clock } = this.#options
+      const retry = (): void => {
         this.#flushBackoff()
         this.#schedule()
-      })
+      }
+      this.#wake = clock.after(Math.max(0, next.entry.backoffUntil - clock.monotonic()), retry, asTimer(`scheduling ${next.entry.pod.key}`))
     }
   }
 

@@ -9,7 +9,7 @@
 
 import { type Gates, isGateOn } from '../api/gates/history.js'
 import { InvariantError } from '../base/assert.js'
-import { sleep } from '../base/clock.js'
+import { asHeartbeat, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { Client } from '../client/client.js'
 import { createEventRecorder } from '../client/events.js'
@@ -103,7 +103,8 @@ class SchedulerLoop {
       percentageOfNodesToScore: config.percentageOfNodesToScore ?? 0,
       profilePercentages: new Map(config.profiles?.map((one) => [one.schedulerName, one.percentageOfNodesToScore])),
     })
-    this.#extenders = createExtenders(config, ports)
+    const post = ports?.postToExtender
+    this.#extenders = createExtenders(config, post && { postToExtender: (...call) => this.#busy('calling an extender', post(...call)) })
     this.#statuses = createStatusWriter({ context, client, pod: (key) => this.#sources.pod(key) })
     this.#frameworks = createProfiles(
       withoutGatedPlugins(config.profiles ?? [{ schedulerName: 'default-scheduler' }], config),
@@ -260,7 +261,7 @@ class SchedulerLoop {
           this.#slot = resolve
         })
       const preparation = this.#devices.preparation()
-      if (preparation) await preparation
+      if (preparation) await this.#busy('loading the device selectors', preparation)
       const startedAt = clock.monotonic()
       for (let cycles = 0; cycles < cyclesPerTurn && this.#bindings < bindingsMax && clock.monotonic() - startedAt < turnMsMax; cycles++) {
         const entry = this.#queue.pop()
@@ -271,6 +272,11 @@ class SchedulerLoop {
       this.#metrics.pending(this.#queue.sizes())
       await sleep(clock, 0, signal)
     }
+  }
+
+  #busy<T>(what: string, promise: Promise<T>): Promise<T> {
+    this.#context.activity?.during({ kind: 'work', what }, promise, this.#context.signal)
+    return promise
   }
 
   /** Schedules the pod, or its whole group, and returns the placements to bind. */
@@ -373,7 +379,7 @@ class SchedulerLoop {
   async #watchOverdue(): Promise<void> {
     const { clock, signal } = this.#context
     for (;;) {
-      await sleep(clock, overdueMs, signal)
+      await sleep(clock, overdueMs, signal, asHeartbeat)
       for (const { pod, node } of this.#cache.overdue(clock.monotonic() - overdueMs)) await this.#verifyBinding(pod, node)
     }
   }

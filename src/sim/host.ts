@@ -6,6 +6,7 @@ import { assert } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { programmingErrorOf } from '../base/programming-error.js'
+import { type ActivityQuery, type ActivityReport, startingReport } from '../kernel/activity.js'
 import { type RunningActor, startActor } from '../kernel/actor.js'
 import { type ActorMonitor, type ActorMonitorOptions, createActorMonitor } from '../kernel/actor-monitor.js'
 import { type Address, sameAddress } from '../kernel/address.js'
@@ -337,6 +338,9 @@ class SimActor implements Incarnation {
   }
   async health() {
     return this.#actor?.health() ?? { mailbox: 0, handled: 0, handledFrom: {}, deadLetters: {}, waitingFor: {}, heapBytes: 0 }
+  }
+  async activity(query: ActivityQuery): Promise<ActivityReport> {
+    return this.#actor?.activity(query) ?? startingReport
   }
   async inspect() {
     return this.#actor?.inspect()

@@ -111,7 +111,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
         workload: false,
         invariants: counted,
         mask: endMask,
-        mustBecomeIdle: true,
+        hasUserCode: true,
       }).finally(() => reportControllers(sim, names, options))
       for (const obligation of counted.flatMap((one) => one.obligations())) options.onMeasured?.(obligation)
     },

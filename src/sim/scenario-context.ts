@@ -6,6 +6,7 @@ import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { FaultTarget } from '../chaos/fault-target.js'
 import { describeViolation, type Violation } from '../chaos/invariants/violation.js'
+import { type BarrierOptions, type BusyActor, barrier, describeBusy, everyTask, type Settled } from '../client/barrier.js'
 import { type Client, createClient } from '../client/client.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import { why } from '../client/why.js'
@@ -58,6 +59,8 @@ export interface ScenarioContext {
   why(object: string, options?: WhyOptions): Promise<Explanation>
   /** The history behind `why`. Reading it sends no message, so it does not change the run. */
   readonly causes: CauseHistory
+  /** Like cluster.settled(), and it includes your controllers. After 120 virtual seconds it rejects, naming who is busy. */
+  settled(): Promise<Settled>
   /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
   until(what: string, check: () => Promise<boolean>): Promise<void>
 }
@@ -125,6 +128,7 @@ export async function createScenarioContext(
     causes: ports.causes,
     supervisor,
     until,
+    settled: () => settled(context, supervisor),
     insight: host,
     join: async (name, behaviour) => void (await host.join(name, behaviour)),
     traced,
@@ -164,4 +168,17 @@ export async function createScenarioContext(
       return leader
     },
   }
+}
+
+async function settled(context: Context, supervisor: Supervisor): Promise<Settled> {
+  const { clock } = context
+  const late = new AbortController()
+  let busy: readonly BusyActor[] = []
+  const timer = clock.after(untilTimeoutMs, () => {
+    const message = `The cluster did not settle within ${untilTimeoutMs / 1000} s. Busy: ${describeBusy(busy)}`
+    late.abort(new CodedError('DeadlineExceeded', message, { details: { busy } }))
+  })
+  const options: BarrierOptions = { kinds: everyTask, signal: late.signal, onBusy: (latest) => (busy = latest) }
+  const { resourceVersion, timers } = await barrier({ context, clock, supervisor }, options).finally(() => timer.cancel())
+  return { resourceVersion, timers }
 }

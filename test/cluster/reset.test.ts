@@ -2,8 +2,6 @@
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import { encode } from '../../src/cluster/handle/keyspace.js'
-import { planLostPods, planRestore, planSweep } from '../../src/cluster/handle/restore-plan.js'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, namesOf, podSpec, service, widget, widgetCrd } from '../support/manifests.js'
 
@@ -89,40 +87,6 @@ t.test('a reset undoes a deletion that a controller is carrying out', async (t) 
     await Promise.all([cluster.waitFor(first, 'delete', { namespace: 'team' }), client.delete(ref)])
     await t.resolves(resetAndCompare(saved), ref)
   }
-})
-
-t.test('a replacement pod that its owner has deleted again does not outlast the reset', async (t) => {
-  const entry = (path, metadata) => [`/registry/${path}`, { key: `/registry/${path}`, value: encode({ metadata }) }]
-  const pod = (name, deletionTimestamp?) => entry(`pods/a/${name}`, { ownerReferences: [{ uid: 'owner' }], deletionTimestamp })
-  const [owner, saved] = [entry('replicasets/a/owner', { uid: 'owner' }), pod('saved', '2026-01-01T00:00:00Z')]
-  const current = new Map([pod('needed'), saved, pod('surplus', '2026-01-01T00:00:00Z'), owner])
-  const swept = planSweep(new Map([saved, owner]), new Map(), current).map(({ operation }) => operation.key)
-  t.same(swept, ['/registry/pods/a/surplus'])
-})
-
-t.test("a new pod is swept if the checkpoint's pods already complete its ReplicaSet", async (t) => {
-  const entry = (path, object) => [`/registry/${path}`, { key: `/registry/${path}`, value: encode(object) }]
-  const ownerReferences = [{ kind: 'ReplicaSet', name: 'web', uid: 'web' }]
-  const pod = (name, phase) => entry(`pods/a/${name}`, { metadata: { namespace: 'a', ownerReferences }, status: { phase } })
-  const swept = (replicas, phase) => {
-    const saved = [
-      entry('namespaces/a', {}),
-      pod('web-1', phase),
-      entry('replicasets/a/web', { metadata: { uid: 'web' }, spec: { replicas } }),
-    ]
-    return planSweep(new Map(saved), new Map(), new Map(saved.toSpliced(2, 0, pod('web-2', 'Pending')))).map(
-      ({ operation }) => operation.key,
-    )
-  }
-  t.same([swept(1, 'Running'), swept(2, 'Running'), swept(1, 'Failed')], [['/registry/pods/a/web-2'], [], []])
-})
-
-t.test('a pod that is deleted between the read and the write of a reset is not kept', async (t) => {
-  const key = '/registry/pods/a/p'
-  const state = (metadata) => new Map([[key, { key, value: encode({ metadata: { uid: 'p', ...metadata }, spec: {} }) }]])
-  const plan = planRestore(state({}), state({ labels: { a: 'b' } }), () => false)
-  const lost = (replaced) => planLostPods(plan, replaced).map(({ operation }) => operation.key)
-  t.same([state({ deletionTimestamp: '2026-01-01T00:00:00Z' }), new Map(), state({ labels: {} })].map(lost), [[key], [key], []])
 })
 
 const place = { name: fc.constantFrom('a', 'b', 'c'), namespace: fc.constantFrom('default', 'team') }

@@ -1,6 +1,6 @@
 /** The wait for an idle operator, on a clock that jumps to each timer. */
 import t from 'tap'
-import { hasPendingWrite } from '../../src/hunt/pending-writes.js'
+import { hasPendingContainer } from '../../src/hunt/pending-containers.js'
 import { untilIdle } from '../../src/hunt/testbed.js'
 
 /** The operator changes an object at the times for which `changesAt` holds. */
@@ -17,7 +17,7 @@ async function wait(changesAt, neededMs, isStarved = false) {
     },
   }
   const operator = { isConnected: true, isStarved: () => isStarved, isStarting: () => false, isBusy: () => false }
-  const testbed = { clock, observer, operator, settings: { timeoutMs: 60_000 }, system: { supervisor: { names: () => [] } } }
+  const testbed = { clock, observer, operator, settings: { timeoutMs: 60_000 }, settle: async () => true }
   await untilIdle(testbed, () => neededMs, new AbortController().signal)
   return now
 }
@@ -35,7 +35,7 @@ t.test('an operator that keeps changing an object never settles', async (t) => {
 })
 
 t.test('a change that is still passing from actor to actor is not rest', async (t) => {
-  let [now, handled] = [0, 0]
+  let now = 0
   const observer = { catchUp: async () => {}, lastChange: undefined }
   const clock = {
     monotonic: () => now,
@@ -45,27 +45,20 @@ t.test('a change that is still passing from actor to actor is not rest', async (
       return { cancel() {} }
     },
   }
-  // It gets no CPU before the wait is almost over, and then handles one message each time that it is waited for.
-  const health = async () => {
-    if (now >= 500 && handled < 4 && ++handled === 4) observer.lastChange = { timeMs: now }
-    return { handled, mailbox: 0 }
+  // The actors get no CPU before the wait is almost over.
+  const settle = async () => {
+    if (now >= 500) observer.lastChange ??= { timeMs: now }
+    return true
   }
-  const supervisor = { names: () => ['apiserver'], incarnation: () => ({ ready: Promise.resolve(), health }) }
   const operator = { isStarved: () => false, isStarting: () => false, isBusy: () => false }
-  await untilIdle(
-    { clock, observer, operator, settings: { timeoutMs: 60_000 }, system: { supervisor } },
-    () => 500,
-    new AbortController().signal,
-  )
+  await untilIdle({ clock, observer, operator, settings: { timeoutMs: 60_000 }, settle }, () => 500, new AbortController().signal)
   t.equal(now, 1_000)
 })
 
-t.test('how long a write by Kubernetes is awaited', async (t) => {
-  const actors = ['scheduler', 'deployment-controller', 'job-controller']
-  let isSimulated = false
+t.test('how long a container is awaited', async (t) => {
   const waitMs = (...objects) => {
     const events = objects.map((object) => ({ type: 'ADDED', key: object.kind, timeMs: 0, object }))
-    return [0, 2_000, 10_000].find((nowMs) => !hasPendingWrite(events, actors, nowMs, isSimulated))
+    return [0, 2_000, 10_000].find((nowMs) => !hasPendingContainer(events, nowMs))
   }
   const pod = (spec, status = {}, metadata = {}) => ({
     apiVersion: 'v1',
@@ -76,10 +69,6 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   })
   const [bound, running, ofJob] = [{ nodeName: 'n' }, { phase: 'Running' }, { ownerReferences: [{ kind: 'Job' }] }]
   const warning = { kind: 'Event', metadata: {}, type: 'Warning', reason: 'FailedMount', involvedObject: { uid: 'p' } }
-  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { generation: 2 }, status: { observedGeneration: 1 } }
-  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: {}, spec: {} }
-  t.equal(waitMs(pod({})), 10_000, 'a new pod')
-  t.equal(waitMs(pod({ schedulerName: 'other' })), 0, 'another scheduler')
   t.equal(waitMs(pod({}, { conditions: [{ type: 'PodScheduled', status: 'False' }] })), 0, 'unschedulable')
   t.equal(waitMs(pod(bound)), 10_000, 'starting')
   t.equal(waitMs(pod(bound), warning), 0, 'cannot start')
@@ -90,15 +79,6 @@ t.test('how long a write by Kubernetes is awaited', async (t) => {
   t.equal(waitMs(pod(bound, { phase: 'Succeeded' }, ofJob)), 0, "a Job's finished pod")
   const probed = (ready) => pod(bound, { ...running, containerStatuses: [{ ready, state: { running: {} } }] })
   t.equal(waitMs(probed(false)), 0, 'a real container may never be ready')
-  isSimulated = true
-  t.equal(waitMs(probed(false)), 10_000, 'a simulated container before its probe')
-  t.equal(waitMs(probed(true)), 0, 'and after it')
-  t.equal(waitMs(pod(bound, running, { deletionTimestamp: 'now' })), 10_000, 'a simulated pod is sure to stop')
-  t.equal(waitMs(deployment), 10_000, 'a changed Deployment')
-  t.equal(waitMs({ ...deployment, status: { observedGeneration: 2 } }), 0, 'an observed Deployment')
-  t.equal(waitMs({ ...deployment, kind: 'DaemonSet' }), 0, 'its controller is disabled')
-  t.equal(waitMs(job), 10_000, 'a new Job')
-  t.equal(waitMs({ ...job, spec: { suspend: true } }), 0, 'a suspended Job')
 })
 
 t.test('an operator that waits for a CPU gets three timeouts', async (t) => {

@@ -1,7 +1,6 @@
 /** The cloud-controller-manager: the node, route, service and volume controllers over one CloudProvider. */
 
-import { createClient } from '../../client/client.js'
-import { whileLeading } from '../../client/leadership.js'
+import { runComponent } from '../../client/component.js'
 import { IdleTracker } from '../../controllers/framework/activation/idle.js'
 import { runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
@@ -21,25 +20,24 @@ export interface CloudPorts {
 
 export const cloudActor: Behaviour<CloudProtocol, CloudConfig, CloudPorts> = {
   role: 'addon',
-  init(context, config, ports) {
-    const provider = ports.provider(config, context)
-    const idle = new IdleTracker(context)
+  init(actor, config, ports) {
     let instancesChanged = () => {}
-    let running: (() => unknown)[] = []
-    whileLeading(context, config.election, (transport) => {
-      const client = createClient({ transport, clock: context.clock, userAgent: 'cloud-controller-manager' })
-      running = [
+    const running = runComponent(actor, { userAgent: 'cloud-controller-manager', election: config.election }, (context, client) => {
+      const provider = ports.provider(config, context)
+      const idle = new IdleTracker(context)
+      const controllers = [
         nodeController(provider.instances, (listener) => (instancesChanged = listener)),
         routeController(provider),
         serviceController(provider.loadBalancers),
         volumeProvisioner(provider.disks),
         volumeAttacher(provider.disks),
       ].map((controller) => runController(controller, { context, client, idle }))
+      return { idle, controllers }
     })
     return {
-      inspect: () => running.map((inspect) => inspect()),
+      inspect: () => running()?.controllers.map((inspect) => inspect()) ?? [],
       calls: {
-        idle: (_params, { signal }) => running.length > 0 && idle.isIdle(signal),
+        idle: (_params, { signal }) => running()?.idle.isIdle(signal) ?? false,
         instancesChanged: () => void instancesChanged(),
       },
     }

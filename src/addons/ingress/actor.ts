@@ -1,8 +1,8 @@
 /** The ingress controller and its proxy, in one actor. */
 
 import type { PodRoute } from '../../base/pod-route.js'
-import { createClient } from '../../client/client.js'
-import { type Election, whileLeading } from '../../client/leadership.js'
+import { runComponent } from '../../client/component.js'
+import type { Election } from '../../client/leadership.js'
 import { type ControllerProtocol, IdleTracker } from '../../controllers/framework/activation/idle.js'
 import { type Controller, runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
@@ -24,8 +24,7 @@ export interface IngressPorts {
 
 export const ingressActor: Behaviour<ControllerProtocol, IngressConfig, IngressPorts> = {
   role: 'addon',
-  init(context, config, ports) {
-    const idle = new IdleTracker(context)
+  init(actor, config, ports) {
     const network = config.podRoute && 'socket' in config.podRoute ? ports.network?.(config.podRoute.socket) : undefined
     const controller: Controller = {
       name: 'ingress-controller',
@@ -34,11 +33,10 @@ export const ingressActor: Behaviour<ControllerProtocol, IngressConfig, IngressP
         return (key, { client }) => reconciler.reconcile(key, client)
       },
     }
-    let inspect: (() => unknown) | undefined
-    whileLeading(context, config.election, (transport) => {
-      const client = createClient({ transport, clock: context.clock, userAgent: controller.name })
-      inspect = runController(controller, { context, client, idle })
+    const running = runComponent(actor, { userAgent: controller.name, election: config.election }, (context, client) => {
+      const idle = new IdleTracker(context)
+      return { idle, inspect: runController(controller, { context, client, idle }) }
     })
-    return { inspect: () => inspect?.(), calls: { idle: (_params, { signal }) => inspect !== undefined && idle.isIdle(signal) } }
+    return { inspect: () => running()?.inspect(), calls: { idle: (_params, { signal }) => running()?.idle.isIdle(signal) ?? false } }
   },
 }

@@ -27,6 +27,7 @@ const lastFlushMs = 2_000
 export const logsActor: Behaviour<LogsProtocol, LogsConfig, LogsPorts> = {
   role: 'addon',
   async init(context, config, ports) {
+    context.activity?.reportOnlyDeclared()
     const transport = createActorTransport(context)
     const client = createClient({ transport, clock: context.clock, userAgent: context.self.name })
     const events = createEventRecorder({ context, client, component: context.self.name })

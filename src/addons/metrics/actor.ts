@@ -18,6 +18,7 @@ const pieceBytes = 256 * 1024
 export const metricsActor: Behaviour<MetricsProtocol> = {
   role: 'addon',
   init(context) {
+    context.activity?.reportOnlyDeclared()
     const { clock } = context
     const client = createClient({ transport: createActorTransport(context), clock, userAgent: context.self.name })
     const scraper = new Scraper(context, client)

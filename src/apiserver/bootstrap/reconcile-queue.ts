@@ -1,6 +1,6 @@
 /** A deduplicating work queue for the API server's internal controllers. */
 import { ApiError } from '../../api/meta/status.js'
-import type { Timer } from '../../base/clock.js'
+import { asTimer, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 
@@ -19,31 +19,44 @@ export function startReconciler(context: Context, label: string, reconcile: (nam
   const names = new Set<string>()
   const timers = new Map<string, Timer>()
   let wake = (): void => {}
+  const isHeld = (): boolean => context.resets?.state.phase === 'held'
   const add = (name: string): void => {
     names.add(name)
     wake()
   }
-  const requeue = (name: string, afterMs: number | undefined): void => {
+  const requeue = (name: string, afterMs: number | undefined, isRetry = false): void => {
     timers.get(name)?.cancel()
     timers.delete(name)
     if (afterMs !== undefined && !signal.aborted)
       timers.set(
         name,
-        clock.after(afterMs, () => add(name)),
+        clock.after(afterMs, () => add(name), isRetry ? asTimer(`${label}: retrying ${name}`) : undefined),
       )
   }
-  const failed = (name: string, error: unknown): number => {
+  const failed = (name: string, error: unknown): void => {
     if (!(error instanceof CodedError || error instanceof ApiError)) throw error
-    if (!signal.aborted) log.warn('Reconcile failed; retrying', { what: label, name, message: messageOf(error) })
-    return retryMs
+    if (!signal.aborted && !isHeld()) log.warn('Reconcile failed; retrying', { what: label, name, message: messageOf(error) })
+    if (isHeld()) names.add(name)
+    else requeue(name, retryMs, true)
   }
   signal.addEventListener('abort', () => wake(), { once: true })
+  context.resets?.onPhase(() => wake(), signal)
+  context.activity?.declare(() => [...names].map((name) => ({ kind: 'work', what: `${label}: reconciling ${name}` })), signal)
   context.spawn(label, async () => {
     while (!signal.aborted) {
-      const taken = [...names]
-      names.clear()
-      await Promise.all(taken.map(async (name) => requeue(name, await reconcile(name).catch((error: unknown) => failed(name, error)))))
-      if (names.size === 0 && !signal.aborted)
+      const taken = isHeld() ? [] : [...names]
+      for (const name of taken) names.delete(name)
+      const done = Promise.all(
+        taken.map((name) =>
+          reconcile(name).then(
+            (afterMs) => requeue(name, afterMs),
+            (error: unknown) => failed(name, error),
+          ),
+        ),
+      )
+      if (taken.length > 0) context.activity?.during({ kind: 'work', what: `${label}: reconciling ${taken[0]}` }, done, signal)
+      await done
+      if ((names.size === 0 || isHeld()) && !signal.aborted)
         await new Promise<void>((resolve) => {
           wake = resolve
         })

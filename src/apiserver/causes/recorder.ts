@@ -8,6 +8,7 @@ import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import type { Context } from '../../kernel/context.js'
 import type { ApiCall } from '../pipeline/request.js'
 import type { Change, Committer, Write } from '../resource/commit.js'
+import { actsForUser, isInternal, writerOf } from '../resource/writer.js'
 
 const nameLengthMax = 256
 const reasonLengthMax = 200
@@ -41,7 +42,7 @@ function recordOf(write: Write, change: Change, revision: number, nowMs: number)
     timeMs: Math.round(nowMs),
     uid: metadataOf(change).uid ?? '',
     verb: verbOf(write, change),
-    actor: '',
+    actor: writerOf(call),
     user: call.user.name.slice(0, nameLengthMax),
     outside: false,
     ...(old && object ? changedFields(old, object, !isOwnStatusWrite(call)) : noChanges),
@@ -67,11 +68,9 @@ function verbOf({ action, value }: Write, { call: { target }, old }: Change): Ca
 function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change): void {
   const { sender } = call
   if (isInternal(call)) {
-    record.actor = 'apiserver'
     record.reason = 'maintained by the API server'
   } else if (sender && !actsForUser(sender)) {
     const { trigger, read, basis, fields, reason } = sender.cause ?? {}
-    record.actor = sender.name
     record.trigger = trigger
     record.read = read
     record.basis = basis
@@ -79,7 +78,6 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
     record.reason = reason?.slice(0, reasonLengthMax)
     if (!basis && trigger?.source?.list === 'start' && sender.incarnation > 1) record.afterRestart = true
   } else {
-    record.actor = sender?.role === 'external' ? sender.name : (/^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client')
     record.outside = true
     record.manager = call.query.get('fieldManager')?.slice(0, nameLengthMax) || undefined
     const owners = old ? undefined : object?.metadata.ownerReferences
@@ -95,13 +93,3 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
 /** Such writes are the most frequent, and never count as a fight over a field. */
 const isOwnStatusWrite = ({ sender, target }: ApiCall): boolean =>
   sender !== undefined && !actsForUser(sender) && target.type === 'resource' && target.subresource?.name === 'status'
-
-/** See resource/internal-call.ts. */
-const isInternal = ({ method }: ApiCall): boolean => method === ''
-
-/**
- * The `external` role relays an operator's requests, and the `cluster` role sends a user's own. In the simulator, users' controllers have
- * the `cluster` role too, under their own names.
- */
-const actsForUser = ({ role, name, cause }: NonNullable<ApiCall['sender']>): boolean =>
-  role === 'external' || (role === 'cluster' && (name === 'cluster' || !cause))

@@ -11,11 +11,12 @@ import { customKinds } from '../../api/custom/kinds.js'
 import { definitionStatus, hasCondition } from '../../api/custom/status.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { ApiError } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import { compareVersions } from '../../api/registry.js'
 import type { CustomResourceDefinition, CustomResourceDefinitionStatus } from '../../api/types/apiextensions-v1.js'
 import { defined } from '../../base/assert.js'
-import { sleep } from '../../base/clock.js'
+import { asTimer, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { noCompanions } from '../resource/commit.js'
 import { sameData } from '../resource/equal.js'
@@ -59,25 +60,38 @@ export function serveDefinitions(scope: RequestScope): void {
     for (const other of lookup.list(definitions)) if (read(other).spec.group === group) enqueue(other.metadata.name)
   })
 
+  const retries = new Map<string, Timer>()
+  const isHeld = (): boolean => context.resets?.state.phase === 'held'
+  context.resets?.onPhase(() => {
+    for (const name of retries.keys()) queue.add(name)
+    wake()
+  }, context.signal)
+  const describe = (name: string): string => `reconciling CustomResourceDefinition ${name}`
+  context.activity?.declare(() => [...queue].map((name) => ({ kind: 'work', what: describe(name) })), context.signal)
+
   context.spawn('custom-resource-definitions', async () => {
     while (!context.signal.aborted) {
       const [name] = queue
-      if (name === undefined) {
+      if (name === undefined || isHeld()) {
         await new Promise<void>((resolve) => {
           wake = resolve
         })
         continue
       }
       queue.delete(name)
-      try {
-        const done = await reconcile(scope, name, served.kindsOf(name))
-        if (!done) context.clock.after(retryMs, () => enqueue(name))
-      } catch (error) {
-        if (!(error instanceof CodedError)) throw error
-        context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
-        queue.add(name)
-        await sleep(context.clock, retryMs, context.signal).catch(() => {})
-      }
+      retries.get(name)?.cancel()
+      retries.delete(name)
+      const isDone = reconcile(scope, name, served.kindsOf(name)).catch((error: unknown) => {
+        if (!(error instanceof CodedError || error instanceof ApiError)) throw error
+        if (!isHeld()) context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
+        return false
+      })
+      context.activity?.during({ kind: 'work', what: describe(name) }, isDone, context.signal)
+      if (!(await isDone))
+        retries.set(
+          name,
+          context.clock.after(retryMs, () => enqueue(name), asTimer(describe(name))),
+        )
     }
   })
 }

@@ -3,6 +3,7 @@
 import { type LeaseTerm, leaseTermHeader, parseLeaseTerm } from '../../api/meta/lease-term.js'
 import type { Timer } from '../../base/clock.js'
 import type { HttpRequest } from '../../http/listener.js'
+import type { ResetState } from '../../kernel/resets.js'
 import { cacheLimits } from '../watch-cache/limits.js'
 import type { Annotate, ApiCall, PathTarget, ResourceTarget, Sender, User, Waits } from './request.js'
 
@@ -15,9 +16,13 @@ export class Call implements ApiCall {
   readonly warnings: string[] = []
   readonly annotate: Annotate | undefined
   readonly waits: Waits | undefined
+  readonly resetState: ResetState | undefined
   readonly #incoming: HttpRequest
 
-  constructor(incoming: HttpRequest, parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits'>) {
+  constructor(
+    incoming: HttpRequest,
+    parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits' | 'resetState'>,
+  ) {
     this.#incoming = incoming
     this.target = parts.target
     this.path = parts.path
@@ -26,6 +31,7 @@ export class Call implements ApiCall {
     this.user = parts.user
     this.annotate = parts.annotate
     this.waits = parts.waits
+    this.resetState = parts.resetState
   }
 
   get method(): string {

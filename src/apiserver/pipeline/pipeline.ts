@@ -18,6 +18,7 @@ import { messageOf } from '../../base/errors.js'
 import type { HttpRequest, HttpResponse, Serve } from '../../http/listener.js'
 import { ignoreInput } from '../../http/upgrade.js'
 import type { Context } from '../../kernel/context.js'
+import type { ResetState } from '../../kernel/resets.js'
 import type { AddonApis } from '../aggregation/addon-apis.js'
 import type { ExtensionServer } from '../aggregation/extension-server.js'
 import type { ForwardedCall } from '../aggregation/proxy.js'
@@ -105,6 +106,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
 
   async function serve(incoming: HttpRequest, authenticate: () => User | Promise<User>): Promise<HttpResponse> {
     const started = context.clock.monotonic()
+    const resetState = context.resets?.state
     const headers: Headers = { 'audit-id': incoming.headers['audit-id'] ?? auditIds(), 'cache-control': 'no-cache, private' }
     const { url } = incoming
     const mark = url.indexOf('?')
@@ -132,7 +134,18 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const acting = retryWhenResolved(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
       const impersonated = acting instanceof Promise ? await acting : acting
       if (impersonated) auditContext?.impersonated(impersonated)
-      const request: RequestContext = { incoming, info, path, query, user: impersonated?.user ?? user, headers, auditContext, waits, trace }
+      const request: RequestContext = {
+        incoming,
+        info,
+        path,
+        query,
+        user: impersonated?.user ?? user,
+        headers,
+        auditContext,
+        waits,
+        trace,
+        resetState,
+      }
       const run = (): Promise<HttpResponse> =>
         options.faults.around(request, (own) => handle(options, own === incoming ? request : { ...request, incoming: own }))
       if (isControl) response = withHeaders(await serveTestControl(options, incoming, [user, request.user]), headers)
@@ -177,6 +190,7 @@ interface RequestContext {
   readonly headers: Headers
   readonly auditContext: AuditContext | undefined
   readonly waits: Waits
+  readonly resetState: ResetState | undefined
   readonly trace?: ClientTrace | undefined
 }
 
@@ -287,7 +301,10 @@ function isUnknownGroup(info: RequestInfo, registry: Registry): boolean {
 
 const noWarnings: readonly string[] = []
 
-async function callOf({ incoming, path, query, user, auditContext, waits }: RequestContext, target: ApiCall['target']): Promise<Call> {
+async function callOf(
+  { incoming, path, query, user, auditContext, waits, resetState }: RequestContext,
+  target: ApiCall['target'],
+): Promise<Call> {
   const hasBody = incoming.method !== 'GET' && incoming.method !== 'HEAD'
   const call = new Call(incoming, {
     target,
@@ -297,6 +314,7 @@ async function callOf({ incoming, path, query, user, auditContext, waits }: Requ
     body: hasBody ? await incoming.body() : noBody,
     annotate: auditContext?.annotate,
     waits,
+    resetState,
   })
   auditContext?.requested(call)
   return call

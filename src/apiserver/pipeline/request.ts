@@ -10,6 +10,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Feed } from '../../base/feed.js'
 import type { Address } from '../../kernel/address.js'
+import type { ResetState } from '../../kernel/resets.js'
 
 /** The requesting user (authentication.k8s.io/v1 UserInfo). */
 export interface User {
@@ -81,6 +82,8 @@ export interface ApiCall {
   readonly pageBytesMax?: number | undefined
   /** A fencing token. Writes succeed only while this leader election term lasts. */
   readonly fence?: LeaseTerm | undefined
+  /** As it was when the request arrived. */
+  readonly resetState?: ResetState | undefined
   /** Absent for an HTTPS request. */
   readonly sender?: Sender | undefined
 }

@@ -1,5 +1,6 @@
 /** The resource handler: dispatches a request by kind, subresource and verb. */
 
+import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
 import { methodNotAllowed } from '../../api/meta/status.js'
 import { unreachable } from '../../base/assert.js'
 import type { ApiCall, Handler, HandlerResult, ResourceTarget } from '../pipeline/request.js'
@@ -45,7 +46,7 @@ async function onResource(scope: RequestScope, call: ApiCall, target: ResourceTa
     case 'list':
       return scope.reader.list(target, call.query, call)
     case 'watch':
-      return watch(scope, target, call.query, call.signal)
+      return watch(scope, target, call.query, call.signal, call.sender !== undefined && omitManagedFieldsHeader in call.headers)
     case 'create':
       return create(scope, call, target)
     case 'update':

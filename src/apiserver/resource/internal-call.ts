@@ -2,7 +2,7 @@
 import type { Context } from '../../kernel/context.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 
-export function internalCall({ signal }: Pick<Context, 'signal'>, target: ResourceTarget): ApiCall {
+export function internalCall({ signal, resets }: Pick<Context, 'signal' | 'resets'>, target: ResourceTarget): ApiCall {
   return {
     target,
     method: '',
@@ -12,6 +12,7 @@ export function internalCall({ signal }: Pick<Context, 'signal'>, target: Resour
     body: new Uint8Array(),
     user: { name: 'system:apiserver', groups: ['system:masters'] },
     signal,
+    resetState: resets?.state,
     warnings: [],
   }
 }

@@ -9,9 +9,9 @@ import type { Converter } from '../custom-resources/converter.js'
 import type { ClearStore } from '../encryption/store.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
-import type { Committer } from './commit.js'
 import type { AccessCheck, TokenClaims } from './options.js'
 import type { Reader } from './read.js'
+import type { WriteGate } from './write-gate.js'
 
 export interface RequestScope {
   readonly context: Context
@@ -21,7 +21,7 @@ export interface RequestScope {
   readonly storeNames: readonly string[]
   readonly watchCache: WatchCache
   readonly reader: Reader
-  readonly committer: Committer
+  readonly committer: WriteGate
   readonly converter: Converter
   readonly lookup: Lookup
   readonly admission: AdmissionChain

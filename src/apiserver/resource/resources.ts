@@ -47,6 +47,7 @@ import { startFlowSchemaController } from '../flowcontrol/dangling.js'
 import type { StoredKind } from '../metrics/gauges.js'
 import type { Handler } from '../pipeline/request.js'
 import type { Outbound } from '../ports/outbound.js'
+import type { WriteProgress } from '../protocol.js'
 import { createLookup } from '../watch-cache/cache-lookup.js'
 import { DecodedCache } from '../watch-cache/decoded-cache.js'
 import { cacheLimits } from '../watch-cache/limits.js'
@@ -61,9 +62,11 @@ import { changeObject, type ObjectRef } from './internal-writes.js'
 import { keyOf, type StorageOf } from './keys.js'
 import { ignoreNoSpace } from './no-space.js'
 import type { AccessCheck, ResourceSettings, TokenClaims } from './options.js'
+import { writeProgress } from './progress.js'
 import { Reader } from './read.js'
 import type { RequestScope } from './request-scope.js'
 import { type Form, storedText } from './wire-form.js'
+import { WriteGate } from './write-gate.js'
 
 export type { AccessCheck, BootstrapObject, ResourceSettings, TokenClaims } from './options.js'
 
@@ -109,7 +112,9 @@ export interface Resources {
   readonly synced: Promise<void>
   /** Removes this server from the endpoints of default/kubernetes. */
   withdraw(): Promise<void>
-  /** See ApiServerProtocol. */
+  // See ApiServerProtocol for these.
+  progress(): Promise<WriteProgress>
+  writers(keys: readonly string[]): string[][]
   isAsBootstrapped(resource: GroupVersionResource): Promise<boolean>
 }
 
@@ -152,6 +157,8 @@ export function createResources(options: ResourcesOptions): Resources {
     start: () => (started ??= start()),
     synced,
     withdraw: () => endpoints.withdraw(),
+    progress: () => synced.then(() => writeProgress(scope)),
+    writers: (keys) => keys.map((key) => [...(scope.committer.writers.get(key) ?? [])]),
     async isAsBootstrapped(resource) {
       await scope.reader.fresh('')
       const kind = scope.registry.findResource(resource)
@@ -174,6 +181,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
   const authorize = options.authorize ?? (() => true)
   const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })
   const admission = createAdmission(options, { lookup, authorize, call, convert: converter.between })
+  const fenced = withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader)
   return {
     context,
     registry,
@@ -189,7 +197,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     watchSecondsMin: settings.watchSecondsMin,
     garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: withCauses(withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader), options.causes, context),
+    committer: new WriteGate(context, withCauses(fenced, options.causes, context)),
     converter,
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,

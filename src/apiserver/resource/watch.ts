@@ -54,6 +54,7 @@ export async function watch(
   target: ResourceTarget,
   query: URLSearchParams,
   signal: AbortSignal,
+  isOwnInformer = false,
 ): Promise<HandlerResult> {
   const { kind, namespace, name } = target
   const hasWatchList = isGateOn('WatchList', scope.registry.gates)
@@ -71,7 +72,7 @@ export async function watch(
       scope.converter.prepare(kind, scope.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
-  return { type: 'watch', kind, events: new Watch(scope, { kind, namespace, options, selection, initial, signal }) }
+  return { type: 'watch', kind, events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer }) }
 }
 
 interface WatchSettings {
@@ -81,6 +82,8 @@ interface WatchSettings {
   readonly selection: Selection
   readonly initial: boolean
   readonly signal: AbortSignal
+  /** The watcher is an informer in one of Troupe's actors. */
+  readonly isOwnInformer: boolean
 }
 
 type Batch = readonly ServedEvent[]
@@ -112,6 +115,8 @@ class Watch extends Feed<Batch> {
   readonly #begin: StartState
   #following: Subscription | undefined
   #due: 'bookmark' | 'last-bookmark' | 'end' | undefined
+  /** The revision of the last bookmark, or 0. */
+  #confirmed = 0
   #wake: (() => void) | undefined
   #lastEvaluated: { readonly event: CacheEvent; readonly result: ServedEvent | undefined } | undefined
   /** A pending webhook conversion of the next events, or its error. */
@@ -166,6 +171,7 @@ class Watch extends Feed<Batch> {
       // Selectors cannot be evaluated before webhook conversion, so every event wakes the watcher.
       matches: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
+      confirm: this.#settings.isOwnInformer ? () => this.#confirm() : undefined,
     }
     const following = this.#resourceCache.follow(follower, indexKeyOf(this.#settings))
     const wake = (): void => this.#wake?.()
@@ -182,6 +188,13 @@ class Watch extends Feed<Batch> {
         stopping.cancel()
       },
     }
+  }
+
+  #confirm(): void {
+    // One revision can have several events, so a watcher that resumed from it cannot tell that it has them all.
+    if (Math.max(this.#confirmed, this.#after - 1) >= this.#resourceCache.changedAt) return
+    this.#due ??= 'bookmark'
+    this.#wake?.()
   }
 
   *#initialEvents(): Generator<Batch, void, void> {
@@ -271,6 +284,7 @@ class Watch extends Feed<Batch> {
   }
 
   #bookmark(revision: number, initialEnd: boolean): ServedEvent {
+    this.#confirmed = revision
     const { kind } = this.#settings
     const object = {
       kind: kind.kind,

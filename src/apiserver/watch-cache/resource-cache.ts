@@ -29,6 +29,8 @@ export interface Follower {
   readonly matches: (event: CacheEvent) => boolean
   /** Set while the watcher waits. Called on a matching event, when the cache is replaced, and when the kind is retired. */
   wake: (() => void) | undefined
+  /** Sends a bookmark, unless the watcher has had one since the last change. Only the informers of Troupe's actors have it. */
+  readonly confirm?: (() => void) | undefined
 }
 
 /** The log is cut back to this many events when it reaches twice this length, however recent they are. */
@@ -65,6 +67,15 @@ export class ResourceCache {
 
   get size(): number {
     return this.#items.length
+  }
+
+  /** Nothing has changed after this revision. */
+  get changedAt(): number {
+    return this.#log.at(-1)?.revision ?? this.start
+  }
+
+  get followers(): Iterable<Follower> {
+    return this.#followers.all
   }
 
   get(key: string): StoredItem | undefined {

@@ -84,8 +84,6 @@ export class Clusters {
     start.catch(() => this.#all.delete(start))
     const cluster = await start
     this.#starts.set(cluster, start)
-    // A test that needs no checkpoint must also find the controllers at rest. If they hang, the test's own calls say so.
-    await cluster.checkpoint().catch(() => {})
     return cluster
   }
 

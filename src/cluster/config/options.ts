@@ -47,8 +47,13 @@ export interface ClusterSettings {
   readonly portMap?: string
   /** Kubelets keep deleted pods' logs for the logs add-on. */
   readonly retainsLogs?: boolean
-  /** Set by createHuntCluster(). */
-  readonly isForHunt?: boolean
+  /** Simulated pods take short, fixed times, and skip the delays of their probes and hooks. */
+  readonly skipsSimulatedWaits?: boolean
+  /** A controller that is activated a second time keeps its thread. */
+  readonly keepsControllersActive?: boolean
+  /** Unless `sharedThreads` is set, the scheduler runs on the control plane's shared thread. */
+  readonly sharesSchedulerThread?: boolean
+  /** Controllers ignore minReadySeconds. */
   readonly skipsMinReady?: boolean
   readonly heartbeatMs: number
   readonly electionMs: number

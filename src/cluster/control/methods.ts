@@ -9,6 +9,7 @@ export const argumentNames: Readonly<Record<Method, readonly string[]>> = {
   delete: ['manifests'],
   waitFor: ['ref', 'condition'],
   why: ['ref'],
+  settled: [],
   checkpoint: [],
   reset: ['checkpoint'],
   kubeconfigFor: ['identity'],

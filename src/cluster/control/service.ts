@@ -94,7 +94,7 @@ export class ControlService {
       return invoke(cluster, method, { ...fields, checkpoint: checkpoints.get((fields['checkpoint'] ?? undefined) as string) })
     if (method !== 'chaos.inject' && Object.hasOwn(holders, method)) throw invalidCall(method, 'it streams, and so needs connectCluster()')
     // Any other call runs to its end, because half of it can be worse than all of it.
-    return invoke(cluster, method, fields, method === 'waitFor' ? left : undefined)
+    return invoke(cluster, method, fields, method === 'waitFor' || method === 'settled' ? left : undefined)
   }
 
   async #callInSession(session: Session, method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {

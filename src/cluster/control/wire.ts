@@ -40,6 +40,7 @@ export interface Description {
 
 function httpStatusOf(reason: string): number {
   if (reason === 'Internal') return 500
+  if (reason === 'ResetIncomplete') return 409
   if (reason === 'NotRunning') return 503
   if (reason === 'DeadlineExceeded' || reason === 'WaitTimeout') return 504
   return /^(NoSuch|UnknownResource$)/.test(reason) ? 404 : 400

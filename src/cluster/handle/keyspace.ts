@@ -12,15 +12,15 @@ import type { Unstructured } from './kinds.js'
 export type Snapshot = Map<string, KeyValue>
 
 export const prefixes = {
-  namespaces: '/registry/namespaces/',
   nodes: '/registry/minions/',
   nodeLeases: '/registry/leases/kube-node-lease/',
   csiNodes: '/registry/csinodes/',
   pods: '/registry/pods/',
-  replicaSets: '/registry/replicasets/',
   events: '/registry/events/',
   endpoints: '/registry/services/endpoints/',
   endpointSlices: '/registry/endpointslices/',
+  autoscalers: '/registry/horizontalpodautoscalers/',
+  apiServices: '/registry/apiregistration.k8s.io/apiservices/',
 } as const
 
 /** etcd's default limits are 128 operations and 1.5 MiB. One operation is kept for the fence. */
@@ -40,10 +40,6 @@ export interface Write {
   readonly bytes: number
 }
 
-export function fitsOneTransaction(writes: readonly Write[]): boolean {
-  return writes.length <= txnOperationsMax && writes.reduce((sum, { bytes }) => sum + bytes, 0) <= txnBytesMax
-}
-
 type Request<T> = (replica: ActorRef<StoreProtocol>, options: CallOptions) => Promise<T>
 
 export class Keyspace {
@@ -59,10 +55,10 @@ export class Keyspace {
     this.#replicas = replicas
   }
 
-  /** All keys, at one revision. */
-  async read(signal: AbortSignal): Promise<{ revision: number; snapshot: Snapshot }> {
+  /** All keys, at one revision: `at`, or else the latest. */
+  async read(signal: AbortSignal, at = 0): Promise<{ revision: number; snapshot: Snapshot }> {
     const snapshot: Snapshot = new Map()
-    for (let key = '/registry/', revision = 0; ; ) {
+    for (let key = '/registry/', revision = at; ; ) {
       const params = { key, end: '/registry0', revision, limit: pageKeys }
       const page = await this.#retry((replica, options) => replica.call('range', params, options), signal)
       revision ||= page.revision
@@ -72,9 +68,8 @@ export class Keyspace {
     }
   }
 
-  /** Uses as few transactions as the limits allow. Calls must not overlap. Returns the old values of the puts that ask for them. */
-  async write(writes: readonly Write[], signal: AbortSignal): Promise<Snapshot> {
-    const replaced: Snapshot = new Map()
+  /** Uses as few transactions as the limits allow. Calls must not overlap. */
+  async write(writes: readonly Write[], signal: AbortSignal): Promise<void> {
     let batch: Operation[] = []
     let size = 0
     for (const [i, { operation, bytes }] of writes.entries()) {
@@ -82,18 +77,21 @@ export class Keyspace {
       size += bytes
       const next = writes[i + 1]
       if (next && batch.length < txnOperationsMax && size + next.bytes <= txnBytesMax) continue
-      for (const result of (await this.#commit(batch, signal)).results)
-        if (result.type === 'put' && result.previous) replaced.set(result.previous.key, result.previous)
+      await this.#commit(batch, signal)
       batch = []
       size = 0
     }
-    return replaced
   }
 
   /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
   async flush(signal: AbortSignal): Promise<number> {
     const params: TxnParams = { compare: [], success: [{ type: 'delete', key: '/registry/' }], failure: [] }
     return (await this.#retry((replica, options) => replica.call('txn', params, options), signal)).revision
+  }
+
+  /** Makes sure that a write that was aborted cannot be applied later. */
+  async fenceAborted(signal: AbortSignal): Promise<void> {
+    if (this.#needsFence) await this.#commit([], signal)
   }
 
   /**

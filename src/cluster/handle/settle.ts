@@ -1,40 +1,72 @@
-/** Waits until the control plane has reacted to what was written. */
-import { sleep } from '../../base/clock.js'
-import type { Supervisor } from '../../kernel/supervision/supervisor.js'
-import { type Connection, untilAborted } from './connection.js'
-import type { Keyspace } from './keyspace.js'
+/** The test API's uses of the barrier. */
+import type { TaskKind } from '../../base/clock.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { type BarrierResult, type BusyActor, barrier, describeBusy, everyTask, type Settled } from '../../client/barrier.js'
+import type { Started } from '../lifecycle.js'
+import type { Connection } from './connection.js'
+import type { CallOptions } from './options.js'
 
-/** A cluster that is written to all the time, or has a hung actor, never comes to rest. */
-const settleMsMax = 6_000
-const roundsMax = 100
-const kubeletsMax = 20
-const pauseMs = 1
+/** How long a call that must also work in a busy cluster waits for the actors. */
+const patienceMs = 6_000
+/** An injected fault may keep them from ever finishing. */
+const faultyPatienceMs = 1_000
 
-/** Resolves with the store's revision once no actor has handled a message for a whole round, or after `settleMsMax`. */
-export async function settle({ clock }: Connection, supervisor: Supervisor, keyspace: Keyspace, signal: AbortSignal): Promise<number> {
-  const all = supervisor.names()
-  const names = [
-    ...all.filter((name) => !/^(store-|kubelet-|proxy-|dns$|logs-addon$)/.test(name)),
-    ...all.filter((name) => name.startsWith('kubelet-')).slice(-kubeletsMax),
-  ]
-  // The request passes through the actor's event loop, so a thread that is busy or waiting for a CPU does not look idle.
-  const progressOf = async (name: string) => {
-    const incarnation = supervisor.incarnation(name)
-    const health = await incarnation?.ready.then(() => incarnation.health()).catch(() => undefined)
-    return `${health?.handled}+${health?.mailbox}`
-  }
-  const overdue = new AbortController()
-  const timer = clock.after(settleMsMax, () => overdue.abort())
+export function hasFaults({ chaos }: Started): boolean {
+  const { faults, plans } = chaos.active()
+  return faults.length + plans.length > 0
+}
+
+export const patienceOf = (cluster: Started): number => (hasFaults(cluster) ? faultyPatienceMs : patienceMs)
+
+/** Simulated containers start and stop within a second. Real ones can take any time, so checkpoints and resets do not wait for them. */
+export const restingKinds = ({ settings }: Started): TaskKind[] => [
+  'cache',
+  'work',
+  'removal',
+  ...(settings.runtime === 'sim' ? ['container' as const] : []),
+]
+
+/** Runs `call`, and adds the actors that were last reported as busy to its time-out. */
+export async function namingBusyActors<T>(call: (onBusy: (busy: readonly BusyActor[]) => void) => Promise<T>): Promise<T> {
+  let busy: readonly BusyActor[] = []
   try {
-    for (let round = 1, before = ''; ; round++) {
-      const progress = await untilAborted(Promise.all(names.map(progressOf)), overdue.signal).catch(() => undefined)
-      const revision = await keyspace.flush(signal)
-      const now = `${revision} ${progress}`
-      if (now === before || !progress || round === roundsMax) return revision
-      before = now
-      await sleep(clock, pauseMs, signal)
-    }
-  } finally {
-    timer.cancel()
+    return await call((latest) => (busy = latest))
+  } catch (error) {
+    if (codeOf(error) !== 'DeadlineExceeded') throw error
+    const who = busy.length > 0 ? `. Busy: ${describeBusy(busy)}` : ''
+    throw new CodedError('DeadlineExceeded', messageOf(error) + who, { details: { busy } })
   }
+}
+
+/** cluster.settled(). */
+export function settled({ context, supervisor }: Started, connection: Connection, options: CallOptions = {}): Promise<Settled> {
+  return namingBusyActors((onBusy) =>
+    connection.call('wait for the cluster to settle', options, async (signal) => {
+      const { resourceVersion, timers } = await barrier(
+        { context, supervisor, clock: connection.clock },
+        { kinds: everyTask, signal, onBusy },
+      )
+      return { resourceVersion, timers }
+    }),
+  )
+}
+
+export interface Attempt {
+  /** The call that goes on either way, for the warning. */
+  readonly caller: string
+  readonly kinds: readonly TaskKind[]
+  readonly signal: AbortSignal
+  readonly patienceMs?: number
+}
+
+/** Waits for the actors for a limited time, and logs a warning if they have not finished. */
+export async function trySettling(
+  cluster: Started,
+  { clock }: Pick<Connection, 'clock'>,
+  { caller, ...options }: Attempt,
+): Promise<BarrierResult> {
+  const { context, supervisor } = cluster
+  const result = await barrier({ context, supervisor, clock }, { patienceMs: patienceOf(cluster), ...options })
+  if (result.busy.length > 0) context.log.warn(`${caller} went on before the cluster had settled`, { busy: describeBusy(result.busy) })
+  return result
 }

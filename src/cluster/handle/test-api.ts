@@ -5,7 +5,6 @@ import type { Started } from '../lifecycle.js'
 import { replicaNames } from '../topology/topology.js'
 import { describeActors } from './actor-info.js'
 import { type ApplyOptions, applyObjects, deleteObjects, readWithin } from './apply.js'
-import { Checkpoints } from './checkpoints.js'
 import { createClusterClient } from './client.js'
 import { createClusterClock } from './clock.js'
 import { createCloud } from './cloud.js'
@@ -22,7 +21,8 @@ import { NodePool } from './node-pool.js'
 import { createNodes } from './nodes.js'
 import type { CallOptions, ManifestSource } from './options.js'
 import { createPods } from './pods.js'
-import { settle } from './settle.js'
+import { Checkpoints } from './reset/checkpoints.js'
+import { settled, trySettling } from './settle.js'
 import type { TestApi } from './types.js'
 import { waitFor } from './wait.js'
 import { createWebhooks } from './webhooks.js'
@@ -35,9 +35,10 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
   const pool = new NodePool(cluster)
   const faults = new InjectedFaults(cluster.chaos, connection.mapper)
-  const checkpoints = new Checkpoints(cluster, connection, keyspace, pool, faults)
-  const settled = (signal: AbortSignal) => settle(connection, supervisor, keyspace, signal)
-  const clock = createClusterClock(connection, cluster.host, settled)
+  const checkpoints = new Checkpoints({ cluster, connection, keyspace, pool }, faults)
+  const clock = createClusterClock(connection, cluster.host, (signal) =>
+    trySettling(cluster, connection, { caller: 'clock.advance()', kinds: ['cache', 'work'], signal }),
+  )
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
   const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
   const read = (source: ManifestSource, options: CallOptions) => readWithin(connection, source, options)
@@ -50,16 +51,14 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   cluster.nodeControl.usePool(pool)
   if (cluster.options.federation) await startHub(cluster, async (objects) => apply(await readManifests(objects), atStart))
   await apply(manifests, atStart)
-  await connection.call('save the initial checkpoint', atStart, async (signal) => {
-    if (manifests.length > 0) await settled(signal)
-    await checkpoints.saveInitial(signal)
-  })
+  await connection.call('save the initial checkpoint', atStart, (signal) => checkpoints.saveInitial(manifests.length > 0, signal))
   return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
     apply: async (source, options = {}) => apply(await read(source, options), options),
     delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
     waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
     why: (ref, options) => why(connection, ref, options),
     client: createClusterClient(connection),
+    settled: (options) => settled(cluster, connection, options),
     checkpoint: (options) => checkpoints.take(options),
     reset: (checkpoint, options) => checkpoints.reset(checkpoint, options),
     clock,

@@ -3,6 +3,7 @@
 import type { CloudInstance } from '../../addons/cloud/protocol.js'
 import type { ClusterLogs } from '../../addons/logs/protocol.js'
 import type { Node, Taint } from '../../api/types/core-v1.js'
+import type { Settled } from '../../client/barrier.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
 import type { ClusterClient } from './client.js'
 import type { Identity } from './credentials.js'
@@ -39,11 +40,16 @@ export interface TestApi {
     options?: NamespaceOptions,
   ): Promise<ObjectOf<Ref, T>>
   readonly client: ClusterClient
-  /** Saves all API objects and the set of nodes, in memory. */
+  /**
+   * Resolves when Troupe's actors have seen every earlier write and have no work left, with their pending timers. It does not wait for
+   * your own operator. Rejects with 'DeadlineExceeded', whose details.busy names who is busy with what.
+   */
+  settled(options?: CallOptions): Promise<Settled>
+  /** Saves all API objects and the set of nodes, in memory. It first waits up to 6 s for the cluster to settle. */
   checkpoint(options?: CallOptions): Promise<Checkpoint>
   /**
-   * Returns to a checkpoint, by default the state after the latest start. This can restart the garbage collector and the namespace
-   * controller. Real containers get SIGTERM and 1 s, or the rest of a grace period that has begun.
+   * Returns to a checkpoint, by default the state after the latest start. Other clients' writes are refused meanwhile. Real containers get
+   * SIGTERM and 1 s. Rejects with 'ResetIncomplete' if the result differs; see docs/guides/embed.md#what-may-differ.
    */
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
   readonly clock: ClusterClock
@@ -105,3 +111,6 @@ export interface ClusterNodes {
   /** Stops a node, and deletes it and its pods. */
   remove(name: string, options?: CallOptions): Promise<void>
 }
+
+export type { BusyActor, PendingTimer, Settled } from '../../client/barrier.js'
+export type { ResetDifference } from './reset/compare.js'

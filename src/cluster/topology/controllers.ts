@@ -44,7 +44,6 @@ export function controllerWorkers(
     kubernetesVersion,
     rootCa: pki.caCertificate,
     ...components?.controllerSettings,
-    ...(settings.isForHunt ? { expectsRevivals: true } : {}),
     ...(settings.skipsMinReady ? { skipsMinReady: true } : {}),
     ...(apisOn.length > 0 ? { apisOn } : {}),
   }
@@ -68,7 +67,7 @@ export function controllerWorkers(
   const names = Object.keys(triggers)
   if (names.length === 0) return specs
   const { election } = manager
-  const kept = settings.isForHunt ? { releasesOnce: true } : {}
+  const kept = settings.keepsControllersActive ? { releasesOnce: true } : {}
   const prefilled = prefills ? prefillOf(settings, pki).controllers : []
   return [
     ...specs,

@@ -24,7 +24,7 @@ export function mapWorkers(tree: SupervisorSpec, change: (spec: WorkerSpec) => W
 /** The same tree with placements. Throws 'InvalidOption' when `sharedThreads` names no actor that can share. */
 export function withPlacement(
   tree: SupervisorSpec,
-  { runtime, nodes, isForHunt }: Pick<ClusterSettings, 'runtime' | 'nodes' | 'isForHunt'>,
+  { runtime, nodes, sharesSchedulerThread }: Pick<ClusterSettings, 'runtime' | 'nodes' | 'sharesSchedulerThread'>,
   { processes = [], sharedThreads }: Pick<ClusterOptions, 'processes' | 'sharedThreads'>,
 ): SupervisorSpec {
   // Killing an actor on a shared thread would not close its sockets and files.
@@ -35,7 +35,7 @@ export function withPlacement(
     throw new CodedError('InvalidOption', message, { details: { option: 'sharedThreads' } })
   }
   const isLarge = nodes.length > isolatedNodesMax && sharedThreads?.length !== 0
-  const shared = [...(sharedThreads ?? (isForHunt ? ['scheduler'] : [])), ...(isLarge ? nodeRoles : [])]
+  const shared = [...(sharedThreads ?? (sharesSchedulerThread ? ['scheduler'] : [])), ...(isLarge ? nodeRoles : [])]
   let nodeActors = 0
   return mapWorkers(tree, (given) => {
     const { start } = given

@@ -236,7 +236,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...namesFor(settings, environment),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
-            ...(settings.isForHunt ? { skipsSimulatedWaits: true } : {}),
+            ...(settings.skipsSimulatedWaits ? { skipsSimulatedWaits: true } : {}),
             ...(hasZeroTtl ? { annotations: { [nodeTtlAnnotation]: '0' } } : {}),
             ...components?.kubelet,
             ...(own ? { labels: kubeletLabelsOf(own.labels, components?.kubelet.labels) } : {}),

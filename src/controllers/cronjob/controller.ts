@@ -173,9 +173,10 @@ async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | und
   } catch (error) {
     return warn('InvalidSchedule', `invalid schedule: ${text} : ${messageOf(error)}`)
   }
-  if (due.isManyMissed)
+  // A reset takes lastScheduleTime back, but not the clock. The times in between were not missed.
+  const at = due.at !== undefined && due.at > (kit.context.resets?.lastAt ?? 0) ? due.at : undefined
+  if (due.isManyMissed && at === due.at)
     warn('TooManyMissedTimes', 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew')
-  const { at } = due
   if (at !== undefined) {
     const isLate = startingDeadlineSeconds !== undefined && at + Number(startingDeadlineSeconds) * 1000 < now
     if (isLate) warn('MissSchedule', `Missed scheduled time to start a job: ${new Date(at).toUTCString().replace('GMT', '+0000')}`)

@@ -27,6 +27,8 @@ import type { ControllerSettings } from './settings.js'
 export interface ReconcileResult {
   /** Reconcile the key again after this many milliseconds, even without an event. */
   readonly requeueAfterMs?: number
+  /** That reconcile is a periodic check, and is expected to change nothing. cluster.settled() does not list it. */
+  readonly isHeartbeat?: boolean
 }
 
 /**
@@ -43,7 +45,10 @@ export interface Controller {
   readonly component?: string
   /** The number of concurrent reconciles, as in upstream's --concurrent-*-syncs. Defaults to 5. */
   readonly workers?: number
-  /** Sets up informers and event handlers, and returns the reconcile function. Called once, before any cache has synced. */
+  /**
+   * Sets up informers and event handlers, and returns the reconcile function. It is called before any cache has synced, and again after
+   * each reset of the cluster, so it must create all of the controller's state.
+   */
   start(kit: ControllerKit): Reconcile
 }
 
@@ -94,6 +99,7 @@ export function runController(
 ): () => unknown {
   const tracked: Context = { ...context, clock: idle.clock }
   const queue = createWorkQueue(idle.clock)
+  context.activity?.declare(queue.tasks, context.signal)
   const awaited: Informer<ApiObject>[] = []
   const events = createEventRecorder({ context: tracked, client, component: controller.component ?? controller.name })
   const durations = context.metrics.histogram(
@@ -153,7 +159,7 @@ export function runController(
       const add: WorkQueue['add'] = (other) => queue.add(other, queued)
       const result = await startReconcile(client, queue, key, (own) => reconcile(key, { ...kit, client: own, queue: { ...queue, add } }))
       queue.forget(key)
-      if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs))
+      if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs), result.isHeartbeat)
     } catch (error) {
       // A violated invariant is a bug that may have corrupted state, so crash and restart. Every other error is retried.
       if (error instanceof InvariantError) throw error

@@ -37,8 +37,6 @@ export interface ControllerSettings extends Versioned {
   readonly disableForceDetach?: boolean
   /** The most terminated pods to keep (--terminated-pod-gc-threshold). 0 or less keeps all. */
   readonly podsEndedMax?: number
-  /** A reset may bring a deleted object back with its UID while the garbage collector runs. */
-  readonly expectsRevivals?: boolean
   /** A ready pod is available at once, whatever minReadySeconds says. */
   readonly skipsMinReady?: boolean
 }

@@ -5,9 +5,9 @@
  */
 
 import type { OwnerReference } from '../../api/types/meta-v1.js'
-import { sleep } from '../../base/clock.js'
+import { asHeartbeat, asTimer, sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
-import { because } from '../../client/causes.js'
+import { because, type RankedTrigger } from '../../client/causes.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
@@ -32,7 +32,7 @@ import {
 
 /** The interval between discovery runs, as upstream. An aggregated API server can add resources without any watch event here. */
 const discoveryPeriodMs = 30_000
-/** A change to these resources triggers discovery, after a short delay that lets the API server start serving the new resources. */
+/** A change to these resources triggers discovery, after a short delay that batches such changes. */
 const discoveryResources: ReadonlySet<string> = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
@@ -40,7 +40,6 @@ const discoveryResources: ReadonlySet<string> = new Set([
 const discoveryDelayMs = 500
 /** How long to wait for the initial sync before starting without the resources that cannot be listed. */
 const syncTimeoutMs = 30_000
-const syncRetryMs = 50
 /**
  * The size of the cache of absent owners (upstream: 500), which evicts the oldest entry. It is keyed by identityKey, so that an invalid
  * reference does not affect the real object with that UID.
@@ -62,6 +61,8 @@ interface State {
   readonly absent: Set<string>
   /** Every monitor has synced, or the sync has timed out. */
   ready: boolean
+  /** The keys that were queued before that, with their causes. */
+  readonly early: Map<string, RankedTrigger | undefined>
   /** Starts the next discovery run early, or right after the one in progress. */
   triggerDiscovery: () => void
 }
@@ -70,10 +71,17 @@ export const garbageCollectorController: Controller = {
   name: garbageCollectorDefinition.name,
   workers: 20,
   start(kit) {
-    const state: State = { graph: createGraph(), monitors: new Map(), absent: new Set(), ready: false, triggerDiscovery: () => {} }
+    const state: State = {
+      graph: createGraph(),
+      monitors: new Map(),
+      absent: new Set(),
+      ready: false,
+      early: new Map(),
+      triggerDiscovery: () => {},
+    }
     kit.context.spawn('discovery', () => syncMonitors(kit, state))
-    return (key, kit) => {
-      if (!state.ready) return Promise.resolve({ requeueAfterMs: syncRetryMs })
+    return async (key, kit) => {
+      if (!state.ready) return void state.early.set(key, kit.queue.triggerOf(key))
       const [type, uid = ''] = key.split(' ')
       return type === 'orphan' ? orphanDependents(kit, state, uid) : attemptToDelete(kit, state, uid)
     }
@@ -85,7 +93,13 @@ const nameOf = ({ resource, group }: { resource: string; group: string }) => `${
 /** Runs discovery periodically, and keeps one monitor for each resource that supports list, watch and delete. */
 async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
   const { clock, signal, log } = kit.context
-  const deadline = clock.monotonic() + syncTimeoutMs
+  /** Set during the delay before a discovery. */
+  let delay: AbortController | undefined
+  kit.context.activity?.declare(() => {
+    // Nobody should wait for a delay that only batches changes.
+    delay?.abort()
+    return delay ? [{ kind: 'work', what: 'discovering resources' }] : []
+  }, signal)
   while (!signal.aborted)
     try {
       const resync = new AbortController()
@@ -98,17 +112,34 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
       // After a partial discovery failure, a missing resource may still exist.
       if (failures.length === 0)
         for (const name of state.monitors.keys()) if (!wanted.some((one) => nameOf(one) === name)) stopMonitor(kit, state, name)
-      while (!state.ready && !signal.aborted) {
-        state.ready = [...state.monitors.values()].every(({ informer }) => informer.hasSynced()) || clock.monotonic() > deadline
-        if (!state.ready) await sleep(clock, syncRetryMs, signal)
-      }
-      await sleep(clock, discoveryPeriodMs, AbortSignal.any([signal, resync.signal])).catch(() => undefined)
-      await sleep(clock, discoveryDelayMs, signal)
+      if (!state.ready) await awaitFirstSync(kit, state)
+      await sleep(clock, discoveryPeriodMs, resync.signal, asHeartbeat).catch(() => undefined)
+      delay = new AbortController()
+      await sleep(clock, discoveryDelayMs, delay.signal, asHeartbeat).catch(() => undefined)
+      delay = undefined
     } catch (error) {
       if (signal.aborted) return
       log.warn('discovery failed', { error: messageOf(error) })
       await sleep(clock, 1000, signal).catch(() => undefined)
     }
+}
+
+/** A reset starts the collector with full caches, and no resource comes or goes until the reset ends. */
+const isInReset = ({ context }: ControllerKit): boolean => context.resets?.state.phase === 'restarted'
+
+async function awaitFirstSync(kit: ControllerKit, state: State): Promise<void> {
+  await new Promise<unknown>((resolve) => {
+    // A resource that cannot be listed must not stop the collection again after each reset.
+    const timer = kit.context.clock.after(
+      isInReset(kit) ? 0 : syncTimeoutMs,
+      () => resolve(undefined),
+      asTimer('giving up on its first lists'),
+    )
+    void Promise.all([...state.monitors.values()].map(({ informer }) => informer.synced())).then(() => resolve(timer.cancel()))
+  })
+  state.ready = true
+  for (const [key, trigger] of state.early) kit.queue.add(key, trigger)
+  state.early.clear()
 }
 
 function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredResource): void {
@@ -127,7 +158,7 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
   const affectsDiscovery = discoveryResources.has(nameOf(resource))
   const observe = (object: ApiObject) => {
     enqueue(kit, state.graph.observe(identified(object)))
-    if (affectsDiscovery) state.triggerDiscovery()
+    if (affectsDiscovery && !isInReset(kit)) state.triggerDiscovery()
   }
   informer.addHandler({
     add: observe,
@@ -202,8 +233,6 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
   const { identity } = node
   const live = resource.namespaced && identity.namespace === '' ? undefined : await getLatest(kit, resource, identity)
   if (!live) {
-    // The object may be back already. If it is not, its watch reports the deletion.
-    if (kit.settings.expectsRevivals && !state.graph.get(uid)?.virtual) return undefined
     // During the lookup a watch may have shown the object under its real identity.
     if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
@@ -272,7 +301,7 @@ function reportInvalidNamespace({ events }: ControllerKit, dependent: Identity, 
 
 async function classifyOwner(kit: ControllerKit, state: State, owner: OwnerReference, namespace: string): Promise<OwnerState> {
   const wasAbsent = [namespace, ''].some((where) => state.absent.has(identityKey({ ...owner, namespace: where })))
-  if (wasAbsent && !kit.settings.expectsRevivals) return 'dangling'
+  if (wasAbsent) return 'dangling'
   const resource = resourceOf(state, owner)
   // The kind may be served again later, so do not conclude that the owner is gone.
   if (!resource) throw tryAgain(`no resource serves ${owner.kind} of ${owner.apiVersion}`)

@@ -30,6 +30,8 @@ import { Zones, zoneOf } from './zones.js'
 
 /** The interval between health checks of a node (--node-monitor-period). */
 const monitorPeriodMs = 5000
+/** A kubelet renews its Lease every 10 s. */
+const missedHeartbeatMs = 15_000
 const leaseNamespace = 'kube-node-lease'
 
 interface State {
@@ -129,7 +131,8 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     await markPodsNotReady(dueToReadiness(kit, node), state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
   if (readyNow === readyBefore) await updateTaints(kit, state, node)
-  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
+  const silentMs = kit.context.clock.monotonic() - (state.heartbeats.get(node.metadata.uid ?? '')?.at ?? 0)
+  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, isHeartbeat: readyNow === 'True' && silentMs < missedHeartbeatMs }
 }
 
 const dueToReadiness = (kit: ControllerKit, node: Node): ControllerKit =>

@@ -76,7 +76,7 @@ export const podGarbageCollectorController: Controller = {
           kit.context.log.warn('failed to delete pod', { pod: keyOf(pod), error: error.message })
         }
       }
-      return { requeueAfterMs: periodMs }
+      return { requeueAfterMs: periodMs, isHeartbeat: missing.size === 0 }
     }
   },
 }

@@ -86,7 +86,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (!quota.status?.used || !semanticallyEqual(quota.status, { hard, used }))
     await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
   await pace(kit, listed * listCost)
-  return { requeueAfterMs: unserved ? unservedRetryMs : resyncMs }
+  return { requeueAfterMs: unserved ? unservedRetryMs : resyncMs, isHeartbeat: !unserved }
 }
 
 /** Groups a quota's resource names by the API resource that must be listed for them. */

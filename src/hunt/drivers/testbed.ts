@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
+import { restingKinds, trySettling } from '../../cluster/handle/settle.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
 import { CommandHost } from '../operator/command-host.js'
@@ -11,7 +12,7 @@ import { Installer } from '../operator/installer.js'
 import { checkOperatorOptions, runsInPods } from '../operator/options.js'
 import { PodHost } from '../operator/pod-host.js'
 import { isOfInstallation } from '../operator/release.js'
-import { Operator } from '../operator.js'
+import { Operator, operatorName } from '../operator.js'
 import { type Settings, simulatesPods } from '../options.js'
 import type { Launcher } from '../ports.js'
 import { SecretValues } from '../secrets.js'
@@ -53,11 +54,22 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     await settings.onCluster?.(cluster, system.signal)
     const base = { settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
-    return { ...base, ...installed, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
+    const settle: Testbed['settle'] = (own) => settleActors(base, own)
+    return { ...base, ...installed, settle, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
   } catch (error) {
     await cluster.stop()
     throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
   }
+}
+
+async function settleActors({ system, clock }: Base, signal: AbortSignal): Promise<boolean> {
+  const { faults, plans } = system.chaos.active()
+  // Such a fault can keep the cache of one of Troupe's actors behind on purpose.
+  const isHindered =
+    plans.length > 0 || faults.some(({ fault }) => !('requests' in fault) || fault.requests?.actor?.join() !== operatorName)
+  const kinds = restingKinds(system).filter((kind) => !isHindered || kind !== 'cache')
+  const { busy } = await trySettling(system, { clock }, { caller: 'The hunt', kinds, signal })
+  return busy.length === 0 || isHindered
 }
 
 async function installCommand(base: Base): Promise<Installed> {

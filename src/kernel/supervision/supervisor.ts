@@ -16,6 +16,9 @@ import { WorkerNode } from './worker-node.js'
 
 export type { ChildState, SupervisionEvent, TreeNode } from './node.js'
 
+/** A live view of a worker. */
+export type SupervisedWorker = Readonly<Pick<WorkerNode, 'spec' | 'state' | 'incarnation'>>
+
 export interface Supervisor {
   /**
    * Starts the tree. Resolves when every child has been ready once, is permanently down, or was degraded by a supervisor below the root.
@@ -35,6 +38,7 @@ export interface Supervisor {
   stopChild(name: string): Promise<void>
   /** Returns the names of all workers. */
   names(): readonly string[]
+  workers(): readonly SupervisedWorker[]
   /**
    * Restarts a worker or supervisor, including one that is degraded, failed or stopped. If an ancestor is down, the ancestor is started
    * instead. Resolves when it is ready. Throws 'NoSuchActor' or 'StartFailed'.
@@ -81,7 +85,8 @@ export function createSupervisor(
       const { supervisor, entry } = pathTo(root, name)?.at(-1) ?? noSuchActor('stop', name)
       await supervisor.stopChild(entry)
     },
-    names: () => workerNames(root),
+    names: () => workersOf(root).map(({ spec }) => spec.start.name),
+    workers: () => workersOf(root),
     restart: (name) => restart(root, name),
     startChild: (name, child) => startChild(root, name, child),
     async removeChild(name) {
@@ -136,11 +141,11 @@ function pathTo(supervisor: SupervisorNode, name: string): readonly Step[] | und
   return undefined
 }
 
-function workerNames(supervisor: SupervisorNode, names: string[] = []): string[] {
+function workersOf(supervisor: SupervisorNode, workers: WorkerNode[] = []): WorkerNode[] {
   for (const { node } of supervisor.entries)
-    if (node instanceof SupervisorNode) workerNames(node, names)
-    else names.push(node.spec.start.name)
-  return names
+    if (node instanceof SupervisorNode) workersOf(node, workers)
+    else workers.push(node)
+  return workers
 }
 
 function noSuchActor(what: string, name: string): never {

@@ -9,6 +9,7 @@ import { expose, type Remote, wrap } from 'comlink'
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import type { ActivityQuery, ActivityReport } from '../activity.js'
 import type { ActorHealth } from '../actor.js'
 import type { DeadLetterReport } from '../dead-letters.js'
 import type { FaultSpec } from '../faults.js'
@@ -18,6 +19,7 @@ import type { ClockOffset } from '../offset-clock.js'
 export interface Control {
   stop(): Promise<void>
   health(): ActorHealth
+  activity(query: ActivityQuery): ActivityReport
   inspect(): unknown
   deadLetters(): DeadLetterReport
   metrics(): string
@@ -32,6 +34,7 @@ export function serveControl(port: MessagePort, control: Control): void {
   const facade: Control = Object.assign(Object.create(null), {
     stop: () => control.stop(),
     health: () => control.health(),
+    activity: (query: ActivityQuery) => control.activity(query),
     // The JSON round trip ensures that the result can be structured-cloned.
     inspect: () => JSON.parse(JSON.stringify(control.inspect() ?? null)),
     deadLetters: () => control.deadLetters(),
@@ -47,6 +50,7 @@ export function serveControl(port: MessagePort, control: Control): void {
 export interface ControlClient {
   stop(): Promise<void>
   health(): Promise<ActorHealth>
+  activity(query: ActivityQuery): Promise<ActivityReport>
   inspect(): Promise<unknown>
   deadLetters(): Promise<DeadLetterReport>
   metrics(): Promise<string>
@@ -94,6 +98,7 @@ export function connectControl(port: MessagePort, name: string, exit: Promise<un
     // No deadline here: the host enforces the child spec's shutdown timeout.
     stop: () => Promise.race([remote.stop(), gone]),
     health: () => withDeadline(remote.health()),
+    activity: (query) => withDeadline(remote.activity(query)),
     inspect: () => withDeadline(remote.inspect()),
     deadLetters: () => withDeadline(remote.deadLetters()),
     metrics: () => withDeadline(remote.metrics()),

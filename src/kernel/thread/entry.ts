@@ -9,6 +9,7 @@ import { assert } from '../../base/assert.js'
 import { CodedError, messageOf, rootCauseOf, toWire } from '../../base/errors.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
 import { createRandom } from '../../base/random.js'
+import { startingReport } from '../activity.js'
 import { type RunningActor, startActor } from '../actor.js'
 import type { Address } from '../address.js'
 import type { Behaviour } from '../behaviour.js'
@@ -140,6 +141,7 @@ class WorkerActor {
         this.#exit(0)
       },
       health: () => ({ ...(this.#actor?.health() ?? healthBeforeStart), heapBytes: recentMemory().heapUsed }),
+      activity: (query) => this.#actor?.activity(query) ?? startingReport,
       inspect: () => this.#actor?.inspect(),
       deadLetters: () => this.#actor?.deadLetters() ?? { counts: {}, recent: [] },
       metrics: () => this.#actor?.metrics() ?? '',

@@ -6,6 +6,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:wor
 import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
+import type { ActivityQuery, ActivityReport } from '../activity.js'
 import type { ActorMonitor } from '../actor-monitor.js'
 import type { Address } from '../address.js'
 import type { ClockOffsets } from '../clock-advance.js'
@@ -209,15 +210,19 @@ export class ThreadIncarnation implements Incarnation, Member {
     this.#resolveExit(this.#cleanUp(code))
   }
 
-  #cleanUp(code: number): ExitReason {
-    this.#loaded()
-    // Drain the port, which may still hold a crash report that explains more than the exit code. Reading a closed port would abort the
-    // process.
+  /** Handles the messages that have arrived. Reading a closed port would abort the process. */
+  #drainPort(): void {
     while (!this.#isClosed) {
       const last = receiveMessageOnPort(this.#port)
       if (!last) break
       this.#receive(last.message)
     }
+  }
+
+  #cleanUp(code: number): ExitReason {
+    this.#loaded()
+    // The port may still hold a crash report that explains more than the exit code.
+    this.#drainPort()
     this.#setReason(
       this.#stopping && code === 0 ? { type: 'shutdown', message: 'stopped' } : { type: 'crashed', message: `exit code ${code}` },
     )
@@ -232,6 +237,7 @@ export class ThreadIncarnation implements Incarnation, Member {
     this.#services.actorMonitor.ended(this.address, reason)
     this.#services.intake.ended(this.address, reason)
     this.#services.members.announce({ type: 'down', address: this.address, reason: reason.message }, this.isLeaf)
+    this.#isClosed = true
     this.#port.close()
     this.#control.release()
     return reason
@@ -314,6 +320,11 @@ export class ThreadIncarnation implements Incarnation, Member {
   }
   health() {
     return this.#control.health()
+  }
+  async activity(query: ActivityQuery): Promise<ActivityReport> {
+    const report = await this.#control.activity(query)
+    this.#drainPort()
+    return report
   }
   inspect() {
     return this.#control.inspect()

@@ -40,6 +40,7 @@ const syncWaitMs = 4_000
 export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
   role: 'dns',
   init(context, config, ports) {
+    context.activity?.reportOnlyDeclared()
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
     const sockets = ports.sockets(config, context)
     const client = createClient({ transport, clock: context.clock, userAgent: 'coredns' })

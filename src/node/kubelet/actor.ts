@@ -6,7 +6,7 @@
  */
 
 import type { Pod, Service } from '../../api/types/core-v1.js'
-import { sleep } from '../../base/clock.js'
+import { asHeartbeat, asWork, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { createEventRecorder } from '../../client/events.js'
@@ -16,11 +16,12 @@ import type { Transport } from '../../client/transport.js'
 import { createActorTransport } from '../../client/transport-actor.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
+import type { ResetPhase } from '../../kernel/resets.js'
 import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, ipv4Range } from '../network/ipam.js'
 import type { Runtime, RuntimeEvent, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { Attachments } from './attachments.js'
-import { type KubeletConfig, reservedAddresses, skipsWaits } from './config.js'
+import { type KubeletConfig, reservedAddresses } from './config.js'
 import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
 import { PreparedClaims } from './dra/prepared-claims.js'
@@ -135,7 +136,7 @@ class Kubelet {
     this.#serviceInformer = config.runtime === 'sim' ? undefined : createInformer<Service>(context, client, services)
     this.#podInformer = createInformer<Pod>(context, client, pods, { select: { fieldSelector: `spec.nodeName=${config.node}` } })
     const addresses = createAddressPool(range, reservedAddresses)
-    const objects = createObjectCache(client, clock)
+    const objects = createObjectCache(client, clock, context.resets)
     const tokens = createTokenSource(client, clock)
     const shared = { context, config, client, objects, tokens, attachments, recorder, node }
     const csiHost = ports.csi?.(config)
@@ -172,7 +173,13 @@ class Kubelet {
     runtime.watch((event) => this.#onRuntimeEvent(event))
     enforcePodFailures(context, runtime)
     if (serviceInformer) context.spawn('services', () => serviceInformer.run())
-    context.spawn('kubelet', () => this.#run())
+    const started = this.#run()
+    context.spawn('kubelet', () => started)
+    context.activity?.during({ kind: 'work', what: 'starting' }, started, context.signal)
+    context.activity?.declare(
+      () => [...this.#workers().flatMap((worker) => worker.tasks()), ...(runtime.simulation?.tasks() ?? [])],
+      context.signal,
+    )
     const http = createHttpApi(parts, () => this.#workers())
     const streamParts: StreamParts = { ...parts, find: (namespace, name, uid) => this.#manager?.find(namespace, name, uid) }
     return {
@@ -183,11 +190,6 @@ class Kubelet {
         killContainers: ({ podUid, ids }) =>
           killContainers(runtime, (one) => (podUid === undefined || one.podUid === podUid) && ids.includes(one.id)),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
-      },
-      casts: {
-        discardPods: ({ uids }) => {
-          if (runtime.simulation) for (const uid of uids) this.#manager?.workers.get(uid)?.dispatch({ type: 'discarded' })
-        },
       },
       streams: kubeletStreams(streamParts),
       streamingUrl: streamingUrlOf(streamParts),
@@ -227,12 +229,18 @@ class Kubelet {
     podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: remove })
     context.spawn('pods', () => podInformer.run())
     await unlessStopped(podInformer.synced(), context)
-    if (this.#manager) this.#manager.resumesPods = skipsWaits(config)
+    context.resets?.onPhase((phase) => this.#followReset(phase), context.signal)
     // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
     const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)
     if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
     this.#startPeriodicTasks()
+  }
+
+  #followReset(phase: ResetPhase): void {
+    if (phase === 'held') return this.#manager?.hold()
+    const hasChanged = this.#manager?.restore(() => this.#podInformer.cache.list().filter((pod) => !isStaticPod(pod)))
+    if (hasChanged) this.#registration.refresh()
   }
 
   #startPeriodicTasks(): void {
@@ -329,7 +337,7 @@ function repeat(context: Context, task: string, pauseMs: number, run: () => Prom
   context.spawn(task, async () => {
     while (!context.signal.aborted) {
       await attempt(context, task, run)
-      await sleep(context.clock, pauseMs, context.signal).catch(() => {})
+      await sleep(context.clock, pauseMs, context.signal, asHeartbeat).catch(() => {})
     }
   })
 }
@@ -348,7 +356,7 @@ async function untilListed(context: Context, runtime: Runtime): Promise<{ info: 
     try {
       return { info: await runtime.info(), found: await runtime.list() }
     } catch {
-      await sleep(context.clock, 200, context.signal)
+      await sleep(context.clock, 200, context.signal, asWork('waiting for the container runtime'))
     }
   }
 }

@@ -74,7 +74,7 @@ export function killContainer(
   record.restartAnyway = restart && restartPolicyOf(state, record) !== 'Never'
   // A terminating pod stays ready until it is gone, because its Service may still need it (KEP-1669).
   if (restart) record.ready = false
-  if (!(state.discarded && state.gone)) actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message, container: record.name })
+  actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message, container: record.name })
   // If a probe failure and pod termination both stop the container in one step, the later action wins.
   const earlier = actions.findIndex((action) => action.type === 'stop-container' && action.name === record.name)
   if (earlier >= 0) actions.splice(earlier, 1)

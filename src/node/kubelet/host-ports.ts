@@ -1,6 +1,6 @@
 /** Forwards a pod's hostPorts from the node to the pod. */
 import type { ContainerPort, Pod } from '../../api/types/core-v1.js'
-import { sleep } from '../../base/clock.js'
+import { asHeartbeat, sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { EventRecorder } from '../../client/events.js'
 import type { Context } from '../../kernel/context.js'
@@ -78,7 +78,7 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
   async function waitUntilListening(uid: string, { protocol, containerPort }: ContainerPort, ip: string): Promise<boolean> {
     for (let waitMs = pollMsMin; pods.has(uid); waitMs = Math.min(waitMs * 2, pollMsMax)) {
       if (protocol === 'UDP' || (await prober.tcp({ host: ip, port: containerPort, timeoutMs: 1_000 })).ok) return pods.has(uid)
-      await sleep(clock, waitMs, signal)
+      await sleep(clock, waitMs, signal, asHeartbeat)
     }
     return false
   }

@@ -8,7 +8,7 @@ import { formatMicroTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 import type { CSINode } from '../../api/types/storage-v1.js'
-import { sleep } from '../../base/clock.js'
+import { asHeartbeat, asWork, sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { because } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
@@ -61,7 +61,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   const registered = new Promise<void>((done) => (resolve = done))
   let info: RuntimeInfo | undefined
   let isLost = false
-  const pause = (ms: number) => sleep(context.clock, ms, wake.signal).catch(() => {})
+  const pause = (ms: number, purpose = asHeartbeat) => sleep(context.clock, ms, wake.signal, purpose).catch(() => {})
   context.signal.addEventListener('abort', () => wake.abort(), { once: true })
 
   context.spawn('node status', async () => {
@@ -104,7 +104,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
           context.problem?.('node', messageOf(error))
           isLost = true
         } else context.log.debug('node status not posted', { error: messageOf(error) })
-        await pause(isLost ? statusMs : 500)
+        await (isLost ? pause(statusMs) : pause(500, asWork('retrying to report the status of its node')))
       }
     }
   })
@@ -131,7 +131,8 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
 async function checkRuntime({ context, config, runtime }: RegistrationParts): ReturnType<typeof inspectRuntime> {
   const reportSilence = () =>
     context.problem?.('runtime', `The container runtime has not responded for ${runtimeSilenceMs / 1000} s or more`)
-  const timer = config.runtime === 'sim' ? undefined : context.clock.after(runtimeSilenceMs, reportSilence)
+  const timer =
+    config.runtime === 'sim' ? undefined : context.clock.after(runtimeSilenceMs, reportSilence, asWork('checking the container runtime'))
   const found = await inspectRuntime(runtime)
   timer?.cancel()
   context.problem?.('runtime', found.problem)
@@ -224,7 +225,7 @@ async function renewLease(parts: RegistrationParts, nodeUid: () => string | unde
       lease = undefined
       pauseMs = isConflict(error) ? 10 : 500
     }
-    await sleep(clock, pauseMs, signal).catch(() => {})
+    await sleep(clock, pauseMs, signal, asHeartbeat).catch(() => {})
   }
 }
 

@@ -6,6 +6,7 @@ import type { Clock } from '../../base/clock.js'
 import type { Client } from '../../client/client.js'
 import type { ApiObject, ResourceType } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
+import { forgetful, type Resets } from '../../kernel/resets.js'
 
 const freshMs = 3_000
 const entriesMax = 1_024
@@ -20,9 +21,10 @@ export interface ObjectCache {
   list<T extends ApiObject>(resource: ResourceType<T>): Promise<readonly T[] | undefined>
 }
 
-export function createObjectCache(client: Client, clock: Clock): ObjectCache {
-  const entries = new Map<string, { at: number; result: Promise<unknown> }>()
+export function createObjectCache(client: Client, clock: Clock, resets?: Resets): ObjectCache {
+  const current = forgetful(resets, () => new Map<string, { at: number; result: Promise<unknown> }>())
   function cached<R>(key: string, load: () => Promise<R>, since = 0): Promise<R | undefined> {
+    const entries = current()
     const known = entries.get(key)
     if (known && known.at >= since && clock.monotonic() - known.at < freshMs) return known.result as Promise<R | undefined>
     const result = load().catch((error: unknown) => {

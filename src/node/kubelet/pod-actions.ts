@@ -2,9 +2,9 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
-import { sleep } from '../../base/clock.js'
+import { asHeartbeat, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
-import { clusterTrustBundles, configMaps, endpoints, secrets } from '../../client/resources.js'
+import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
 import { podLogsOf } from '../runtime/node-layout.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
@@ -45,6 +45,8 @@ export interface PodSetup {
   readonly onEnding: Set<() => void>
   /** The preStop hook of each container's last run, by container name. A hook runs once, however often the stop is repeated. */
   readonly preStops: Map<string, { readonly id: string; readonly done: Promise<void> }>
+  /** Aborted when the pod has left the node. */
+  readonly removed: AbortSignal
 }
 
 const hookMinimumMs = 2_000
@@ -219,12 +221,13 @@ export async function startContainer(
   dispatch({ type: 'container-created', name, id, imageId: image.id })
   recordEvent('Created', 'Container created')
   await removeOldRuns(runtime, runs)
-  return runContainer(parts, state, spec, { id, attempt }, dispatch)
+  return runContainer(parts, state, setup, spec, { id, attempt }, dispatch)
 }
 
 async function runContainer(
   parts: KubeletParts,
   state: PodState,
+  setup: PodSetup,
   spec: Container,
   { id, attempt }: { readonly id: string; readonly attempt: number },
   dispatch: (event: PodEvent) => void,
@@ -250,7 +253,7 @@ async function runContainer(
   const hook = spec.lifecycle?.postStart
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
   if (!hook) return undefined
-  if (hook.sleep) await sleep(parts.context.clock, sleepMsOf(parts, hook.sleep), parts.context.signal).catch(() => {})
+  if (hook.sleep) await sleepInHook(parts, state, setup, sleepMsOf(parts, hook.sleep))
   const { ok, message } = await runHandler(hook, { container: spec, containerId: id, podIp: state.ip ?? '' }, parts, 0)
   return ok ? { type: 'hook-done', name, id } : { type: 'hook-failed', name, id, message: `PostStartHook failed: ${message}` }
 }
@@ -330,7 +333,7 @@ export async function stopContainer(
   const deadline = clock.monotonic() + graceMs
   if (hook)
     await new Promise<void>((resolve) => {
-      const timer = clock.after(graceMs, resolve)
+      const timer = clock.after(graceMs, resolve, asHeartbeat)
       void hook.finally(() => timer.cancel()).then(resolve)
     })
   // The container can end during its hook, and a pod that a reset restores takes over its id.
@@ -343,21 +346,27 @@ export async function stopContainer(
 function preStop(
   parts: KubeletParts,
   state: PodState,
-  { preStops }: PodSetup,
+  setup: PodSetup,
   name: string,
   id: string,
   graceMs: number,
 ): Promise<void> | undefined {
   const container = containerSpec(state.pod, name)
   const hook = container?.lifecycle?.preStop
+  const { preStops } = setup
   if (!hook) return undefined
   const run = async () => {
-    if (hook.sleep) return sleep(parts.context.clock, Math.min(sleepMsOf(parts, hook.sleep), graceMs))
+    if (hook.sleep) return sleepInHook(parts, state, setup, Math.min(sleepMsOf(parts, hook.sleep), graceMs))
     const { ok, message } = await runHandler(hook, { container, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
     if (!ok) parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', `PreStopHook failed: ${message}`)
   }
   if (preStops.get(name)?.id !== id) preStops.set(name, { id, done: run() })
   return preStops.get(name)?.done
+}
+
+function sleepInHook({ context }: KubeletParts, { pod }: PodState, { removed }: PodSetup, ms: number): Promise<void> {
+  const kind = ms <= briefWaitMs ? 'container' : 'timer'
+  return sleep(context.clock, ms, removed, { kind, what: `a sleep hook of pod ${keyOf(pod)}` }).catch(() => {})
 }
 
 /** Stops the sandbox and releases its address and volumes. Containers and logs are kept for inspection. */

@@ -25,6 +25,7 @@ import {
   type ContainerRecord,
   containerSpec,
   formatPod,
+  goneGraceMs,
   type PodAction,
   type PodEvent,
   type PodState,
@@ -47,11 +48,10 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
     case 'spec':
       return applySpec(state, event.pod, now, actions)
     case 'gone':
-      state.gone = true
-      return terminateIfGone(state, now)
+      return terminateGone(state, now, state.ending?.type === 'deleted' ? state.ending.graceMs : goneGraceMs)
     case 'discarded':
       state.discarded = true
-      return terminateIfGone(state, now)
+      return terminateGone(state, now, event.graceMs)
     case 'rejected':
       state.rejected = { reason: event.reason, message: event.message }
       state.terminal = { phase: 'Failed', reason: event.reason, message: event.message }
@@ -134,10 +134,9 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
   detectResize(state)
 }
 
-function terminateIfGone(state: PodState, now: number): void {
-  if (!state.gone) return
-  const graceMs = state.ending?.type === 'deleted' ? state.ending.graceMs : 1000
-  beginTermination(state, now, { type: 'deleted', reason: '', message: '', graceMs: state.discarded ? 0 : graceMs })
+function terminateGone(state: PodState, now: number, graceMs: number): void {
+  state.gone = true
+  beginTermination(state, now, { type: 'deleted', reason: '', message: '', graceMs })
 }
 
 /**

@@ -7,7 +7,7 @@ import { admitPod, checkResizeFits, type Rejection } from './admission.js'
 import { gatedRejection, gatedResize, visiblePod } from './gated-features.js'
 import type { KubeletParts } from './parts.js'
 import { resumeContainers } from './pod-resumption.js'
-import type { PodState, ResizeRefusal } from './pod-state.js'
+import { isStaticPod, type PodState, type ResizeRefusal } from './pod-state.js'
 import { PodWorker } from './pod-worker.js'
 import { allocatedPod } from './resize.js'
 import type { FrozenPod } from './shutdown.js'
@@ -24,16 +24,16 @@ export interface PodManagerOptions {
 
 export class PodManager {
   readonly workers = new Map<string, PodWorker>()
-  /** A new pod that is already running was restored by a reset. Otherwise, it has lost its containers. */
-  resumesPods = false
   /** Pods that the cached Node rejects. They are checked again once the Node has been read afresh. */
   readonly #rechecking = new Map<string, Pod>()
-  /** Running pods that wait for a removed pod to give up their address and container ids. */
-  readonly #resuming = new Map<string, Pod>()
   readonly #options: Omit<PodManagerOptions, 'found'>
   /** The sandboxes and containers that no worker has adopted yet. */
   #found: RuntimeState
   #isFrozen = false
+  /** A reset is rewriting the pods. Their changes are ignored until restore(). */
+  #isHeld = false
+  /** Lists the restored pods, while the new ones among them wait for the discarded ones to leave. */
+  #restored: (() => readonly Pod[]) | undefined
 
   constructor({ found, ...options }: PodManagerOptions) {
     this.#options = options
@@ -42,12 +42,13 @@ export class PodManager {
 
   /** Handles a pod that was added or changed. */
   update(stored: Pod): void {
+    if (this.#isHeld) return
     const pod = visiblePod(stored, this.#options.parts.config)
     const uid = pod.metadata.uid ?? ''
     const worker = this.workers.get(uid)
+    if (this.#restored && (!worker || worker.state.discarded)) return
     if (worker) worker.dispatch({ type: 'spec', pod })
     else if (this.#rechecking.has(uid)) this.#rechecking.set(uid, pod)
-    else if (this.#resuming.has(uid) || (this.resumesPods && pod.status?.phase === 'Running')) this.#resume(uid, pod)
     else if (!this.#admit(pod)) this.#startWorker(pod, undefined)
     else {
       this.#rechecking.set(uid, pod)
@@ -62,8 +63,29 @@ export class PodManager {
   /** Handles a pod that is gone from the API. */
   remove(uid: string): void {
     this.#rechecking.delete(uid)
-    this.#resuming.delete(uid)
-    this.workers.get(uid)?.dispatch({ type: 'gone' })
+    const worker = this.workers.get(uid)
+    if (worker && (!this.#isHeld || isStaticPod(worker.state.pod))) worker.dispatch({ type: 'gone' })
+  }
+
+  hold(): void {
+    this.#isHeld = true
+    this.#restored = undefined
+  }
+
+  /**
+   * Ends a hold. The pods that the reset removed go first, so that those that return find their addresses, ports and share of the node
+   * free. Returns whether any pod comes or goes.
+   */
+  restore(list: () => readonly Pod[]): boolean {
+    if (!this.#isHeld) return false
+    this.#isHeld = false
+    this.#restored = list
+    const pods = new Map(list().map((pod) => [pod.metadata.uid ?? '', pod]))
+    const removed = [...this.workers.values()].filter(({ uid, state }) => !isStaticPod(state.pod) && !continues(state, pods.get(uid)))
+    const hasChanged = removed.length > 0 || [...pods.keys()].some((uid) => !this.workers.has(uid))
+    for (const worker of removed) worker.discard()
+    this.#startRestored()
+    return hasChanged
   }
 
   /** Like remove(), but gives the pod its full grace period. */
@@ -125,16 +147,22 @@ export class PodManager {
     )
   }
 
-  #resume(uid: string, pod: Pod): void {
-    this.#resuming.set(uid, pod)
-    if ([...this.workers.values()].some(({ state }) => (state.gone || state.discarded) && state.ip === pod.status?.podIP)) return
-    this.#resuming.delete(uid)
-    this.#startWorker(pod, undefined, resumeContainers(this.#options.parts, pod))
+  #startRestored(): void {
+    if (!this.#restored || [...this.workers.values()].some(({ state }) => state.discarded)) return
+    const { parts } = this.#options
+    const pods = this.#restored().map((pod) => visiblePod(pod, parts.config))
+    this.#restored = undefined
+    // Pods that resume take their addresses before any is allocated.
+    for (const pod of pods)
+      if (pod.status?.phase === 'Running' && !this.workers.has(pod.metadata.uid ?? ''))
+        this.#startWorker(pod, undefined, resumeContainers(parts, pod))
+    for (const pod of pods)
+      if (this.workers.get(pod.metadata.uid ?? '')?.state.pod.metadata.resourceVersion !== pod.metadata.resourceVersion) this.update(pod)
   }
 
   #forget(uid: string): void {
     this.workers.delete(uid)
-    for (const waiting of [...this.#resuming]) this.#resume(...waiting)
+    this.#startRestored()
   }
 
   #startWorker(pod: Pod, rejection: Rejection | undefined, resumed?: RuntimeState): void {
@@ -151,6 +179,10 @@ export class PodManager {
     worker.dispatch(rejection ? { type: 'rejected', ...rejection } : { type: 'spec', pod })
   }
 }
+
+/** A worker cannot take a deletion back. */
+const continues = ({ gone, pod }: PodState, restored: Pod | undefined): boolean =>
+  restored !== undefined && !gone && !(pod.metadata.deletionTimestamp && !restored.metadata.deletionTimestamp)
 
 /** Higher priority first, then Guaranteed pods, then the longest wait (pkg/kubelet/allocation). */
 function compareResizes(a: Pod, b: Pod): number {

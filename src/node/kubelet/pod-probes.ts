@@ -2,6 +2,7 @@
 import type { Container, Probe } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import type { Labels } from '../../base/metrics.js'
+import { keyOf } from '../../client/resources.js'
 import { briefWaitMs, skipsWaits } from './config.js'
 import type { KubeletParts } from './parts.js'
 import { type ContainerRecord, containerReference, containerSpec, type PodEvent, type PodState } from './pod-state.js'
@@ -37,15 +38,19 @@ export function createPodProbes(
     const warn = (reason: string, text: string) =>
       parts.recorder.event(containerReference(state, name), 'Warning', reason, `${titles[kind]} probe ${text}`)
     const isBrief = skipsWaits(parts.config)
+    const what = `the ${kind} probe of container ${name} in pod ${keyOf(state.pod)}`
     const loop = startProbeLoop({
+      what,
       clock,
       probe: isBrief ? { ...probe, initialDelaySeconds: 0, successThreshold: 1 } : probe,
       ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
       eager: kind !== 'liveness',
       async run() {
         // Only the newest status is written, so a slow write could hide the state before the probe.
-        if (isBrief) await untilReported().then(() => sleep(clock, briefWaitMs))
-        const result = await runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
+        if (isBrief && !record.ready) await untilReported().then(() => sleep(clock, briefWaitMs))
+        const probing = runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
+        if (!record.ready) parts.context.activity?.during({ kind: 'container', what }, probing, parts.context.signal)
+        const result = await probing
         const labels = { container: name, probe_type: titles[kind], result: result.ok ? 'successful' : 'failed' }
         const key = Object.values(labels).join()
         counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 })

@@ -126,16 +126,19 @@ export interface PodState {
   /** `deleting`: the kubelet has requested the final deletion of the API object. `gone`: the object no longer exists. */
   deleting: boolean
   gone: boolean
-  /** Once it is gone, the pod gets no grace period. */
+  /** A reset has removed the pod. */
   discarded: boolean
 }
+
+/** The grace period of a pod whose object was removed without one. */
+export const goneGraceMs = 1000
 
 export type PodEvent =
   | { readonly type: 'spec'; readonly pod: Pod }
   /** The pod's object was removed from the API. */
   | { readonly type: 'gone' }
-  /** A reset is removing the pod's object. It can come before or after 'gone'. */
-  | { readonly type: 'discarded' }
+  /** A reset has removed the pod's object. `graceMs` shortens a grace period that has begun. */
+  | { readonly type: 'discarded'; readonly graceMs: number }
   | { readonly type: 'rejected'; readonly reason: string; readonly message: string }
   /** The kubelet fails the pod, for example to evict it. */
   | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }

@@ -6,8 +6,10 @@
 
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { unreachable } from '../../base/assert.js'
-import type { Timer } from '../../base/clock.js'
+import { asTimer, sleep, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { keyOf } from '../../client/resources.js'
+import type { Task } from '../../kernel/activity.js'
 import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
 import { VolumeError } from './claims.js'
@@ -19,7 +21,16 @@ import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
 import { advance, repeatInitContainers } from './pod-lifecycle.js'
 import { createPodProbes, type PodProbes } from './pod-probes.js'
-import { containerReference, containerSpec, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import {
+  containerReference,
+  containerSpec,
+  goneGraceMs,
+  newPodState,
+  type PodAction,
+  type PodEvent,
+  type PodState,
+  podReference,
+} from './pod-state.js'
 import type { ContainerChange } from './protocol.js'
 import { resizeContainer, resizeSandbox } from './resize-actions.js'
 import { completeSandbox, runSandbox } from './sandbox.js'
@@ -58,6 +69,9 @@ export class PodWorker {
   /** The earliest 'wake' action of the current step. */
   #wakeAt = Number.POSITIVE_INFINITY
   #stopped = false
+  /** The number of actions in progress. */
+  #actions = 0
+  readonly #removed = new AbortController()
 
   constructor(options: PodWorkerOptions) {
     const { parts, pod, found } = options
@@ -66,12 +80,14 @@ export class PodWorker {
     this.uid = pod.metadata.uid ?? ''
     this.state = state
     this.#parts = parts
+    parts.context.manyListeners?.(this.#removed.signal)
     this.#setup = {
       volumes: new Map(),
       arrivedAt: clock.monotonic(),
       holdsAddress: !state.terminal || state.sandbox === 'ready',
       onEnding: new Set(),
       preStops: new Map(),
+      removed: this.#removed.signal,
     }
     this.#probes = createPodProbes(
       parts,
@@ -79,7 +95,7 @@ export class PodWorker {
       (event) => this.dispatch(event),
       () => this.#statusSync.flushed(),
     )
-    this.#statusSync = createStatusSync(parts, () => parts.apiPod(state.pod))
+    this.#statusSync = createStatusSync(parts, () => parts.apiPod(state.pod), this.#removed.signal)
     this.#halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
     this.#adjustDeadlines = followClockSteps(clock, state)
     this.#forgotten = options.forgotten
@@ -166,6 +182,23 @@ export class PodWorker {
       await expand?.().catch((error: unknown) => context.log.debug('volume not resized', { volume: name, error: messageOf(error) }))
   }
 
+  /** Removes a pod that a reset has deleted. */
+  discard(): void {
+    const { simulation } = this.#parts.runtime
+    // Also for a worker that has stopped, and is only removing the pod's remains.
+    this.state.discarded = true
+    this.dispatch({ type: 'discarded', graceMs: simulation ? 0 : goneGraceMs })
+    simulation?.skipWaits(this.uid)
+  }
+
+  /** A simulated runtime reports its own operations, because it knows how long they take. */
+  tasks(): Task[] {
+    const { pod, discarded, ending } = this.state
+    if (discarded) return [{ kind: 'removal', what: `removing pod ${keyOf(pod)}` }]
+    if (this.#actions === 0 || this.#parts.runtime.simulation) return []
+    return [{ kind: 'container', what: `${ending ? 'stopping' : 'starting'} pod ${keyOf(pod)}` }]
+  }
+
   /** Stops timers and probes. Containers keep running. */
   stop(): void {
     this.#stopped = true
@@ -187,7 +220,8 @@ export class PodWorker {
   #setTimer(now: number): void {
     this.#timer?.cancel()
     if (this.#wakeAt === Number.POSITIVE_INFINITY) return
-    this.#timer = this.#parts.context.clock.after(Math.max(1, this.#wakeAt - now), () => this.dispatch({ type: 'timer' }))
+    const purpose = asTimer(`the back-off or deadline of pod ${keyOf(this.state.pod)}`)
+    this.#timer = this.#parts.context.clock.after(Math.max(1, this.#wakeAt - now), () => this.dispatch({ type: 'timer' }), purpose)
   }
 
   #execute(action: PodAction): void {
@@ -246,9 +280,13 @@ export class PodWorker {
 
   /** Runs an action without waiting for it, and dispatches the event for its result or failure. */
   #inBackground(run: () => Promise<PodEvent | undefined>, failed?: (message: string, error: unknown) => PodEvent | undefined): void {
+    this.#actions++
     run()
       .catch((error: unknown) => failed?.(messageOf(error), error))
-      .then((event) => event && this.dispatch(event))
+      .then((event) => {
+        this.#actions--
+        if (event) this.dispatch(event)
+      })
       .catch((error: unknown) => this.#parts.context.crash(error))
   }
 
@@ -260,7 +298,7 @@ export class PodWorker {
         return await run()
       } catch (error) {
         log.debug('pod action failed', { pod: this.state.pod.metadata.name, error: messageOf(error) })
-        await new Promise<void>((resolve) => clock.after(delayMs, resolve))
+        await sleep(clock, delayMs, this.#removed.signal).catch(() => {})
       }
   }
 
@@ -321,6 +359,7 @@ export class PodWorker {
 
   #forget(): void {
     this.stop()
+    this.#removed.abort()
     const done = () => {
       this.#forgotten()
       return undefined

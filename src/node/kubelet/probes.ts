@@ -5,7 +5,7 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
-import type { Clock, Timer } from '../../base/clock.js'
+import { asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
 import { expand } from './environment.js'
@@ -138,6 +138,8 @@ export interface ProbeLoop {
 export function startProbeLoop(options: {
   readonly clock: Clock
   readonly probe: Probe
+  /** Names the probe among the pending timers. */
+  readonly what: string
   /** How long the container has run. initialDelaySeconds counts from its start. */
   readonly ageMs: number
   /** Without an initial delay, probe at once instead of after one period. That attempt counts only if it succeeds. */
@@ -156,7 +158,8 @@ export function startProbeLoop(options: {
   const tick = async (isEarly = false): Promise<void> => {
     const { ok, message, isUnknown } = await options.run()
     if (cancelled) return
-    timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick())
+    const isHealthy = ok && successes + 1 >= (probe.successThreshold ?? 1)
+    timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick(), isHealthy ? asHeartbeat : asTimer(options.what))
     if (isUnknown || (isEarly && !ok)) return
     if (ok) {
       failures = 0
@@ -168,7 +171,11 @@ export function startProbeLoop(options: {
     if (++failures >= (probe.failureThreshold ?? 3)) options.onResult(false)
   }
   const delayMs = (probe.initialDelaySeconds ?? 0) * 1000 || (options.eager ? 0 : periodMs)
-  timer = clock.after(Math.max(0, delayMs - options.ageMs), () => void tick(delayMs === 0))
+  timer = clock.after(
+    Math.max(0, delayMs - options.ageMs),
+    () => void tick(delayMs === 0),
+    options.eager ? asTimer(options.what) : asHeartbeat,
+  )
   return {
     cancel() {
       cancelled = true

@@ -20,10 +20,6 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     /** Kills all containers without reporting it, as in power-off.ts. The caller then stops the kubelet. Throws 'PowerOffFailed'. */
     powerOff: { params: { readonly losesUnsynced: boolean }; result: { readonly volumesCut: number } }
   }
-  casts: {
-    /** A reset is removing these pods. Once their objects are gone, simulated containers end at once and without Events. */
-    discardPods: { readonly uids: readonly string[] }
-  }
 }
 
 export type ContainerChange =

@@ -7,11 +7,11 @@
 import { exactJson } from '../../api/codec/exact-json.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
-import { sleep, type Timer } from '../../base/clock.js'
+import { asWork, sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
-import { compareResourceVersions, pods } from '../../client/resources.js'
+import { compareResourceVersions, keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
 import { reportedStatus } from './gated-features.js'
 import type { KubeletParts } from './parts.js'
@@ -30,6 +30,7 @@ const creatingDelayMs = 500
 export function createStatusSync(
   { context, client, config }: Pick<KubeletParts, 'context' | 'client' | 'config'>,
   pod: () => Pod,
+  removed: AbortSignal,
 ): StatusSync {
   let pending: PodStatus | undefined
   let sentText = ''
@@ -38,9 +39,11 @@ export function createStatusSync(
   /** The pod's resourceVersion after the last successful status write. */
   let sentVersion = ''
   let delay: Timer | undefined
+  const describe = (): string => `reporting the status of pod ${keyOf(pod())}`
+  removed.addEventListener('abort', () => delay?.cancel(), { once: true })
 
   async function send(): Promise<void> {
-    while (pending && !context.signal.aborted) {
+    while (pending && !context.signal.aborted && !removed.aborted) {
       const status = pending
       pending = undefined
       const { name, namespace = '', uid, resourceVersion = '' } = pod().metadata
@@ -70,7 +73,7 @@ export function createStatusSync(
           continue
         }
         pending ??= status
-        await sleep(context.clock, 200, context.signal).catch(() => {})
+        await sleep(context.clock, 200, removed, asWork(describe())).catch(() => {})
       }
     }
     running = undefined
@@ -88,7 +91,8 @@ export function createStatusSync(
       sentText = text
       pending = status
       const isCreating = !sent?.startTime && status.containerStatuses?.every(({ state }) => state?.waiting?.reason === 'ContainerCreating')
-      if (isCreating && !running && status.phase === 'Pending') delay ??= context.clock.after(creatingDelayMs, flush)
+      if (isCreating && !running && status.phase === 'Pending')
+        delay ??= context.clock.after(creatingDelayMs, flush, { kind: 'container', what: describe() })
       else flush()
     },
     async flushed() {

@@ -92,7 +92,8 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       timerAt = at
       timer = clock.after(delayMs, () => {
         timerAt = Number.POSITIVE_INFINITY
-        apply().catch((error: unknown) => context.crash(error))
+        const applied = apply().catch((error: unknown) => context.crash(error))
+        context.activity?.during({ kind: 'work', what: 'applying Services' }, applied, context.signal)
       })
     }
     async function apply(): Promise<void> {

@@ -73,7 +73,9 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
     while (!context.signal.aborted) {
       const next = new Promise<void>((resolve) => (changed = resolve))
       try {
-        await sync()
+        const synced = sync()
+        context.activity?.during({ kind: 'work', what: 'applying network rules' }, synced, context.signal)
+        await synced
         await Promise.all([next, pause(syncIntervalMs)])
       } catch (error) {
         if (messageOf(error) !== lastError) context.log.warn('Cannot apply the network rules; retrying', { error: messageOf(error) })

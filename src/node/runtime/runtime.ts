@@ -15,6 +15,8 @@
  *
  * drivers/catalog.ts selects the implementation.
  */
+
+import type { Task } from '../../kernel/activity.js'
 import type { LogLimits } from './log-limits.js'
 import type { ContainerMeasurement, FileSystemUsage } from './measurements.js'
 
@@ -440,6 +442,10 @@ export interface Runtime {
     writeLog(id: string, text: string): boolean
     /** Adds a sandbox whose containers are already running, and lists them. Their scripts begin again. */
     resume(sandbox: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState
+    /** The pod's containers take no more time to start. */
+    skipWaits(podUid: string): void
+    /** The operations in progress, and the exits to come. */
+    tasks(): Task[]
   }
   info(): Promise<RuntimeInfo>
   /** Lists this node's sandboxes and containers, including stopped ones that have not been removed. */

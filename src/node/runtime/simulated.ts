@@ -4,7 +4,7 @@
  *
  * A pod's troupe.dev/ annotations arrive as container labels (kubelet/container-config.ts). Probes always succeed (createSimulatedProber()).
  */
-import type { Clock, Timer } from '../../base/clock.js'
+import { asHeartbeat, type Clock, sleep, type Timer } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import { findImage, parseImage, qualifiedImage } from './images.js'
@@ -23,6 +23,7 @@ import type {
   Session,
 } from './runtime.js'
 import { type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
+import { SimulatedWaits } from './simulated-waits.js'
 
 /** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
 const logCharsMax = 10 * 2 ** 20
@@ -33,6 +34,7 @@ interface Sandbox {
   readonly config: SandboxConfig
   readonly createdAt: number
   ready: boolean
+  skipsWaits?: boolean
 }
 /** One run of a container. */
 interface Run {
@@ -43,6 +45,8 @@ interface Run {
   readonly plan: ContainerPlan
   state: ContainerState
   timer?: Timer
+  /** Ends the wait for its start. */
+  startNow?: () => void
   /** Callbacks to run when the container exits. */
   readonly waiting: (() => void)[]
 }
@@ -53,10 +57,11 @@ export interface SimulatedMachine {
   readonly runs: Map<string, Run>
   readonly logs: Map<string, string>
   readonly listeners: Set<(event: RuntimeEvent) => void>
+  readonly waits: SimulatedWaits
 }
 
 export function createSimulatedMachine(): SimulatedMachine {
-  return { sandboxes: new Map(), runs: new Map(), logs: new Map(), listeners: new Set() }
+  return { sandboxes: new Map(), runs: new Map(), logs: new Map(), listeners: new Set(), waits: new SimulatedWaits() }
 }
 
 export interface SimulatedOptions {
@@ -78,6 +83,8 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       exit: (id, code, reason) => node.exit(id, code, reason),
       writeLog: (id, text) => node.writeLog(id, text),
       resume: (sandbox, containers) => node.resume(sandbox, containers),
+      skipWaits: (podUid) => node.skipWaits(podUid),
+      tasks: () => node.machine.waits.tasks(options.clock),
     },
     info: async () => infoOf(options),
     list: async () => ({ sandboxes: [...sandboxes.values()].map((each) => ({ ...each })), containers: [...runs.values()].map(describe) }),
@@ -158,12 +165,12 @@ class SimulatedNode {
     const isUnknown = !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
     if (isUnknown || image.includes('troupe-missing-image'))
       throw new CodedError('ImagePull', `failed to pull and unpack image "${qualifiedImage(image)}": not found`)
-    await this.#pause(this.#random.between(...this.#durations.pull))
+    await this.#pause(this.#random.between(...this.#durations.pull), `pulling image ${image}`)
     return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }
   }
 
   async runSandbox(config: SandboxConfig): Promise<string> {
-    await this.#pause(this.#random.between(...this.#durations.sandbox))
+    await this.#pause(this.#random.between(...this.#durations.sandbox), `starting pod ${config.namespace}/${config.name}`)
     const sandbox: Sandbox = { id: this.#newId(), config, createdAt: this.#clock.now(), ready: true }
     this.machine.sandboxes.set(sandbox.id, sandbox)
     return sandbox.id
@@ -199,9 +206,17 @@ class SimulatedNode {
 
   async startContainer(id: string): Promise<void> {
     const run = this.find(id)
-    await this.#pause(run.plan.startMs)
+    await new Promise<void>((resolve) => {
+      const timer = this.#after(run.sandbox.skipsWaits ? 0 : run.plan.startMs, 'the start', run, resolve)
+      run.startNow = () => resolve(timer.cancel())
+    })
     if (run.state.type !== 'created' || !this.machine.runs.has(id)) return
     this.#begin(run, this.#clock.now())
+  }
+
+  skipWaits(podUid: string): void {
+    for (const sandbox of this.machine.sandboxes.values()) if (sandbox.config.uid === podUid) sandbox.skipsWaits = true
+    for (const run of this.machine.runs.values()) if (run.sandbox.skipsWaits) run.startNow?.()
   }
 
   resume(config: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState {
@@ -221,7 +236,7 @@ class SimulatedNode {
     this.machine.logs.delete(run.config.logPath)
     this.writeLog(run.id, `${run.config.name} of ${run.sandbox.config.name} started`)
     this.#emit(run)
-    if (run.plan.runMs !== undefined) run.timer = this.#clock.after(run.plan.runMs, () => this.#exit(run, run.plan.code))
+    if (run.plan.runMs !== undefined) run.timer = this.#after(run.plan.runMs, 'the exit', run, () => this.#exit(run, run.plan.code))
   }
 
   exit(id: string, code: number, reason: string): boolean {
@@ -263,7 +278,7 @@ class SimulatedNode {
       for (let sent = 0; sent < bytes.length; sent += logChunkBytes) yield bytes.subarray(sent, sent + logChunkBytes)
       at = text.length
       if (!follow || isFinished) return
-      await this.#pause(200)
+      await sleep(this.#clock, 200, undefined, asHeartbeat)
     }
   }
 
@@ -278,7 +293,9 @@ class SimulatedNode {
     const exited = new Promise<void>((resolve) => run.waiting.push(resolve))
     const isGraceful = run.plan.stopMs <= graceMs
     run.timer?.cancel()
-    run.timer = this.#clock.after(isGraceful ? run.plan.stopMs : graceMs, () => (isGraceful ? this.#exit(run, 0) : this.#exit(run, 137, 9)))
+    run.timer = this.#after(isGraceful ? run.plan.stopMs : graceMs, 'the stop', run, () =>
+      isGraceful ? this.#exit(run, 0) : this.#exit(run, 137, 9),
+    )
     await exited
   }
 
@@ -310,8 +327,12 @@ class SimulatedNode {
     return Array.from(this.#random.bytes(32), (byte) => byte.toString(16).padStart(2, '0')).join('')
   }
 
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#clock.after(ms, resolve))
+  #after(ms: number, step: string, { config, sandbox: { config: pod } }: Run, then: () => void): Timer {
+    return this.machine.waits.after(this.#clock, ms, `${step} of container ${config.name} in pod ${pod.namespace}/${pod.name}`, then)
+  }
+
+  #pause(ms: number, what: string): Promise<void> {
+    return new Promise((resolve) => this.machine.waits.after(this.#clock, ms, what, resolve))
   }
 }
 

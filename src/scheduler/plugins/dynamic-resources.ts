@@ -12,7 +12,7 @@ import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { AllocationResult, ResourceClaim } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
-import { sleep } from '../../base/clock.js'
+import { asTimer, sleep } from '../../base/clock.js'
 import { createIds, type Ids } from '../../base/ids.js'
 import { keyOf } from '../../client/resources.js'
 import {
@@ -341,6 +341,6 @@ async function untilReady(handle: Handle, claims: readonly ResourceClaim[]): Pro
     const late = now.find((claim) => claim && isOverdue(claim, clock.now(), args?.DynamicResources?.bindingTimeout))
     if (late) return failed(`device binding timeout: claim=${late.metadata.name}`)
     if (clock.monotonic() > deadline) return failed('device binding timeout: context deadline exceeded')
-    await sleep(clock, pollMs, signal)
+    await sleep(clock, pollMs, signal, asTimer('checking whether devices are bound'))
   }
 }

@@ -15,7 +15,7 @@ import {
   isVolumeOfClaim,
   selectedNodeAnnotation,
 } from '../../api/volumes/matching.js'
-import { sleep } from '../../base/clock.js'
+import { sleep, type TimerPurpose } from '../../base/clock.js'
 import { getOwn } from '../../base/records.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
@@ -223,7 +223,7 @@ async function startBinding(client: Handle['client'], { claim, volume }: Choice,
 async function untilBound(handle: Handle, pod: PodInfo, choices: readonly Choice[], node: string): Promise<Status> {
   const { clock, signal } = handle
   const deadline = clock.monotonic() + (handle.args?.VolumeBinding?.bindTimeoutSeconds ?? 600) * 1000
-  for (;;) {
+  const outcome = (): Status | undefined => {
     if (handle.pod(pod.key)?.uid !== pod.uid) return failed('binding volumes: pod does not exist any more')
     const view = handle.snapshot().get(node)
     if (!view) return failed(`binding volumes: failed to get node "${node}"`)
@@ -231,8 +231,20 @@ async function untilBound(handle: Handle, pod: PodInfo, choices: readonly Choice
     const failure = results.find((result) => typeof result === 'string')
     if (failure) return failed(`binding volumes: ${failure}`)
     if (!results.includes(false)) return success
-    if (clock.monotonic() > deadline) return failed('binding volumes: context deadline exceeded')
-    await sleep(clock, pollMs, signal)
+    return clock.monotonic() > deadline ? failed('binding volumes: context deadline exceeded') : undefined
+  }
+  // A provisioner may never respond, so this is work only once the next poll will end it.
+  const purpose: TimerPurpose = {
+    what: `binding the volumes of ${pod.key}`,
+    dueAt: deadline,
+    get kind() {
+      return outcome() ? 'work' : 'timer'
+    },
+  }
+  for (;;) {
+    const status = outcome()
+    if (status) return status
+    await sleep(clock, pollMs, signal, purpose)
   }
 }
 

@@ -18,6 +18,7 @@ import type { Step } from '../../chaos/plan/plan.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../chaos/result.js'
 import type { WorkloadOptions } from '../../chaos/workload.js'
+import { barrier, describeBusy, everyTask } from '../../client/barrier.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from './observer.js'
 import { mustHold, mustPass, type ScenarioOptions } from './scenario.js'
@@ -37,14 +38,13 @@ export interface CheckedScenario {
   readonly mask?: Partial<EndStateMask>
   /** Whether the scenario injects a fault itself, so that a random plan need not act. */
   readonly hasOwnFault?: boolean
-  /** Whether every run must become idle. Directed runs always must. */
-  readonly mustBecomeIdle?: boolean
+  /** Whether it has a user's code, which cannot say that it has finished. Such a run must become idle, as directed runs always must. */
+  readonly hasUserCode?: boolean
 }
 
-/** The cluster is idle after this long without a write to an unmasked kind. */
-const idleMs = 3_000
+/** A run waits for the timers that fire within this time of its last write to an unmasked kind, and observes a user's code as long. */
+const horizonMs = 3_000
 const idleWithinMs = 120_000
-const pollMs = 100
 
 /** Whether this is a directed run or its reference run. These have no faults but their plan's. */
 export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => reference !== undefined || onEnd !== undefined
@@ -53,7 +53,7 @@ export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => re
 export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
   const { clock } = sim.context
   const { reference, onEnd } = options
-  const { invariants = [], mask = {}, mustBecomeIdle = false } = scenario
+  const { invariants = [], mask = {}, hasUserCode = false } = scenario
   const whole: EndStateMask = {
     kinds: new Set([...defaultMask.kinds, ...(mask.kinds ?? [])]),
     paths: [...defaultMask.paths, ...(mask.paths ?? [])],
@@ -84,7 +84,7 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   mustPass(result)
   await working
   await scenario.converged?.(sim)
-  if (mustBecomeIdle || directed) await awaitIdle(sim, monitor, () => lastChangeAt)
+  if (hasUserCode || directed) await awaitIdle(sim, monitor, () => lastChangeAt, hasUserCode)
   recordViolations(sim, monitor.finish())
   mustHold(monitor.violations)
   options.onMeasured?.({
@@ -121,19 +121,33 @@ function isUnmasked({ object }: ObjectEvent, { kinds }: EndStateMask): boolean {
   return !kinds.has(groupKindOf(object))
 }
 
-/** Waits until the cluster is idle. */
-async function awaitIdle({ context: { clock } }: ScenarioContext, monitor: Monitor, lastChangeAt: () => number): Promise<void> {
+/** Waits until Troupe's actors have finished, and nothing more is due within the horizon. */
+async function awaitIdle(
+  { context, supervisor }: ScenarioContext,
+  monitor: Monitor,
+  lastChangeAt: () => number,
+  hasUserCode: boolean,
+): Promise<void> {
+  const { clock } = context
   const deadline = clock.monotonic() + idleWithinMs
-  while (clock.monotonic() < lastChangeAt() + idleMs) {
+  // own-progress.ts reports on a user's controllers.
+  const options = { kinds: everyTask, includes: (role: string) => role !== 'cluster', patienceMs: horizonMs }
+  for (;;) {
+    const { busy, timers } = await barrier({ context, clock, supervisor }, options)
+    const leftMs = lastChangeAt() + horizonMs - clock.monotonic()
+    const isDue = leftMs > 0 && (hasUserCode || timers.some(({ inMs }) => inMs <= leftMs))
+    if (busy.length === 0 && !isDue) return
     if (clock.monotonic() > deadline) {
       // Prefer a violation, which explains the endless writes better.
       mustHold(monitor.violations)
+      const state = leftMs > 0 ? 'writing' : 'busy'
+      const who = busy.length > 0 ? ` (${describeBusy(busy)})` : ''
       throw new CodedError(
         'Violated',
-        `the cluster did not become idle: it is still writing ${idleWithinMs / 1000} s after the faults ended`,
+        `the cluster did not become idle: it is still ${state} ${idleWithinMs / 1000} s after the faults ended${who}`,
       )
     }
-    await sleep(clock, pollMs)
+    await sleep(clock, isDue ? Math.ceil(leftMs) : horizonMs)
   }
 }
 

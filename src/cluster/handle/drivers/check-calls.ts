@@ -128,6 +128,7 @@ const testMethods: Signatures<TestApi> = {
   delete: ['rejects', 'value', { ...deletion, wait: boolean }],
   waitFor: ['rejects', 'value', 'value', namespaced],
   why: ['rejects', 'value', { ...namespaced, field: string, resourceVersion: string }],
+  settled: ['rejects', call],
   checkpoint: ['rejects', call],
   reset: ['rejects', 'value', call],
   kubeconfigFor: ['rejects', 'value', call],

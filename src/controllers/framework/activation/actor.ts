@@ -61,7 +61,9 @@ class Demand implements TriggerTarget {
   mayHaveChanged(resource: ResourceType): void {
     if (!this.#isPrefilled) return this.fire()
     this.#context.spawn(`check ${resource.resource}`, async () => {
-      if (!(await isAsBootstrapped(this.#context, resource))) this.fire()
+      const isUnchanged = isAsBootstrapped(this.#context, resource)
+      this.#context.activity?.during({ kind: 'work', what: `checking ${resource.resource}` }, isUnchanged, this.#context.signal)
+      if (!(await isUnchanged)) this.fire()
     })
   }
 
@@ -92,6 +94,7 @@ class Demand implements TriggerTarget {
 export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
   role: 'controller',
   init(context, config) {
+    context.activity?.reportOnlyDeclared()
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
     const [always, asLeader] = [new Collections(), new Collections()]
     const isElected = (name: string): boolean => config.elected?.names.includes(name) ?? false

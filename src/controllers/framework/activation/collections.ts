@@ -1,6 +1,6 @@
 /** The activator's watches. Triggers with the same resource and selectors share one, which keeps only the objects' keys. */
 import type { Client } from '../../../client/client.js'
-import { createReflector } from '../../../client/reflector.js'
+import { createReflector, reflectorEnvironment } from '../../../client/reflector.js'
 import { type ApiObject, keyOf } from '../../../client/resources.js'
 import type { Context } from '../../../kernel/context.js'
 import type { Watched } from './trigger.js'
@@ -39,16 +39,11 @@ export class Collections {
 
 function watch(context: Context, client: Client, collection: Collection): void {
   const { resource, select, observers } = collection
-  const { clock, random, log, signal } = context
   const reflector = createReflector({
     client,
     resource,
     select: { ...select, metadataOnly: !observers.some(({ needsWholeObjects }) => needsWholeObjects) },
-    clock,
-    random,
-    log,
-    problem: (key, message) => context.problem?.(key, message),
-    signal,
+    ...reflectorEnvironment(context),
     sink: {
       listing() {},
       bookmark() {},

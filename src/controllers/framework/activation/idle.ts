@@ -1,6 +1,6 @@
 /** A controller's side of going dormant: it tells the activator whether it has any work left. */
 
-import { type Clock, sleep, type Timer } from '../../../base/clock.js'
+import { asHeartbeat, type Clock, sleep, type Timer } from '../../../base/clock.js'
 import { limits } from '../../../base/limits.js'
 import type { Informer } from '../../../client/informer.js'
 import type { ApiObject } from '../../../client/resources.js'
@@ -32,12 +32,16 @@ export class IdleTracker {
     this.clock = {
       now: () => clock.now(),
       monotonic: () => clock.monotonic(),
-      after: (delayMs, run) =>
+      after: (delayMs, run, purpose) =>
         this.#timer((done) =>
-          clock.after(delayMs, () => {
-            done()
-            run()
-          }),
+          clock.after(
+            delayMs,
+            () => {
+              done()
+              run()
+            },
+            purpose,
+          ),
         ),
       every: (periodMs, run) => this.#timer(() => clock.every(periodMs, run)),
     }
@@ -77,8 +81,10 @@ export class IdleTracker {
     if (!this.#isQuiet() || this.informers.some(({ cache }) => cache.size > limits.cheapListMax)) return false
     const asked = this.informers.map((informer) => ({ informer, lists: informer.progress().listsAsked }))
     for (const informer of this.informers) informer.refresh()
-    do await sleep(this.#context.clock, pollMs)
-    while (!signal.aborted && asked.some(({ informer, lists }) => informer.progress().listSeen <= lists))
-    return !signal.aborted && this.#isQuiet()
+    const { clock, signal: stopping } = this.#context
+    const isCancelled = (): boolean => signal.aborted || stopping.aborted
+    do await sleep(clock, pollMs, stopping, asHeartbeat).catch(() => {})
+    while (!isCancelled() && asked.some(({ informer, lists }) => informer.progress().listSeen <= lists))
+    return !isCancelled() && this.#isQuiet()
   }
 }

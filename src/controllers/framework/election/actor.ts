@@ -1,7 +1,7 @@
 /** The elector: competes for Leases on behalf of its host's actors. Their side is client/leadership.ts. */
 
 import type { LeaseTerm } from '../../../api/meta/lease-term.js'
-import { sleep } from '../../../base/clock.js'
+import { asHeartbeat, sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { createClient } from '../../../client/client.js'
 import type { Election, ElectorProtocol } from '../../../client/leadership.js'
@@ -57,7 +57,7 @@ class Campaign {
       )
       if (!signal.aborted) this.#context.problem?.(name, problem)
       // A request that was lost in an etcd election is repeated at once, within the renew deadline.
-      await sleep(clock, Math.max(1, nextAt - clock.monotonic()), signal)
+      await sleep(clock, Math.max(1, nextAt - clock.monotonic()), signal, asHeartbeat)
     }
   }
 

@@ -7,7 +7,7 @@
 
 import type { LeaseTerm } from '../../../api/meta/lease-term.js'
 import type { Lease, LeaseSpec } from '../../../api/types/coordination-v1.js'
-import type { Clock, Timer } from '../../../base/clock.js'
+import { asHeartbeat, type Clock, type Timer } from '../../../base/clock.js'
 import type { CallOptions, Client } from '../../../client/client.js'
 import type { Election } from '../../../client/leadership.js'
 import { leases } from '../../../client/resources.js'
@@ -61,7 +61,7 @@ export class Candidate {
     const leftMs = sentAt + renewDeadlineMs - clock.monotonic()
     if (leftMs <= 0 || renewed !== this.term) return
     this.#deadline?.cancel()
-    this.#deadline = clock.after(leftMs, () => this.#end())
+    this.#deadline = clock.after(leftMs, () => this.#end(), asHeartbeat)
     if (renewed) return
     this.term = { namespace, name, holderIdentity, acquireTime }
     this.#options.onChange(this.term)

@@ -1,14 +1,14 @@
 /** The keys that a reset leaves as they are, because they describe processes that it does not control. */
-import { joinedLabel, transportAnnotation } from '../../api/meta/joined-nodes.js'
-import { joinObjectKeys } from '../join-objects.js'
-import { decode, prefixes, type Snapshot } from './keyspace.js'
-import type { Unstructured } from './kinds.js'
+import { joinedLabel, transportAnnotation } from '../../../api/meta/joined-nodes.js'
+import { joinObjectKeys } from '../../join-objects.js'
+import { decode, prefixes, type Snapshot } from '../keyspace.js'
+import type { Unstructured } from '../kinds.js'
 
 const controlPlaneLeases = /^\/registry\/leases\/kube-system\/(kube-scheduler$|kube-controller-manager$|troupe-|apiserver-)/
 const apiServerAddresses = /^\/registry\/(endpointslices|services\/endpoints)\/default\/kubernetes$/
 
 /** True for `troupe join` and for upstream's kubelet. False for built-in nodes and for Node objects that a test made up. */
-function isJoined(node: Unstructured | undefined): boolean {
+export function isJoined(node: Unstructured | undefined): boolean {
   const { labels = {}, annotations = {}, managedFields = [] } = node?.metadata ?? {}
   return joinedLabel in labels || (!(transportAnnotation in annotations) && managedFields.some(({ manager }) => manager === 'kubelet'))
 }

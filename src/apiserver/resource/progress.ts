@@ -1,0 +1,23 @@
+/** The API server's part of the barrier (client/barrier.ts). */
+import { CodedError, messageOf } from '../../base/errors.js'
+import { goalKeyOf, type WriteProgress } from '../protocol.js'
+import type { RequestScope } from './request-scope.js'
+
+/** Throws 'Unavailable' if the store does not respond. */
+export async function writeProgress({ reader, registry, watchCache, committer }: RequestScope): Promise<WriteProgress> {
+  await reader.fresh('').catch((error: unknown) => {
+    throw new CodedError('Unavailable', messageOf(error))
+  })
+  const goals: Record<string, number> = {}
+  let watchedRevision = 0
+  for (const kind of registry.kinds()) {
+    if (!kind.verbs.includes('watch')) continue
+    const cache = watchCache.resource(kind)
+    goals[goalKeyOf({ group: kind.group, version: kind.version, resource: kind.plural })] = cache.changedAt
+    for (const { confirm } of cache.followers)
+      if (!confirm) watchedRevision = Math.max(watchedRevision, cache.changedAt)
+      else confirm()
+  }
+  const { lastOwnWrite } = committer
+  return { revision: watchCache.revision, goals, watchedRevision, ...(lastOwnWrite && { lastOwnWrite }) }
+}

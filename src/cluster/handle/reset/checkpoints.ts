@@ -1,0 +1,81 @@
+/** cluster.checkpoint() and cluster.reset(). reset.ts has the steps of a reset. */
+import { CodedError } from '../../../base/errors.js'
+import type { BarrierResult } from '../../../client/barrier.js'
+import type { InjectedFaults } from '../injected-faults.js'
+import type { CallOptions } from '../options.js'
+import { hasFaults, namingBusyActors, restingKinds, trySettling } from '../settle.js'
+import type { Checkpoint } from '../types.js'
+import { Phases } from './phases.js'
+import { Reset, type ResetParts, type Saved } from './reset.js'
+
+/** A start has more to wait for than a later checkpoint: every controller loads, and every node is set up. */
+const startPatienceMs = 20_000
+
+export class Checkpoints {
+  readonly #parts: ResetParts
+  readonly #faults: InjectedFaults
+  readonly #saved = new WeakMap<Checkpoint, Saved>()
+  #initial: Saved | undefined
+  #podChanges = 0
+
+  constructor(parts: Omit<ResetParts, 'phases' | 'changedPods'>, faults: InjectedFaults) {
+    this.#parts = { ...parts, phases: new Phases(parts.cluster.supervisor, parts.connection.clock), changedPods: new Map() }
+    this.#faults = faults
+  }
+
+  /** A container's log, readiness and restart count cannot be taken back, so a reset to an earlier checkpoint runs this pod again. */
+  podChanged(uid: string): void {
+    this.#parts.changedPods.set(uid, ++this.#podChanges)
+  }
+
+  /**
+   * Saves the state to which reset() returns by default. It must include what controllers add to a new cluster and to `manifests`. A
+   * cluster that has run before does not wait for its workloads.
+   */
+  async saveInitial(hasManifests: boolean, signal: AbortSignal): Promise<void> {
+    const { cluster, connection } = this.#parts
+    const waits = hasManifests || cluster.environment.store?.founding !== false
+    const patienceMs = Math.min(startPatienceMs, cluster.startTimeoutMs / 2)
+    const attempt = { caller: 'The start', kinds: restingKinds(cluster), signal, patienceMs }
+    this.#initial = await this.#save(waits ? await trySettling(cluster, connection, attempt) : undefined, signal)
+  }
+
+  take(options: CallOptions = {}): Promise<Checkpoint> {
+    const { cluster, connection } = this.#parts
+    return connection.exclusive('take a checkpoint', options, async (signal) => {
+      const rest = await trySettling(cluster, connection, { caller: 'checkpoint()', kinds: restingKinds(cluster), signal })
+      const saved = await this.#save(rest, signal)
+      const checkpoint = Object.freeze({ resourceVersion: String(saved.revision) })
+      this.#saved.set(checkpoint, saved)
+      return checkpoint
+    })
+  }
+
+  async #save(rest: BarrierResult | undefined, signal: AbortSignal): Promise<Saved> {
+    const { cluster, keyspace, pool, phases } = this.#parts
+    const isSettled = rest?.busy.length === 0 && !hasFaults(cluster)
+    // A later revision could have a write to which no controller has reacted yet.
+    const [read] = await Promise.all([keyspace.read(signal, isSettled ? Number(rest.resourceVersion) : 0), phases.announceCheckpoint()])
+    return { ...read, isSettled, nodes: pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges }
+  }
+
+  reset(checkpoint?: Checkpoint, options: CallOptions = {}): Promise<void> {
+    const { cluster, connection } = this.#parts
+    let step = ''
+    const action = (): string => `reset the cluster${step && ` (${step})`}`
+    return namingBusyActors((onBusy) =>
+      connection.exclusive(action, options, async (signal) => {
+        const saved = checkpoint === undefined ? this.#initial : this.#saved.get(checkpoint)
+        if (!saved) throw new CodedError('InvalidOption', "the argument is not a result of this cluster's checkpoint()")
+        const onStep = (next: string): void => {
+          step = next
+          onBusy([])
+        }
+        onStep('healing faults')
+        await this.#faults.healAllBut(saved.faults)
+        onStep('ending chaos plans')
+        await cluster.chaosRuns.aroundReset(() => new Reset(this.#parts, saved, { signal, onStep, onBusy }).run())
+      }),
+    )
+  }
+}

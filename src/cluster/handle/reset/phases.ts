@@ -1,0 +1,56 @@
+/** Moves the actors through the phases of a reset (kernel/resets.ts). It uses control calls, which no injected fault can block. */
+import { type Clock, sleep } from '../../../base/clock.js'
+import { participants } from '../../../client/barrier.js'
+import { beforeAnyReset, type ResetPhase, type ResetState } from '../../../kernel/resets.js'
+import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
+
+const isServer = (role: string): boolean => role === 'apiserver'
+const isClient = (role: string): boolean => !isServer(role)
+
+export class Phases {
+  state: ResetState = beforeAnyReset
+  readonly #supervisor: Supervisor
+  readonly #clock: Clock
+
+  constructor(supervisor: Supervisor, clock: Clock) {
+    this.#supervisor = supervisor
+    this.#clock = clock
+  }
+
+  async announceCheckpoint(): Promise<void> {
+    this.state = { ...this.state, checkpoints: this.state.checkpoints + 1 }
+    await this.#announce(isClient)
+  }
+
+  /** Resolves when no write is on its way to the store, and none can follow. */
+  async hold(signal: AbortSignal): Promise<void> {
+    this.state = { ...this.state, phase: 'held', resets: this.state.resets + 1 }
+    // The clients come first, so that few of their writes are refused.
+    await this.#announce(isClient)
+    while (!(await this.#announce(isServer))) await sleep(this.#clock, 1, signal)
+  }
+
+  /** Lets the writers of this phase pass the API servers. The barrier that follows puts the other actors into it. */
+  async open(phase: ResetPhase): Promise<void> {
+    this.state = { ...this.state, phase }
+    await this.#announce(isServer)
+  }
+
+  /** The API servers come last, so that no outside client writes before the reset has ended. */
+  async release(): Promise<void> {
+    this.state = { ...this.state, phase: 'running' }
+    await this.#announce(isClient)
+    await this.#announce(isServer)
+  }
+
+  /**
+   * Returns whether all responded, with no write in flight. An actor that responds too late still gets the state, in order. One that
+   * starts later has none to forget.
+   */
+  async #announce(includes: (role: string) => boolean): Promise<boolean> {
+    const query = { kinds: ['cache'], goals: {}, reset: this.state } as const
+    const ready = participants(this.#supervisor, includes).flatMap(({ incarnation }) => (incarnation?.isReady ? incarnation : []))
+    const reports = await Promise.all(ready.map((incarnation) => incarnation.activity(query).catch(() => undefined)))
+    return reports.every((report) => report?.isPaused || report?.tasks.length === 0)
+  }
+}

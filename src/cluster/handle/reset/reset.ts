@@ -1,0 +1,236 @@
+/** One reset: hold, restore, forget, compare. docs/internals/reset.md explains the order. */
+import { transportAnnotation } from '../../../api/meta/joined-nodes.js'
+import type { ApiServerProtocol } from '../../../apiserver/protocol.js'
+import { eitherSignal } from '../../../base/abort.js'
+import { sleep } from '../../../base/clock.js'
+import { CodedError } from '../../../base/errors.js'
+import { type BarrierOptions, type BarrierResult, barrier, describeBusy, participants } from '../../../client/barrier.js'
+import { pods } from '../../../client/resources.js'
+import type { Started } from '../../lifecycle.js'
+import type { Connection } from '../connection.js'
+import { isReady } from '../diagnostics.js'
+import { decode, encode, type Keyspace, prefixes, type Snapshot } from '../keyspace.js'
+import type { Unstructured } from '../kinds.js'
+import type { NodePool, PoolNode } from '../node-pool.js'
+import { hasFaults, patienceOf, restingKinds } from '../settle.js'
+import { watchUntil } from '../wait.js'
+import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifference } from './compare.js'
+import { isJoined } from './live-keys.js'
+import type { Phases } from './phases.js'
+import { isTerminal, type PodFacts, planRestore, type RestorePlan } from './restore-plan.js'
+
+export interface Saved {
+  snapshot: Snapshot
+  /** The latest revision at which the store was known to match the snapshot. */
+  revision: number
+  /** The actors had no work, and no fault kept them from it. */
+  readonly isSettled: boolean
+  readonly nodes: readonly PoolNode[]
+  readonly faults: readonly string[]
+  /** The number of changes to pods before it. */
+  readonly podChanges: number
+}
+
+export interface ResetParts {
+  readonly cluster: Started
+  readonly connection: Connection
+  readonly keyspace: Keyspace
+  readonly pool: NodePool
+  readonly phases: Phases
+  /** By UID, the number of each pod's last change through cluster.pods. */
+  readonly changedPods: Map<string, number>
+}
+
+interface ResetCall extends Pick<BarrierOptions, 'onBusy'> {
+  readonly signal: AbortSignal
+  /** Names the current step, for errors. */
+  onStep(step: string): void
+}
+
+/** An operator cannot say that it has seen the restored objects. Its writes are refused for this long after they were written. */
+const watcherGraceMs = 100
+/** A real pod may need the controllers or the API in order to become Ready, so they are held only this long for it. */
+const heldStartMsMax = 5_000
+const namedMax = 10
+
+export class Reset {
+  readonly #parts: ResetParts
+  readonly #saved: Saved
+  readonly #call: ResetCall
+
+  constructor(parts: ResetParts, saved: Saved, call: ResetCall) {
+    this.#parts = parts
+    this.#saved = saved
+    this.#call = call
+  }
+
+  async run(): Promise<void> {
+    const { pool, phases, keyspace, connection } = this.#parts
+    const { signal, onStep } = this.#call
+    signal.throwIfAborted()
+    onStep('restoring nodes')
+    const rebooted = await pool.stopOthers(this.#saved.nodes)
+    signal.throwIfAborted()
+    const { plan, arePodsReady } = await this.#whileHeld(rebooted).finally(async () => {
+      await phases.release()
+      await keyspace.fenceAborted(connection.stopping)
+    })
+    if (arePodsReady) return
+    await this.#untilPodsReady(plan, signal)
+    await this.#barrier('waiting for controllers', { patienceMs: patienceOf(this.#parts.cluster) })
+    this.#adoptNewRuns(plan, (await keyspace.read(signal)).snapshot)
+  }
+
+  async #whileHeld(rebooted: readonly string[]): Promise<{ plan: RestorePlan; arePodsReady: boolean }> {
+    const { cluster, connection, keyspace, phases, pool } = this.#parts
+    const { signal, onStep } = this.#call
+    const saved = this.#saved
+    onStep('waiting for the writes in flight')
+    await phases.hold(signal)
+
+    onStep('writing to the store')
+    const { snapshot: before } = await keyspace.read(signal)
+    const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted))
+    await keyspace.write(plan.writes, signal)
+    const restoredAt = connection.clock.monotonic()
+    saved.snapshot = plan.saved
+    connection.mapper.invalidate()
+    await this.#barrier('waiting for the nodes to see it', { kinds: ['cache'], includes: (role) => role === 'kubelet' })
+
+    await phases.open('restored')
+    onStep('restoring nodes')
+    for (const node of saved.nodes) if (node.running) await pool.start(node)
+    await this.#barrier('restoring pods')
+    const arePodsReady = await this.#awaitRerunPods(plan)
+
+    await phases.open('restarted')
+    const { watchedRevision } = await this.#barrier('waiting for controllers', saved.isSettled ? {} : { patienceMs: patienceOf(cluster) })
+    const graceMs = restoredAt + watcherGraceMs - connection.clock.monotonic()
+    if (watchedRevision > saved.revision && graceMs > 0) await sleep(connection.clock, graceMs, signal)
+
+    onStep('comparing with the checkpoint')
+    const { snapshot, revision } = await keyspace.read(signal)
+    await this.#verify(compare(saved.snapshot, snapshot))
+    saved.revision = revision
+    this.#adoptNewRuns(plan, snapshot)
+    return { plan, arePodsReady }
+  }
+
+  /** Waits until the call's time-out, unless the checkpoint's own faults may keep the actors from finishing. */
+  async #barrier(step: string, options: Partial<BarrierOptions> = {}): Promise<BarrierResult> {
+    const { cluster, connection, phases } = this.#parts
+    const { context, supervisor } = cluster
+    const { signal, onStep, onBusy } = this.#call
+    onStep(step)
+    const patienceMs = hasFaults(cluster) ? patienceOf(cluster) : Number.POSITIVE_INFINITY
+    const defaults = { kinds: restingKinds(cluster), reset: phases.state, patienceMs, signal, onBusy }
+    const result = await barrier({ context, supervisor, clock: connection.clock }, { ...defaults, ...options })
+    if (result.busy.length > 0)
+      context.log.warn('reset() went on before the cluster had settled', { step, busy: describeBusy(result.busy) })
+    return result
+  }
+
+  #podFacts(current: Snapshot, rebooted: readonly string[]): PodFacts {
+    const { cluster, changedPods } = this.#parts
+    const saved = this.#saved
+    const nodeOf = (name: string): Unstructured | undefined => decode(saved.snapshot.get(prefixes.nodes + name))
+    const isRunning = new Map(saved.nodes.map(({ name, running }) => [name, running]))
+    const runsElsewhere = (node: Unstructured | undefined): boolean =>
+      isJoined(node) || transportAnnotation in (node?.metadata.annotations ?? {})
+    const hasJoined = (): boolean => [...current].some(([key, item]) => key.startsWith(prefixes.nodes) && isJoined(decode(item)))
+    let mayHaveRunElsewhere: boolean | undefined
+    return {
+      hasKubelet({ metadata, spec: { nodeName } }) {
+        if (metadata.annotations?.['kubernetes.io/config.mirror']) return false
+        // A joined node that has run the pod since is not part of the reset, and would not run the same UID again.
+        if (!nodeName) return (mayHaveRunElsewhere ??= hasJoined())
+        return isRunning.get(nodeName) ?? runsElsewhere(nodeOf(nodeName))
+      },
+      isLost: ({ metadata, spec }) => rebooted.includes(spec.nodeName) || (changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges,
+      canResume: (pod) => this.#isSimulated(pod) && cluster.supervisor.incarnation(`kubelet-${pod.spec.nodeName}`)?.isReady === true,
+      newUid: () => crypto.randomUUID(),
+    }
+  }
+
+  #isSimulated({ spec }: Unstructured): boolean {
+    const node = decode(this.#saved.snapshot.get(prefixes.nodes + spec.nodeName))
+    return node?.status?.nodeInfo?.containerRuntimeVersion?.startsWith('troupe-sim:') === true
+  }
+
+  /** Returns false if real pods are still starting. Otherwise the controllers never see that the pods were not Ready. */
+  async #awaitRerunPods(plan: RestorePlan): Promise<boolean> {
+    if (plan.rerun.size === 0) return true
+    const late = new AbortController()
+    const areSimulated = [...plan.rerun.values()].every((pod) => this.#isSimulated(pod))
+    const timer = areSimulated ? undefined : this.#parts.connection.clock.after(heldStartMsMax, () => late.abort())
+    await this.#untilPodsReady(plan, eitherSignal(this.#call.signal, late.signal))
+      .catch((error: unknown) => {
+        if (!late.signal.aborted) throw error
+      })
+      .finally(() => timer?.cancel())
+    const areReady = !late.signal.aborted
+    late.abort()
+    await this.#barrier('restoring pods')
+    return areReady
+  }
+
+  async #untilPodsReady({ rerun }: RestorePlan, signal: AbortSignal): Promise<void> {
+    for (const { metadata } of [...rerun.values()].filter(isReady)) {
+      const { name, namespace = '' } = metadata
+      this.#call.onStep(`waiting for pod ${namespace}/${name} to be ready again`)
+      await watchUntil(
+        this.#parts.connection,
+        { resource: pods, name, namespace },
+        signal,
+        (pod) => !pod || isReady(pod) || isTerminal(pod),
+      )
+    }
+  }
+
+  /** Pods that ran again have new containers and addresses, which the next reset must keep. */
+  #adoptNewRuns({ rerun }: RestorePlan, current: Snapshot): void {
+    const { snapshot } = this.#saved
+    const ready = [...rerun].filter(([, pod]) => isReady(pod)).map(([key]) => ({ key, now: decode(current.get(key)) }))
+    if (ready.length === 0 || !ready.every(({ now }) => now && isReady(now))) return
+    for (const { key, now } of ready) {
+      const item = snapshot.get(key)
+      if (item) snapshot.set(key, { ...item, value: encode({ ...(decode(item) as Unstructured), status: now?.status }) })
+    }
+    // Copies, because a value is a view of the whole response.
+    for (const [key, item] of current)
+      if (isEndpointsKey(key) && snapshot.has(key)) snapshot.set(key, { ...item, value: new Uint8Array(item.value) })
+  }
+
+  /** Throws 'ResetIncomplete'. */
+  async #verify(changed: readonly Changed[]): Promise<void> {
+    if (changed.length === 0) return
+    const { context, supervisor, options } = this.#parts.cluster
+    const { snapshot, isSettled } = this.#saved
+    const params = { keys: changed.map(({ key }) => key) }
+    const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) =>
+      context.actor<ApiServerProtocol>(spec.start.name),
+    )
+    const writers = await Promise.all(
+      servers.map((server) => server.call('writers', params, { signal: this.#call.signal }).catch(() => [])),
+    )
+    // Otherwise it is unknown what the actors still had to do. A hub's objects follow its members.
+    const wasAtRest =
+      isSettled && !options.federation && ![...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
+    const differences = changed.flatMap((one, i) => {
+      const own = writers.flatMap((known) => known[i] ?? [])
+      return own.length > 0 && !wasAtRest ? [] : differenceOf(one, own)
+    })
+    if (differences.length > 0) throw new CodedError('ResetIncomplete', describeDifferences(differences), { details: { differences } })
+  }
+}
+
+function describeDifferences(differences: readonly ResetDifference[]): string {
+  const lines = differences
+    .slice(0, namedMax)
+    .map(
+      ({ object, change, fields, writers }) =>
+        `${object} was ${change} by ${writers.join(' and ') || 'an unknown writer'}${fields.length > 0 ? ` (${fields.join(', ')})` : ''}`,
+    )
+  if (differences.length > namedMax) lines.push(`and ${differences.length - namedMax} more`)
+  return `${lines.join('; ')}. A reset does not take the clock back, so a deadline that has passed since the checkpoint applies again.`
+}
