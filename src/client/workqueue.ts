@@ -7,6 +7,7 @@ import { assert } from '../base/assert.js'
 import { asHeartbeat, asTimer, asWork, type Clock, type Timer, type TimerPurpose } from '../base/clock.js'
 import type { Task } from '../kernel/activity.js'
 import { currentTrigger, type RankedTrigger, type TriggerQueue } from './causes.js'
+import { KeyTimers } from './key-timers.js'
 import { QueueCauses } from './queue-causes.js'
 
 export interface WorkQueueOptions {
@@ -37,47 +38,13 @@ export interface WorkQueue extends TriggerQueue {
   done(key: string): void
   /** The number of keys that are ready to be processed. */
   readonly size: number
-  /** The keys that are with a worker or postponed, for Activity.declare(). */
+  /** The keys that are with a worker, postponed or delayed, for Activity.declare(). */
   tasks(): Task[]
   shutDown(): void
 }
 
-/** Timers stop while a laptop sleeps, so a long delay is compared with the wall clock this often. */
-const wallCheckMs = 30_000
 /** The barrier waits for the first retries, which often follow a mere conflict. It reports a longer backoff as a timer. */
 const awaitedRetryMsMax = 100
-
-/** Keeps at most one timer for each key: the earliest. */
-function createKeyTimers(clock: Clock): {
-  set(key: string, delayMs: number, purpose: TimerPurpose, fire: () => void): void
-  clear(): void
-} {
-  const delayed = new Map<string, { at: number; timer: Timer }>()
-  return {
-    set(key, delayMs, purpose, fire) {
-      const at = clock.monotonic() + delayMs
-      const known = delayed.get(key)
-      if (known && known.at <= at) return
-      known?.timer.cancel()
-      const wallAt = clock.now() + delayMs
-      function wait(ms: number): void {
-        const check = (): void => {
-          const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
-          if (left > 0) return wait(left)
-          delayed.delete(key)
-          fire()
-        }
-        const timer = clock.after(Math.min(ms, wallCheckMs), check, { ...purpose, dueAt: at })
-        delayed.set(key, { at, timer })
-      }
-      wait(delayMs)
-    },
-    clear() {
-      for (const { timer } of delayed.values()) timer.cancel()
-      delayed.clear()
-    },
-  }
-}
 
 /** The returned function reserves a token, and gives the longer of the wait for it and the backoff, in milliseconds. */
 function createRateLimiter(clock: Clock, options: WorkQueueOptions): (earlierFailures: number) => number {
@@ -99,7 +66,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   const postponed = new Map<string, Timer>()
   const dirty = new Set<string>()
   const failures = new Map<string, number>()
-  const delayed = createKeyTimers(clock)
+  const delayed = new KeyTimers(clock)
   const retryDelayMs = createRateLimiter(clock, options)
   const takers: ((key: string | undefined) => void)[] = []
   let isShutDown = false
@@ -108,6 +75,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     processing.add(key)
     postponed.get(key)?.cancel()
     postponed.delete(key)
+    delayed.supersede(key)
     causes.begin(key)
     return key
   }
@@ -175,7 +143,10 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     get size() {
       return waiting.size
     },
-    tasks: () => [...processing, ...postponed.keys()].map((key) => ({ kind: 'work', what: `reconciling ${key}` })),
+    tasks: () => [
+      ...[...processing, ...postponed.keys()].map((key): Task => ({ kind: 'work', what: `reconciling ${key}` })),
+      ...delayed.tasks(),
+    ],
     shutDown() {
       isShutDown = true
       waiting.clear()

@@ -1,10 +1,11 @@
 /** Reads and writes the API server's keys directly in the store, where no finalizer, webhook or policy applies. */
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
+import { defined } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
 import type { ActorRef, CallOptions } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
-import type { Compare, KeyValue, Operation, StoreProtocol, TxnParams, TxnResult } from '../../store/protocol.js'
+import type { Compare, KeyValue, Operation, RangeParams, StoreProtocol, TxnParams, TxnResult } from '../../store/protocol.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
@@ -38,6 +39,8 @@ const fence = { type: 'put', key: '/troupe/reset-fence', value: new Uint8Array()
 export interface Write {
   readonly operation: Operation
   readonly bytes: number
+  /** The keys in the range of a deletion. */
+  readonly deleted?: string[]
 }
 
 type Request<T> = (replica: ActorRef<StoreProtocol>, options: CallOptions) => Promise<T>
@@ -49,6 +52,8 @@ export class Keyspace {
   /** The revision of the last write. */
   #revision = 0
   #needsFence = false
+  /** The last read. It has every key that has not changed since, so the next read fetches only the others. */
+  #known: { readonly revision: number; readonly snapshot: Snapshot } | undefined
 
   constructor(connection: Connection, replicas: readonly string[]) {
     this.#connection = connection
@@ -57,13 +62,34 @@ export class Keyspace {
 
   /** All keys, at one revision: `at`, or else the latest. */
   async read(signal: AbortSignal, at = 0): Promise<{ revision: number; snapshot: Snapshot }> {
-    const snapshot: Snapshot = new Map()
-    for (let key = '/registry/', revision = at; ; ) {
-      const params = { key, end: '/registry0', revision, limit: pageKeys }
+    const known = this.#known ?? { revision: 0, snapshot: new Map<string, KeyValue>() }
+    const { revision, count, items } = await this.#range({ revision: at, minModRevision: known.revision && known.revision + 1 }, signal)
+    if (revision < known.revision) {
+      this.#known = undefined
+      return this.read(signal, at)
+    }
+    let snapshot: Snapshot = new Map(known.snapshot)
+    // Copies, because a value is a view of the whole response.
+    for (const item of items) snapshot.set(item.key, { ...item, value: new Uint8Array(item.value) })
+    if (snapshot.size !== count) {
+      const present = await this.#range({ revision, keysOnly: true }, signal)
+      const all = snapshot
+      snapshot = new Map(present.items.map(({ key }) => [key, defined(all.get(key), `the key ${key} was read`)]))
+    } else if (snapshot.size > known.snapshot.size) snapshot = new Map([...snapshot].sort(([a], [b]) => (sortsBefore(a, b) ? -1 : 1)))
+    this.#known = { revision, snapshot: new Map(snapshot) }
+    return { revision, snapshot }
+  }
+
+  /** Reads all pages. `count` is the number of keys before filtering. */
+  async #range(query: Omit<RangeParams, 'key'>, signal: AbortSignal): Promise<{ revision: number; count: number; items: KeyValue[] }> {
+    const items: KeyValue[] = []
+    for (let key = '/registry/', revision = query.revision ?? 0, count = 0; ; ) {
+      const params = { ...query, key, end: '/registry0', revision, limit: pageKeys }
       const page = await this.#retry((replica, options) => replica.call('range', params, options), signal)
       revision ||= page.revision
-      for (const item of page.items) snapshot.set(item.key, item)
-      if (!page.more) return { revision, snapshot }
+      count ||= page.count
+      items.push(...page.items)
+      if (!page.more) return { revision, count, items }
       key = `${page.items.at(-1)?.key}\0`
     }
   }
@@ -81,6 +107,11 @@ export class Keyspace {
       batch = []
       size = 0
     }
+    for (const { deleted = [] } of writes) for (const key of deleted) this.#known?.snapshot.delete(key)
+  }
+
+  async revision(signal: AbortSignal): Promise<number> {
+    return (await this.#retry((replica, options) => replica.call('range', { key: '/registry/' }, options), signal)).revision
   }
 
   /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
@@ -151,14 +182,28 @@ export function deletions(current: Snapshot, kept: Snapshot, isChosen: (item: Ke
     const { key, value } = item
     const joins = run && run.operation.key.split('/')[2] === key.split('/')[2] && run.bytes + value.length <= txnBytesMax
     const before = joins ? writes.pop() : undefined
-    run = { operation: { type: 'delete', key: before?.operation.key ?? key, end: `${key}\0` }, bytes: (before?.bytes ?? 0) + value.length }
+    const deleted = before?.deleted ?? []
+    deleted.push(key)
+    run = {
+      deleted,
+      operation: { type: 'delete', key: before?.operation.key ?? key, end: `${key}\0` },
+      bytes: (before?.bytes ?? 0) + value.length,
+    }
     writes.push(run)
   }
   return writes
 }
 
-/** The store orders keys by their UTF-8 bytes. */
-const sortsBefore = (a: string | undefined, b: string): boolean => a !== undefined && Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
+/** The store orders keys by their UTF-8 bytes. JavaScript's order differs from that only for surrogate pairs. */
+function sortsBefore(a: string | undefined, b: string): boolean {
+  if (a === undefined) return false
+  return surrogate.test(a) || surrogate.test(b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0 : a < b
+}
+
+const surrogate = /[\ud800-\udfff]/
+
+/** Values that did not change between two reads are the same object. */
+export const isSameValue = (a: Uint8Array, b: Uint8Array): boolean => a === b || Buffer.compare(a, b) === 0
 
 /** Undefined for an absent key, an allocation record or an encrypted value. */
 export function decode(item: KeyValue | undefined): Unstructured | undefined {

@@ -36,9 +36,10 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const pool = new NodePool(cluster)
   const faults = new InjectedFaults(cluster.chaos, connection.mapper)
   const checkpoints = new Checkpoints({ cluster, connection, keyspace, pool }, faults)
-  const clock = createClusterClock(connection, cluster.host, (signal) =>
-    trySettling(cluster, connection, { caller: 'clock.advance()', kinds: ['cache', 'work'], signal }),
-  )
+  const clock = createClusterClock(connection, cluster.host, (signal) => {
+    checkpoints.clockAdvanced()
+    return trySettling(cluster, connection, { caller: 'clock.advance()', kinds: ['cache', 'work'], signal })
+  })
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
   const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
   const read = (source: ManifestSource, options: CallOptions) => readWithin(connection, source, options)

@@ -156,8 +156,11 @@ export class PodManager {
     for (const pod of pods)
       if (pod.status?.phase === 'Running' && !this.workers.has(pod.metadata.uid ?? ''))
         this.#startWorker(pod, undefined, resumeContainers(parts, pod))
-    for (const pod of pods)
-      if (this.workers.get(pod.metadata.uid ?? '')?.state.pod.metadata.resourceVersion !== pod.metadata.resourceVersion) this.update(pod)
+    for (const pod of pods) {
+      const worker = this.workers.get(pod.metadata.uid ?? '')
+      if (worker) worker.restore(pod)
+      else this.update(pod)
+    }
   }
 
   #forget(uid: string): void {

@@ -182,6 +182,13 @@ export class PodWorker {
       await expand?.().catch((error: unknown) => context.log.debug('volume not resized', { volume: name, error: messageOf(error) }))
   }
 
+  /** Continues from the object that a reset has restored, so that its conditions keep their times. */
+  restore(pod: Pod): void {
+    if (pod.metadata.resourceVersion === this.state.pod.metadata.resourceVersion) return
+    this.#status = pod.status ?? {}
+    this.dispatch({ type: 'spec', pod })
+  }
+
   /** Removes a pod that a reset has deleted. */
   discard(): void {
     const { simulation } = this.#parts.runtime

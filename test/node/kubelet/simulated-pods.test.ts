@@ -1,5 +1,6 @@
 /** Tests kubelets with simulated containers in virtual time: runs are deterministic for a seed, and a kubelet crash loses nothing. */
 import t from 'tap'
+import { ResetTracker } from '../../../src/kernel/resets.js'
 import { type KubeletPorts, kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
@@ -32,8 +33,9 @@ async function simulate(
       transport: () => nodeTransport(harness.api),
     }
     const config = { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24', ...more }
-    const { casts } = await kubeletActor.init(actor.context, config, ports)
-    return Object.assign(() => actor.kill(), casts)
+    const resets = new ResetTracker(harness.clock.now, (run) => run())
+    await kubeletActor.init({ ...actor.context, resets }, config, ports)
+    return Object.assign(() => actor.kill(), { enter: (phase) => resets.enter({ phase, resets: 1, checkpoints: 0 }) })
   }
   await scenario(harness, start, machine)
   harness.stop()
@@ -110,17 +112,19 @@ t.test('a force-deleted pod is stopped without status writes', async (t) => {
 t.test("a discarded pod's preStop hook does not stop the pod that resumes in its place", async (t) => {
   await simulate(5, async (harness, start) => {
     const { api, clock } = harness
-    const kubelet = await start({ skipsSimulatedWaits: true })
+    const kubelet = await start()
     const manifest = () => pod('a', { containers: [{ name: 'c', image: 'nginx', lifecycle: { preStop: { sleep: { seconds: 5 } } } }] })
     api.put('pods', manifest())
     await harness.until('it runs', () => phases(harness, 'Running').length === 1)
-    const { metadata, status } = structuredClone(api.get('pods', 'default/a'))
+    const { status } = structuredClone(api.get('pods', 'default/a'))
     void api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/a' })
     await harness.until('its hook has begun', () => api.all('events').some(({ reason }) => reason === 'Killing'))
-    kubelet.discardPods({ uids: [metadata.uid] })
+    kubelet.enter('held')
     api.remove('pods', 'default/a')
     api.put('pods', { ...manifest(), status })
     const restoredAt = clock.now()
+    await harness.until('the kubelet has seen it', () => clock.now() > restoredAt + 100)
+    kubelet.enter('restored')
     await harness.until('the hook has ended', () => clock.now() > restoredAt + 10_000)
     t.same(api.get('pods', 'default/a').status.containerStatuses, status.containerStatuses)
   })

@@ -1,4 +1,6 @@
 /** cluster.checkpoint() and cluster.reset(). reset.ts has the steps of a reset. */
+
+import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { CodedError } from '../../../base/errors.js'
 import type { BarrierResult } from '../../../client/barrier.js'
 import type { InjectedFaults } from '../injected-faults.js'
@@ -17,6 +19,8 @@ export class Checkpoints {
   readonly #saved = new WeakMap<Checkpoint, Saved>()
   #initial: Saved | undefined
   #podChanges = 0
+  /** The checkpoint that was last taken or restored, until something happens that the store does not show. */
+  #current: Saved | undefined
 
   constructor(parts: Omit<ResetParts, 'phases' | 'changedPods'>, faults: InjectedFaults) {
     this.#parts = { ...parts, phases: new Phases(parts.cluster.supervisor, parts.connection.clock), changedPods: new Map() }
@@ -26,6 +30,11 @@ export class Checkpoints {
   /** A container's log, readiness and restart count cannot be taken back, so a reset to an earlier checkpoint runs this pod again. */
   podChanged(uid: string): void {
     this.#parts.changedPods.set(uid, ++this.#podChanges)
+    this.#current = undefined
+  }
+
+  clockAdvanced(): void {
+    this.#current = undefined
   }
 
   /**
@@ -56,7 +65,17 @@ export class Checkpoints {
     const isSettled = rest?.busy.length === 0 && !hasFaults(cluster)
     // A later revision could have a write to which no controller has reacted yet.
     const [read] = await Promise.all([keyspace.read(signal, isSettled ? Number(rest.resourceVersion) : 0), phases.announceCheckpoint()])
-    return { ...read, isSettled, nodes: pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges }
+    this.#current = { ...read, isSettled, nodes: pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges }
+    return this.#current
+  }
+
+  /** Whether there is nothing to undo or forget, as after a test that only reads. */
+  async #isUntouched(saved: Saved, signal: AbortSignal): Promise<boolean> {
+    const { cluster, keyspace, phases, pool } = this.#parts
+    const isQuiet = !hasFaults(cluster) && this.#faults.ids().length === 0 && semanticallyEqual(pool.list(), saved.nodes)
+    if (saved !== this.#current || !saved.isSettled || !isQuiet || (await keyspace.revision(signal)) !== saved.revision) return false
+    await phases.fence()
+    return (await keyspace.flush(signal)) === saved.revision
   }
 
   reset(checkpoint?: Checkpoint, options: CallOptions = {}): Promise<void> {
@@ -71,10 +90,15 @@ export class Checkpoints {
           step = next
           onBusy([])
         }
+        const isUntouched = await this.#isUntouched(saved, signal)
+        this.#current = undefined
         onStep('healing faults')
         await this.#faults.healAllBut(saved.faults)
         onStep('ending chaos plans')
-        await cluster.chaosRuns.aroundReset(() => new Reset(this.#parts, saved, { signal, onStep, onBusy }).run())
+        await cluster.chaosRuns.aroundReset(async () => {
+          if (!isUntouched) await new Reset(this.#parts, saved, { signal, onStep, onBusy }).run()
+        })
+        this.#current = saved
       }),
     )
   }

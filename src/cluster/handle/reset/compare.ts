@@ -3,7 +3,7 @@ import { changedFields } from '../../../api/causes/changes.js'
 import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { withoutHeartbeat } from '../../../api/meta/heartbeats.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { decode, prefixes, type Snapshot } from '../keyspace.js'
+import { decode, isSameValue, prefixes, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
 import { liveKeys } from './live-keys.js'
 import { isSteady, isTerminal } from './restore-plan.js'
@@ -38,7 +38,7 @@ export function compare(saved: Snapshot, current: Snapshot): Changed[] {
   const isLive = liveKeys(saved, current)
   const all = [...new Set([...saved.keys(), ...current.keys()])].flatMap((key): Changed[] => {
     const [before, after] = [saved.get(key), current.get(key)]
-    if ((before && after && Buffer.compare(before.value, after.value) === 0) || isLive(key)) return []
+    if ((before && after && isSameValue(before.value, after.value)) || isLive(key)) return []
     return [{ key, change: before ? (after ? 'changed' : 'deleted') : 'created', before: decode(before), after: decode(after) }]
   })
   const namespaceOf = ({ before, after }: Changed): string | undefined => (before ?? after)?.metadata.namespace

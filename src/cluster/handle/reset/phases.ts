@@ -22,6 +22,12 @@ export class Phases {
     await this.#announce(isClient)
   }
 
+  /** Has the API servers refuse the writes that they have received, but not yet sent to the store. */
+  async fence(): Promise<void> {
+    this.state = { ...this.state, resets: this.state.resets + 1 }
+    await this.#announce(isServer)
+  }
+
   /** Resolves when no write is on its way to the store, and none can follow. */
   async hold(signal: AbortSignal): Promise<void> {
     this.state = { ...this.state, phase: 'held', resets: this.state.resets + 1 }

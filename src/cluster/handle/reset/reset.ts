@@ -196,9 +196,7 @@ export class Reset {
       const item = snapshot.get(key)
       if (item) snapshot.set(key, { ...item, value: encode({ ...(decode(item) as Unstructured), status: now?.status }) })
     }
-    // Copies, because a value is a view of the whole response.
-    for (const [key, item] of current)
-      if (isEndpointsKey(key) && snapshot.has(key)) snapshot.set(key, { ...item, value: new Uint8Array(item.value) })
+    for (const [key, item] of current) if (isEndpointsKey(key) && snapshot.has(key)) snapshot.set(key, item)
   }
 
   /** Throws 'ResetIncomplete'. */

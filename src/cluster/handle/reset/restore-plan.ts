@@ -1,7 +1,7 @@
 /** Computes the writes that take the store from its current state back to a checkpoint. */
 import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { isReady } from '../diagnostics.js'
-import { decode, deletions, encode, prefixes, type Snapshot, type Write } from '../keyspace.js'
+import { decode, deletions, encode, isSameValue, prefixes, type Snapshot, type Write } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
 import { liveKeys } from './live-keys.js'
 
@@ -52,7 +52,7 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodF
   for (const [key, item] of saved) {
     const [live, status] = [current.get(key), statuses.get(key)]
     const value = status ? encode({ ...(decode(item) as Unstructured), status }) : item.value
-    if ((live && Buffer.compare(live.value, value) === 0) || isLive(key)) continue
+    if ((live && isSameValue(live.value, value)) || isLive(key)) continue
     writes.push({ operation: { type: 'put', key, value }, bytes: value.length + (live?.value.length ?? 0) })
   }
   // Pods go last, so that an operator sees its own object disappear before it misses the pods.

@@ -1,0 +1,184 @@
+/** What a reset refuses, forgets and reports. */
+import { once } from 'node:events'
+import { createServer } from 'node:https'
+import { json } from 'node:stream/consumers'
+import t from 'tap'
+import { createSuite } from '../../src/runners/suite.js'
+import { WorkerClusters } from '../../src/runners/worker-clusters.js'
+import { startCluster, until } from '../support/cluster.js'
+import { configMap, deployment, namesOf, podSpec, service, validatingWebhook } from '../support/manifests.js'
+
+t.setTimeout(600_000)
+const options = { nodes: 1, replicas: 1, runtime: 'sim' }
+const cluster = await startCluster(t, options)
+const { client } = cluster
+t.afterEach(() => cluster.reset())
+
+const pod = (name, spec = {}, annotations = {}) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name, annotations }, spec: podSpec(spec) })
+const jobSpec = (more = {}, command = ['true']) => ({
+  template: { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox', command }] } },
+  ...more,
+})
+const job = (name, ...spec) => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: jobSpec(...spec) })
+const withoutVersion = ({ metadata: { resourceVersion: _, ...metadata }, ...rest }) => ({ ...rest, metadata })
+
+t.test('a write that waits for a webhook through a whole reset is refused', async (t) => {
+  const { host, port, cert, key } = await cluster.webhooks.install(validatingWebhook(['secrets'], ['CREATE']))
+  const server = createServer({ cert, key }).listen(port, host)
+  t.teardown(() => server.close().closeAllConnections())
+  await once(server, 'listening')
+  const checkpoint = await cluster.checkpoint()
+  for (const others of [[], [configMap('other')]]) {
+    await cluster.apply(others)
+    const late = client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'late' } }).catch((error) => error)
+    const [request, response] = await once(server, 'request')
+    const review = await json(request)
+    await cluster.reset(checkpoint)
+    response.setHeader('content-type', 'application/json')
+    response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: true } }))
+    t.match(await late, { code: 'ServiceUnavailable', message: /reset/ })
+    t.same(await client.list('secrets'), [])
+  }
+})
+
+t.test('during a reset an operator can renew its Lease, and write nothing else', async (t) => {
+  const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'leader' }, spec: { holderIdentity: 'a' } }
+  // The reset lasts until this pod has started again.
+  await cluster.apply([
+    lease,
+    pod('slow', { restartPolicy: 'Never' }, { 'troupe.dev/start-seconds': '4', 'troupe.dev/run-seconds': '9999' }),
+  ])
+  await cluster.waitFor('pod/slow', 'Ready')
+  const checkpoint = await cluster.checkpoint()
+  await cluster.delete(pod('slow'))
+  const reset = cluster.reset(checkpoint)
+  await cluster.waitFor('pod/slow', 'exists')
+  await Promise.all([
+    t.resolves(client.patch('lease/leader', { spec: { renewTime: '2030-01-01T00:00:00.000000Z' } })),
+    t.rejects(client.patch('lease/leader', { spec: { holderIdentity: 'b' } }), { code: 'ServiceUnavailable' }),
+    t.rejects(client.create(configMap('route')), { code: 'ServiceUnavailable' }),
+  ])
+  await reset
+  await t.resolves(client.create(configMap('route')), 'afterwards it can')
+
+  await cluster.delete(pod('slow'))
+  await t.rejects(cluster.reset(checkpoint, { timeoutMs: 1_000 }), { code: 'DeadlineExceeded' })
+  await until('a reset that timed out has released the writers', () => cluster.apply(deployment('web')))
+  await t.resolves(cluster.waitFor('deployment/web', 'Available'))
+})
+
+t.test('a deleted workload returns with its statuses and addresses, on a node that another pod has filled', async (t) => {
+  const large = { containers: [{ name: 'main', image: 'nginx', resources: { requests: { cpu: '3' } } }] }
+  const work = job('work', {
+    template: { spec: { restartPolicy: 'Never', containers: [{ ...large.containers[0], command: ['sleep', 'infinity'] }] } },
+  })
+  await cluster.apply([deployment('web', 1, large), service('web'), work])
+  const checkpoint = await cluster.checkpoint()
+  const state = async () => ({
+    owners: await Promise.all(['deployment/web', 'job/work'].map((ref) => client.get(ref).then(withoutVersion))),
+    web: (await client.list('pods', { labelSelector: 'app=web' })).map(({ status }) => status),
+    pods: (await client.list('pods')).map(({ metadata, status }) => [metadata.name, metadata.finalizers, status.phase]),
+    events: (await client.list('events')).map(({ metadata, count }) => [metadata.name, count]),
+  })
+  const before = await state()
+  await cluster.delete([deployment('web'), work])
+  await cluster.apply(deployment('other', 2, large))
+  await cluster.waitFor('deployment/other', 'Available')
+  await cluster.reset(checkpoint)
+  await cluster.settled()
+  t.same(await state(), before)
+})
+
+t.test('a status that a test wrote is taken back, with or without a kubelet', async (t) => {
+  await cluster.apply([pod('gated', { readinessGates: [{ conditionType: 'example.com/go' }] }), pod('unbound', { schedulerName: 'none' })])
+  const checkpoint = await cluster.checkpoint()
+  const state = async () => (await client.list('pods')).map(({ metadata, status }) => [metadata.uid, status])
+  const before = await state()
+  const status = { conditions: [{ type: 'example.com/go', status: 'True' }] }
+  for (const name of ['gated', 'unbound']) await client.patch(`pod/${name}`, { status }, { subresource: 'status', type: 'strategic' })
+  await cluster.waitFor('pod/gated', 'Ready')
+  await cluster.clock.advance('5s')
+  await cluster.reset(checkpoint)
+  t.same(await state(), before)
+})
+
+t.test("a controller's backoff starts again", async (t) => {
+  const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'none' }, spec: { hard: { pods: '0' } } }
+  await cluster.apply([quota, deployment('web', 0)])
+  const checkpoint = await cluster.checkpoint()
+  const retryMs = async () => (await cluster.settled()).timers.find(({ actor }) => actor === 'replicaset-controller')?.inMs
+  await cluster.apply(deployment('web', 1))
+  while ((await retryMs()) < 60_000) await cluster.clock.advance('1m')
+  await cluster.reset(checkpoint)
+  t.equal(await retryMs(), undefined)
+  await cluster.apply(deployment('web', 1))
+  t.ok((await retryMs()) < 60_000)
+})
+
+t.test('a CronJob does not catch up on the time that an earlier test skipped', async (t) => {
+  const spec = { schedule: `0 ${(cluster.clock.now().getUTCHours() + 12) % 24} * * *`, jobTemplate: { spec: jobSpec() } }
+  await cluster.apply({ apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name: 'daily' }, spec })
+  const checkpoint = await cluster.checkpoint()
+  for (let round = 0; round < 2; round++) {
+    await cluster.clock.advance('24h')
+    t.equal((await client.list('jobs')).length, 1)
+    await cluster.reset(checkpoint)
+    await cluster.settled()
+    t.same(await client.list('jobs'), [])
+  }
+})
+
+t.test('work that was unfinished at the checkpoint goes on', async (t) => {
+  const probed = { containers: [{ name: 'main', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 100 } }] }
+  await cluster.apply([{ ...deployment('db', 2, probed), kind: 'StatefulSet' }, service('db')])
+  const checkpoint = await cluster.checkpoint()
+  await cluster.clock.advance('101s')
+  await cluster.reset(checkpoint)
+  t.same(namesOf(await client.list('pods')), ['db-0', 'db-1'])
+})
+
+t.test('a deadline that has passed is reported with its objects and writers', async (t) => {
+  const unfinished = pod('unrelated', { nodeSelector: { no: 'node' } })
+  await cluster.apply([
+    job('done', { ttlSecondsAfterFinished: 3600 }),
+    job('long', { activeDeadlineSeconds: 3600 }, ['sleep', 'infinity']),
+    unfinished,
+  ])
+  const checkpoint = await cluster.checkpoint()
+  await cluster.clock.advance('2h')
+  const error = await cluster.reset(checkpoint).catch((error) => error)
+  t.match(error, { code: 'ResetIncomplete', message: /Job default\/done was deleted by ttl-after-finished-controller/ })
+  const long = error.details.differences.find(({ object }) => object === 'Job default/long')
+  t.match(long, { change: 'changed', writers: ['job-controller'], fields: [/^status/] })
+  await t.rejects(cluster.reset(checkpoint), { code: 'ResetIncomplete' }, 'also the next time')
+})
+
+t.test('a checkpoint keeps a paused scheduler, which then sees only the restored objects', async (t) => {
+  const { id } = await cluster.chaos.inject({ type: 'pause', actors: ['scheduler'] })
+  await cluster.apply(pod('kept'))
+  const checkpoint = await cluster.checkpoint()
+  await cluster.apply(pod('undone'))
+  await cluster.reset(checkpoint)
+  t.notOk((await client.get('pod/kept')).spec.nodeName)
+  await cluster.chaos.heal(id)
+  await cluster.settled()
+  t.same(
+    (await client.list('pods')).map(({ metadata, status }) => [metadata.name, status.phase]),
+    [['kept', 'Running']],
+  )
+})
+
+t.test('after a failed reset, useCluster() runs no test on the cluster and does not pass it on', async (t) => {
+  const clusters = new WorkerClusters()
+  t.teardown(() => clusters.stopIdle())
+  const suite = createSuite(options, clusters, true)
+  await suite.beforeAll()
+  // Real time passes here, because advancing the clock would end the sharing by itself.
+  await suite.cluster.apply(job('done', { ttlSecondsAfterFinished: 6 }))
+  await suite.beforeEach()
+  await suite.cluster.waitFor('job/done', 'deleted')
+  await t.rejects(suite.afterEach(), { code: 'ResetIncomplete' })
+  await t.rejects(suite.beforeEach(), { code: 'ResetIncomplete' })
+  await suite.afterAll()
+  t.equal(suite.cluster.state, 'stopped')
+})
