@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- [--peer DIR [--kwok FILE]] [--baseline DIR] [NAME...]` runs the benchmarks, each in its own process. It prints the
  * machine's description and then the results as JSON lines on stdout, and a final table on stderr.
- * Nothing is asserted: the exit status shows only whether all benchmarks ran.
+ * The exit status shows whether all benchmarks ran, and whether reset-soak found a difference. Its options (see reset-soak.ts) are passed on.
  */
 import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
@@ -16,6 +16,7 @@ const benchmarks = [
   'envtest',
   'test-files',
   'reset',
+  'reset-soak',
   'first-pod',
   'rest',
   'memory',
@@ -42,7 +43,7 @@ const benchmarks = [
 ]
 const timeoutMs = 3_600_000
 
-async function main(names: readonly string[]): Promise<number> {
+async function main(names: readonly string[], soakArgs: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !benchmarks.includes(name))
   if (unknown.length > 0) {
     process.stderr.write(`Cannot run ${unknown.join(', ')}: the benchmarks are ${benchmarks.join(', ')}\n`)
@@ -58,7 +59,7 @@ async function main(names: readonly string[]): Promise<number> {
       process.stdout.write(`${line}\n`)
       figures.push(JSON.parse(line) as Figure)
     }
-    await runProgram(name, [], take, timeoutMs).catch((error: unknown) => {
+    await runProgram(name, name === 'reset-soak' ? soakArgs : [], take, timeoutMs).catch((error: unknown) => {
       failed++
       process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
     })
@@ -71,8 +72,10 @@ async function main(names: readonly string[]): Promise<number> {
   return failed > 0 ? 1 : 0
 }
 
+const text = { type: 'string' } as const
+const soakFlags = { seed: text, resets: text, runtime: text, package: text, busy: { type: 'boolean' } } as const
 const { values, positionals } = parseArgs({
-  options: { peer: { type: 'string' }, kwok: { type: 'string' }, baseline: { type: 'string' } },
+  options: { peer: text, kwok: text, baseline: text, ...soakFlags },
   allowPositionals: true,
 })
 if (values.kwok && !values.peer) {
@@ -88,4 +91,7 @@ if (values.peer) {
   process.stdout.write(`${JSON.stringify({ peer: peerVersions(resolve(values.peer)) })}\n`)
 }
 if (values.baseline) process.env['TROUPE_BENCH_BASELINE'] = resolve(values.baseline)
-process.exitCode = await main(positionals)
+const soakArgs = Object.entries(values)
+  .filter(([name]) => name in soakFlags)
+  .map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`))
+process.exitCode = await main(positionals, soakArgs)
