@@ -45,6 +45,7 @@ export class Registry {
   readonly #byKind = new Map<string, Kind>()
   readonly #byResource = new Map<string, Kind>()
   readonly #groups = new Map<string, { versions: string[] }>()
+  #ordered: readonly Kind[] | undefined
 
   /** Group-versions keep the order in which they first appear in `kinds`. */
   constructor(schemas: SchemaTable, kinds: Iterable<Kind> = [], gates: Gates = {}) {
@@ -72,9 +73,10 @@ export class Registry {
     return this.findKind(gvk)?.schema ?? this.schemas.findKind(gvk)
   }
 
-  /** Yields all kinds in discovery order. */
-  *kinds(): IterableIterator<Kind> {
-    for (const { group, version } of this.groupVersions()) yield* this.kindsOf(group, version)
+  /** Returns all kinds in discovery order. It is the same array until a kind is added or removed. */
+  kinds(): readonly Kind[] {
+    this.#ordered ??= this.groupVersions().flatMap(({ group, version }) => this.kindsOf(group, version))
+    return this.#ordered
   }
 
   /** Returns the kinds of one group-version in discovery order (by resource name). */
@@ -122,6 +124,7 @@ export class Registry {
   remove({ group, version, kind }: GroupVersionKind): void {
     const old = this.#byKind.get(keyOf(group, version, kind))
     if (!old) return
+    this.#ordered = undefined
     this.#byKind.delete(keyOf(group, version, kind))
     this.#byResource.delete(keyOf(group, version, old.plural))
     if (this.kindsOf(group, version).length > 0) return
@@ -131,6 +134,7 @@ export class Registry {
   }
 
   #put(kind: Kind, order: ((a: string, b: string) => number) | undefined): void {
+    this.#ordered = undefined
     this.#byKind.set(keyOf(kind.group, kind.version, kind.kind), kind)
     this.#byResource.set(keyOf(kind.group, kind.version, kind.plural), kind)
     let known = this.#groups.get(kind.group)

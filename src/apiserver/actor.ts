@@ -164,7 +164,7 @@ function instance(
     ...more,
     calls: {
       request: (request, received) => serveCall(pipeline, userOfSender(received.from, controllers), request, received),
-      progress: () => resources.progress(),
+      progress: ({ atLeast }) => resources.progress(atLeast),
       writers: ({ keys }) => resources.writers(keys),
       causes: async (object) => (causes ? [await causes.settled(object)] : []),
       isAsBootstrapped: (resource) => resources.isAsBootstrapped(resource).catch(() => false),

@@ -46,7 +46,7 @@ export const goalKeyOf = ({ group, version, resource }: GroupVersionResource): s
 
 /** What one server knows about the writes to the store. Heartbeats do not count as writes of Troupe's actors. */
 export interface WriteProgress {
-  /** The store's revision, read after the call arrived. */
+  /** It includes every write that preceded the call. With `atLeast`, which saves a read of the store, only that revision and `lastOwnWrite`. */
   readonly revision: number
   /** The revision of each served resource's last change. */
   readonly goals: CacheGoals
@@ -64,7 +64,7 @@ export interface ApiServerProtocol extends Protocol {
      */
     request: { params: ApiRequest; result: ApiResponse }
     /** For the barrier. Each watch of an actor gets a bookmark, unless it has had one since its resource's last change. */
-    progress: { params: Record<never, never>; result: WriteProgress }
+    progress: { params: { readonly atLeast?: number | undefined }; result: WriteProgress }
     /** Who has written each of these store keys through this server during the current reset. */
     writers: { params: { readonly keys: readonly string[] }; result: readonly (readonly string[])[] }
     /** Removes the server from the endpoints of default/kubernetes before its host stops. Returns false if the store write failed. */

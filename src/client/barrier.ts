@@ -44,6 +44,8 @@ export interface BarrierParts {
 export interface BarrierOptions {
   /** What to wait for. 'timer' is never awaited, but fills the result's `timers`. */
   readonly kinds: readonly TaskKind[]
+  /** The revision that the actors must have seen. Default: the store's latest. */
+  readonly revision?: number | undefined
   /** Default: every actor that uses the API. */
   readonly includes?: (role: string) => boolean
   /** The state into which each actor is put, also one that starts meanwhile. */
@@ -133,10 +135,10 @@ class Barrier {
   async run(): Promise<BarrierResult> {
     const { supervisor } = this.#parts
     const { includes, onBusy } = this.#options
-    for (let before = await this.#progress(); ; ) {
+    for (let before = await this.#progress(this.#options.revision); ; ) {
       const asked = new Map(participants(supervisor, includes).map((worker) => [worker, worker.incarnation]))
       const answers = await this.#pass([...asked.keys()], before.goals)
-      const after = this.#silent.length > 0 ? before : await this.#progress()
+      const after = this.#silent.length > 0 ? before : await this.#progress(Math.max(before.revision, before.lastOwnWrite?.revision ?? 0))
       const write = after.lastOwnWrite
       const news = [
         ...(write && write.revision > before.revision ? [{ actor: write.writer, what: write.what }] : []),
@@ -191,7 +193,7 @@ class Barrier {
   }
 
   /** Combines the progress of all API servers, and has them send bookmarks. */
-  async #progress(): Promise<WriteProgress> {
+  async #progress(atLeast?: number): Promise<WriteProgress> {
     const { context, clock, supervisor } = this.#parts
     const { signal, onBusy, patienceMs = progressTimeoutMsMax } = this.#options
     const options = { timeoutMs: Math.min(patienceMs, progressTimeoutMsMax), ...(signal && { signal }) }
@@ -203,7 +205,7 @@ class Barrier {
         names.map((actor) =>
           context
             .actor<ApiServerProtocol>(actor)
-            .call('progress', {}, options)
+            .call('progress', atLeast === undefined ? {} : { atLeast }, options)
             .catch((error: unknown) => void this.#silent.push({ actor, what: messageOf(error) })),
         ),
       )

@@ -105,7 +105,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     signal.addEventListener('abort', interrupt, { once: true })
     actor?.activity?.declare((goals) => this.#tasks(goals), signal)
     // A reset may have removed the cause of the failures.
-    actor?.resets?.onPhase((phase) => (phase === 'held' || phase === 'restored') && this.#forgetFailures(), signal)
+    actor?.resets?.onPhase((phase) => phase !== 'running' && this.#forgetFailures(), signal)
     while (!signal.aborted)
       try {
         if (this.#relistWanted) await this.#list()

@@ -20,7 +20,7 @@ export interface ActivityQuery {
   /** The kinds of task to report. */
   readonly kinds: readonly TaskKind[]
   readonly goals: CacheGoals
-  /** The actor enters this state before it reports. */
+  /** The actor enters this state before it reports. It stays held while one of its caches is behind the goals. */
   readonly reset?: ResetState | undefined
 }
 

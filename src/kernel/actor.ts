@@ -483,7 +483,8 @@ class Actor implements RunningActor, SessionHost {
   }
 
   activity(query: ActivityQuery): ActivityReport {
-    if (query.reset) this.#resets.enter(query.reset)
+    const isBehind = (): boolean => this.#activity.tasks({ ...query, kinds: ['cache'] }, () => []).length > 0
+    if (query.reset) this.#resets.enter(query.reset, isBehind)
     if (!this.#instance) return startingReport
     const tasks = this.#activity.tasks(query, () => [
       ...(this.#mailbox.size > 0 ? [`${this.#mailbox.size} queued messages`] : []),

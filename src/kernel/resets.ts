@@ -50,9 +50,11 @@ export class ResetTracker implements Resets {
     until.addEventListener('abort', () => this.#listeners.delete(listener), { once: true })
   }
 
-  enter(state: ResetState): void {
+  /** `isBehind` tells whether a cache lacks the restored objects. */
+  enter(state: ResetState, isBehind: () => boolean = () => false): void {
     const { phase, resets, checkpoints } = this.state
     if (state.phase === phase && state.resets === resets && state.checkpoints === checkpoints) return
+    if (phase === 'held' && (state.phase === 'restored' || state.phase === 'restarted') && isBehind()) return
     this.state = state
     if (state.phase === phase) return
     this.#changedAt = this.#now()

@@ -168,6 +168,19 @@ t.test('a checkpoint keeps a paused scheduler, which then sees only the restored
   )
 })
 
+t.test('resets drop the history of much earlier tests, and keep that of the last', async (t) => {
+  const versions = []
+  for (let round = 0; round < 2; round++) {
+    for (let batch = 0; batch < 21; batch++)
+      await Promise.all(Array.from({ length: 50 }, (_, i) => client.create(configMap(`c-${batch}-${i}`))))
+    versions.push((await client.get('cm/c-1-0')).metadata.resourceVersion)
+    await cluster.reset()
+  }
+  const listAt = (version) => client.raw(`/api/v1/configmaps?resourceVersion=${version}&resourceVersionMatch=Exact`)
+  await t.rejects(listAt(versions[0]), { code: 'Expired' })
+  await t.resolves(listAt(versions[1]))
+})
+
 t.test('after a failed reset, useCluster() runs no test on the cluster and does not pass it on', async (t) => {
   const clusters = new WorkerClusters()
   t.teardown(() => clusters.stopIdle())

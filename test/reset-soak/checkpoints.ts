@@ -36,9 +36,6 @@ async function take(cluster, name) {
 
 /** Call it on a new cluster, which it leaves at the checkpoint `later`. */
 export async function takeCheckpoints(cluster) {
-  // The default checkpoint is taken during the start, so only a reset of the idle cluster shows what it holds.
-  await listAtRest(cluster)
-  await cluster.reset()
   const initial = { name: 'default', checkpoint: undefined, objects: await listAtRest(cluster), replaced: new Set() }
   await createBaseWorkloads(cluster)
   const base = await take(cluster, 'base')

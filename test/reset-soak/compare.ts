@@ -8,13 +8,11 @@ export async function listEverything({ client }) {
     const { items } = await client.raw(`/${apiVersion === 'v1' ? 'api' : 'apis'}/${apiVersion}/${name}`)
     return items.map((item) => [`${apiVersion} ${kind} ${nameOf(item.metadata)}`, { ...item, kind }])
   })
-  return new Map((await Promise.all(lists)).flat().filter(([, object]) => !isSystemLease(object) && !isClusterInfo(object)))
+  return new Map((await Promise.all(lists)).flat().filter(([, object]) => !isSystemLease(object)))
 }
 
 export const nameOf = ({ namespace, name }) => (namespace ? `${namespace}/${name}` : name)
 const isSystemLease = ({ kind, metadata }) => kind === 'Lease' && ['kube-node-lease', 'kube-system'].includes(metadata.namespace)
-/** The bootstrap signer writes only this ConfigMap. A reset leaves it alone, because nodes need it to join. */
-const isClusterInfo = ({ kind, metadata }) => kind === 'ConfigMap' && nameOf(metadata) === 'kube-public/cluster-info'
 const isObject = (value) => typeof value === 'object' && value !== null
 
 /** One line for each field that differs, with its path and both values. */

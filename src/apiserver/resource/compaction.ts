@@ -4,7 +4,7 @@
  * share the work.
  */
 import { sleep } from '../../base/clock.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreClient } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
@@ -14,6 +14,8 @@ import type { WatchCache } from '../watch-cache/watch-cache.js'
 const compactionKey = '/troupe/compaction'
 
 const everyMsDefault = 300_000
+/** A reset keeps at least this many revisions of history. */
+const revisionsKept = 1_000
 
 /** The record of the last compaction round. */
 interface Mark {
@@ -28,7 +30,7 @@ interface Mark {
 export interface CompactionOptions {
   readonly context: Context
   readonly store: StoreClient
-  readonly watchCache: Pick<WatchCache, 'compacted'>
+  readonly watchCache: Pick<WatchCache, 'compacted' | 'revision' | 'trim'>
   /** 0 disables compaction. Default: five minutes. */
   readonly everyMs?: number | undefined
 }
@@ -37,6 +39,7 @@ export interface CompactionOptions {
 export async function compactRegularly({ context, store, watchCache, everyMs = everyMsDefault }: CompactionOptions): Promise<void> {
   const { clock, signal, log } = context
   if (everyMs === 0) return
+  compactAfterResets({ context, store, watchCache })
   /** The mark's modRevision at the previous check. */
   let seen: number | undefined
 
@@ -66,7 +69,7 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
     })
     if (!succeeded) return compactIfDue()
     seen = written
-    if (next.compacted > compacted) {
+    if (next.compacted > watchCache.compacted) {
       await store.compact(next.compacted)
       watchCache.compacted = next.compacted
     }
@@ -82,6 +85,22 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
     })
     await sleep(clock, waitMs, signal).catch(() => {})
   }
+}
+
+/** A test suite can write far more in one interval than the cluster ever holds, and nobody reads the history of much earlier tests. */
+function compactAfterResets({ context, store, watchCache }: CompactionOptions): void {
+  let earlier = watchCache.revision
+  context.resets?.onPhase((phase) => {
+    if (phase !== 'running' || watchCache.revision - earlier < revisionsKept) return
+    const revision = earlier
+    earlier = watchCache.revision
+    watchCache.trim(revision)
+    watchCache.compacted = Math.max(watchCache.compacted, revision)
+    store.compact(revision).catch((error: unknown) => {
+      // Another server or the regular compaction can be ahead.
+      if (codeOf(error) !== 'Compacted') context.log.warn('The store could not be compacted', { message: messageOf(error) })
+    })
+  }, context.signal)
 }
 
 /** Returns undefined if the value is not a valid mark. */

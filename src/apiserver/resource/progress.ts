@@ -4,10 +4,15 @@ import { goalKeyOf, type WriteProgress } from '../protocol.js'
 import type { RequestScope } from './request-scope.js'
 
 /** Throws 'Unavailable' if the store does not respond. */
-export async function writeProgress({ reader, registry, watchCache, committer }: RequestScope): Promise<WriteProgress> {
-  await reader.fresh('').catch((error: unknown) => {
-    throw new CodedError('Unavailable', messageOf(error))
-  })
+export async function writeProgress(
+  { reader, registry, watchCache, committer }: RequestScope,
+  atLeast: number | undefined,
+): Promise<WriteProgress> {
+  await reader
+    .fresh(atLeast === undefined ? '' : String(Math.max(atLeast, committer.lastOwnWrite?.revision ?? 1)))
+    .catch((error: unknown) => {
+      throw new CodedError('Unavailable', messageOf(error))
+    })
   const goals: Record<string, number> = {}
   let watchedRevision = 0
   for (const kind of registry.kinds()) {

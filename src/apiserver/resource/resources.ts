@@ -113,7 +113,7 @@ export interface Resources {
   /** Removes this server from the endpoints of default/kubernetes. */
   withdraw(): Promise<void>
   // See ApiServerProtocol for these.
-  progress(): Promise<WriteProgress>
+  progress(atLeast: number | undefined): Promise<WriteProgress>
   writers(keys: readonly string[]): string[][]
   isAsBootstrapped(resource: GroupVersionResource): Promise<boolean>
 }
@@ -157,7 +157,7 @@ export function createResources(options: ResourcesOptions): Resources {
     start: () => (started ??= start()),
     synced,
     withdraw: () => endpoints.withdraw(),
-    progress: () => synced.then(() => writeProgress(scope)),
+    progress: (atLeast) => synced.then(() => writeProgress(scope, atLeast)),
     writers: (keys) => keys.map((key) => [...(scope.committer.writers.get(key) ?? [])]),
     async isAsBootstrapped(resource) {
       await scope.reader.fresh('')

@@ -51,22 +51,29 @@ export interface DiscoveryOptions {
 export function createDiscovery({ registry, extensions, protobuf, serverAddress, hash }: DiscoveryOptions): Discovery {
   const versions: readonly AggregatedVersion[] = isGateOn('AggregatedDiscoveryRemoveBetaType', registry.gates) ? ['v2'] : ['v2', 'v2beta1']
   /** Caches each path's last aggregated document and its ETag, because controllers poll it and it rarely changes. */
-  const hashed = new Map<string, { readonly text: string; readonly etag: string }>()
-  const etagOf = (path: string, text: string): string => {
-    const last = hashed.get(path)
-    if (last?.text === text) return last.etag
-    const etag = hash(text)
-    hashed.set(path, { text, etag })
-    return etag
+  const cached = new Map<
+    string,
+    { readonly kinds: unknown; readonly list: ApiGroupDiscoveryList; readonly text: string; readonly etag: string }
+  >()
+  function aggregated(path: string, version: AggregatedVersion) {
+    const last = cached.get(path + version)
+    const others = path === '/api' ? [] : extensions.all()
+    // An extension server's resources can change at any time.
+    const kinds = others.length === 0 ? registry.kinds() : undefined
+    if (kinds && last?.kinds === kinds) return last
+    const own = aggregatedDiscovery(registry, path === '/api' ? 'api' : 'apis', version)
+    const list = path === '/api' ? own : { ...own, items: withDiscovery(own.items, others) }
+    const text = JSON.stringify(list)
+    const document = { kinds, list, text, etag: last?.text === text ? last.etag : hash(text) }
+    cached.set(path + version, document)
+    return document
   }
   return {
     serve(path, query, headers) {
       const form = path === '/api' || path === '/apis' ? aggregatedForm(headers.accept, versions) : undefined
       if (form) {
-        const own = aggregatedDiscovery(registry, path === '/api' ? 'api' : 'apis', form.version)
-        const list = path === '/api' ? own : { ...own, items: withDiscovery(own.items, extensions.all()) }
-        const text = JSON.stringify(list)
-        return withEtag(() => inFormat(form.format, list, text), etagOf(path, text), headers['if-none-match'], form.version)
+        const { list, text, etag } = aggregated(path, form.version)
+        return withEtag(() => inFormat(form.format, list, text), etag, headers['if-none-match'], form.version)
       }
       const [root = '', ...parts] = path.split('/').slice(1)
       const document = documentAt({ registry, others: extensions.all() }, [root, ...parts], serverAddress())

@@ -51,6 +51,8 @@ export interface WatchCache {
   /** The store's linearizable revision. Starts a rebuild if it has gone backwards. */
   storeRevision(): Promise<number>
   has(revision: number): boolean
+  /** Drops the history up to this revision, apart from each resource's latest events. */
+  trim(revision: number): void
   /** Whether the store once had this revision and has since been rolled back to before it. */
   wasLost(revision: number): boolean
   /** Lists and watches the store until the context's signal is aborted. */
@@ -298,7 +300,11 @@ class StoreWatchCache implements WatchCache {
     const sample = this.#samples[old]
     if (!sample) return
     this.#samples = this.#samples.slice(old + 1)
-    for (const resourceCache of this.#resources.values()) resourceCache.trim(sample.revision)
+    this.trim(sample.revision)
+  }
+
+  trim(revision: number): void {
+    for (const resourceCache of this.#resources.values()) resourceCache.trim(revision)
   }
 
   #apply(resourceCache: ResourceCache, { type, item }: StoreEvent): void {

@@ -94,8 +94,8 @@ export class Keyspace {
     }
   }
 
-  /** Uses as few transactions as the limits allow. Calls must not overlap. */
-  async write(writes: readonly Write[], signal: AbortSignal): Promise<void> {
+  /** Uses as few transactions as the limits allow. Calls must not overlap. Returns the revision of the last write so far. */
+  async write(writes: readonly Write[], signal: AbortSignal): Promise<number> {
     let batch: Operation[] = []
     let size = 0
     for (const [i, { operation, bytes }] of writes.entries()) {
@@ -108,6 +108,7 @@ export class Keyspace {
       size = 0
     }
     for (const { deleted = [] } of writes) for (const key of deleted) this.#known?.snapshot.delete(key)
+    return this.#revision
   }
 
   async revision(signal: AbortSignal): Promise<number> {

@@ -215,16 +215,19 @@ t.test('deletion stops, cleans up, and then deletes the object', async (t) => {
   t.same(names(pod.step({ type: 'gone' })), ['forget'])
 })
 
-t.test('a discarded pod runs until it is gone, and then stops at once without an Event', async (t) => {
-  for (const [first, second] of [
-    ['discarded', 'gone'],
-    ['gone', 'discarded'],
-  ]) {
+t.test("a discarded pod gets the reset's grace period, even if a longer one has begun", async (t) => {
+  for (const isStopping of [false, true]) {
     const pod = drive({ containers: [container('a')] })
     pod.prepare()
     pod.run('a')
-    t.same(names(pod.step({ type: first })), first === 'gone' ? ['stop-container a'] : [])
-    t.same(pod.step({ type: second }), [{ type: 'stop-container', name: 'a', id: 'a-1', graceMs: 0, runPreStop: true }])
+    if (isStopping) pod.step({ type: 'gone' })
+    t.same(pod.step({ type: 'discarded', graceMs: 0 }).at(-1), {
+      type: 'stop-container',
+      name: 'a',
+      id: 'a-1',
+      graceMs: 0,
+      runPreStop: true,
+    })
   }
 })
 

@@ -15,14 +15,18 @@ export function isJoined(node: Unstructured | undefined): boolean {
 
 /** Covers heartbeats, the API servers' addresses, and which nodes have joined. */
 export function liveKeys(saved: Snapshot, current: Snapshot): (key: string) => boolean {
-  const keys = new Set(joinObjectKeys().filter((key) => current.has(key)))
+  const keys = new Set<string>()
+  let hasJoined = false
   for (const key of new Set([...saved.keys(), ...current.keys()].filter((one) => one.startsWith(prefixes.nodes)))) {
     const name = key.slice(prefixes.nodes.length)
-    const [before, now] = [decode(saved.get(key)), decode(current.get(key))]
     if (saved.has(key)) keys.add(prefixes.nodeLeases + name)
-    if (!isJoined(now ?? before)) continue
+    if (!isJoined(decode(current.get(key) ?? saved.get(key)))) continue
+    const [before, now] = [decode(saved.get(key)), decode(current.get(key))]
+    hasJoined = true
     keys.add(prefixes.nodeLeases + name).add(prefixes.csiNodes + name)
     if (before?.metadata.uid !== now?.metadata.uid) keys.add(key)
   }
+  // Joined nodes need these permissions and settings, which the first token created.
+  if (hasJoined) for (const key of joinObjectKeys()) if (current.has(key)) keys.add(key)
   return (key) => keys.has(key) || controlPlaneLeases.test(key) || apiServerAddresses.test(key)
 }

@@ -1,6 +1,7 @@
 /** Moves the actors through the phases of a reset (kernel/resets.ts). It uses control calls, which no injected fault can block. */
 import { type Clock, sleep } from '../../../base/clock.js'
 import { participants } from '../../../client/barrier.js'
+import type { Incarnation } from '../../../kernel/host.js'
 import { beforeAnyReset, type ResetPhase, type ResetState } from '../../../kernel/resets.js'
 import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
 
@@ -11,6 +12,8 @@ export class Phases {
   state: ResetState = beforeAnyReset
   readonly #supervisor: Supervisor
   readonly #clock: Clock
+  /** The incarnations that know of the current reset. */
+  #informed = new WeakSet<Incarnation>()
 
   constructor(supervisor: Supervisor, clock: Clock) {
     this.#supervisor = supervisor
@@ -31,6 +34,7 @@ export class Phases {
   /** Resolves when no write is on its way to the store, and none can follow. */
   async hold(signal: AbortSignal): Promise<void> {
     this.state = { ...this.state, phase: 'held', resets: this.state.resets + 1 }
+    this.#informed = new WeakSet()
     // The clients come first, so that few of their writes are refused.
     await this.#announce(isClient)
     while (!(await this.#announce(isServer))) await sleep(this.#clock, 1, signal)
@@ -38,6 +42,9 @@ export class Phases {
 
   /** Lets the writers of this phase pass the API servers. The barrier that follows puts the other actors into it. */
   async open(phase: ResetPhase): Promise<void> {
+    // A controller that was activated meanwhile may have seen pods that were not Ready yet.
+    const newcomers = this.#ready((role) => isClient(role) && role !== 'kubelet').filter((one) => !this.#informed.has(one))
+    await this.#send(newcomers, { ...this.state, phase: 'held' })
     this.state = { ...this.state, phase }
     await this.#announce(isServer)
   }
@@ -49,13 +56,21 @@ export class Phases {
     await this.#announce(isServer)
   }
 
+  #announce(includes: (role: string) => boolean): Promise<boolean> {
+    return this.#send(this.#ready(includes), this.state)
+  }
+
+  #ready(includes: (role: string) => boolean): Incarnation[] {
+    return participants(this.#supervisor, includes).flatMap(({ incarnation }) => (incarnation?.isReady ? incarnation : []))
+  }
+
   /**
    * Returns whether all responded, with no write in flight. An actor that responds too late still gets the state, in order. One that
    * starts later has none to forget.
    */
-  async #announce(includes: (role: string) => boolean): Promise<boolean> {
-    const query = { kinds: ['cache'], goals: {}, reset: this.state } as const
-    const ready = participants(this.#supervisor, includes).flatMap(({ incarnation }) => (incarnation?.isReady ? incarnation : []))
+  async #send(ready: readonly Incarnation[], reset: ResetState): Promise<boolean> {
+    const query = { kinds: ['cache'], goals: {}, reset } as const
+    for (const incarnation of ready) this.#informed.add(incarnation)
     const reports = await Promise.all(ready.map((incarnation) => incarnation.activity(query).catch(() => undefined)))
     return reports.every((report) => report?.isPaused || report?.tasks.length === 0)
   }

@@ -53,6 +53,8 @@ const watcherGraceMs = 100
 const heldStartMsMax = 5_000
 const namedMax = 10
 
+const writesWhenRestored = (role: string): boolean => role === 'kubelet' || role === 'apiserver'
+
 export class Reset {
   readonly #parts: ResetParts
   readonly #saved: Saved
@@ -82,29 +84,33 @@ export class Reset {
   }
 
   async #whileHeld(rebooted: readonly string[]): Promise<{ plan: RestorePlan; arePodsReady: boolean }> {
-    const { cluster, connection, keyspace, phases, pool } = this.#parts
+    const { cluster, connection, keyspace, phases, pool, changedPods } = this.#parts
     const { signal, onStep } = this.#call
     const saved = this.#saved
     onStep('waiting for the writes in flight')
     await phases.hold(signal)
 
     onStep('writing to the store')
-    const { snapshot: before } = await keyspace.read(signal)
+    const { snapshot: before, revision: heldAt } = await keyspace.read(signal)
     const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted))
-    await keyspace.write(plan.writes, signal)
+    const written = Math.max(heldAt, await keyspace.write(plan.writes, signal))
     const restoredAt = connection.clock.monotonic()
     saved.snapshot = plan.saved
+    // These pods have been removed or replaced, and their UIDs never return.
+    for (const [uid, change] of changedPods) if (change > saved.podChanges) changedPods.delete(uid)
     connection.mapper.invalidate()
-    await this.#barrier('waiting for the nodes to see it', { kinds: ['cache'], includes: (role) => role === 'kubelet' })
 
     await phases.open('restored')
     onStep('restoring nodes')
     for (const node of saved.nodes) if (node.running) await pool.start(node)
-    await this.#barrier('restoring pods')
+    const restored = await this.#barrier('restoring pods', { revision: written, includes: writesWhenRestored })
     const arePodsReady = await this.#awaitRerunPods(plan)
 
     await phases.open('restarted')
-    const { watchedRevision } = await this.#barrier('waiting for controllers', saved.isSettled ? {} : { patienceMs: patienceOf(cluster) })
+    const { watchedRevision } = await this.#barrier('waiting for controllers', {
+      revision: plan.rerun.size === 0 ? Number(restored.resourceVersion) : undefined,
+      ...(!saved.isSettled && { patienceMs: patienceOf(cluster) }),
+    })
     const graceMs = restoredAt + watcherGraceMs - connection.clock.monotonic()
     if (watchedRevision > saved.revision && graceMs > 0) await sleep(connection.clock, graceMs, signal)
 
@@ -170,7 +176,7 @@ export class Reset {
       .finally(() => timer?.cancel())
     const areReady = !late.signal.aborted
     late.abort()
-    await this.#barrier('restoring pods')
+    await this.#barrier('restoring pods', { includes: writesWhenRestored })
     return areReady
   }
 

@@ -35,7 +35,8 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodF
   for (const [key, item] of checkpoint) {
     const pod = key.startsWith(prefixes.pods) ? decode(item) : undefined
     if (!pod || isTerminal(pod) || !facts.hasKubelet(pod)) continue
-    const live = decode(current.get(key))
+    const now = current.get(key)
+    const live = now && isSameValue(now.value, item.value) ? pod : decode(now)
     if (live && !facts.isLost(pod) && isSameRun(pod, live)) {
       if (!hasSameContainers(pod, live)) statuses.set(key, live.status)
       continue
@@ -65,7 +66,7 @@ export const isSteady = (pod: Unstructured): boolean =>
   isReady(pod) && pod.spec.restartPolicy === 'Always' && !pod.spec.activeDeadlineSeconds && !pod.metadata.deletionTimestamp
 
 const hasSameContainers = ({ status: a }: Unstructured, { status: b }: Unstructured): boolean =>
-  semanticallyEqual([a?.initContainerStatuses, a?.containerStatuses], [b?.initContainerStatuses, b?.containerStatuses])
+  a === b || semanticallyEqual([a?.initContainerStatuses, a?.containerStatuses], [b?.initContainerStatuses, b?.containerStatuses])
 
 /** A pod that was still starting at the checkpoint is expected to have moved on. One that was Ready is not. */
 function isSameRun(pod: Unstructured, live: Unstructured): boolean {

@@ -16,6 +16,8 @@ export interface ControllerProtocol extends Protocol {
 
 /** Time after the last reconcile in which its Events are sent. */
 const quietMs = 1_000
+/** The next test will probably need the controller again, and the C library keeps much of the memory of a thread that has ended. */
+const afterResetMs = 30_000
 const pollMs = 50
 
 export class IdleTracker {
@@ -71,7 +73,8 @@ export class IdleTracker {
   }
 
   #isQuiet(): boolean {
-    const { clock, faults } = this.#context
+    const { clock, faults, resets } = this.#context
+    if (resets?.lastAt && clock.now() - resets.lastAt < afterResetMs) return false
     return this.#pending === 0 && clock.monotonic() - this.#lastWorkAt >= quietMs && !faults?.any?.()
   }
 
