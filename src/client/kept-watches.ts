@@ -96,7 +96,7 @@ export class KeptWatches {
       watch = [...this.#all].find((one) => !one.reader && one.id === id) ?? new KeptWatch(this.#context, this.#client, reader)
       this.#all.add(watch)
       watch.attach(reader)
-      await new Promise((resolve) => reader.signal.addEventListener('abort', resolve, { once: true }))
+      await new Promise<void>((resolve) => reader.signal.addEventListener('abort', () => resolve(), { once: true }))
       if (watch.reader === reader) this.#close(watch)
     }
     return { run, relist: () => watch?.reflector.relist() }
