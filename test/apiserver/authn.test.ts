@@ -230,8 +230,8 @@ t.test('only an allowed front proxy can set the user by headers', async (t) => {
     groups: ['a', 'b', 'system:authenticated'],
     extra: { 'acme.com/project': ['p'] },
   })
-  t.match(await send(clientOf('stranger'), headers), { status: 403 }, 'a proxy whose name is not allowed is anonymous')
-  t.match(await send(clientOf('proxy'), {}), { status: 403 }, "a proxy's certificate is not a user")
+  t.match(await send(clientOf('stranger'), headers), { status: 401 }, 'a proxy whose name is not allowed')
+  t.match(await send(clientOf('proxy'), {}), { status: 401 }, "a proxy's certificate is not a user")
   const admin = { cert: harness.pki.adminCertificate, key: harness.pki.adminKey }
   t.match(await send(admin, headers), { status: 201, name: 'kubernetes-admin' }, 'headers from an ordinary client are ignored')
   const namesake = clientOf('proxy', harness.pki, 'troupe-front-ca')

@@ -27,11 +27,12 @@ export const noOracle: string | false = (!bin && !process.env['TROUPE_REQUIRE_TO
 
 export class Servers {
   readonly #directory = mkdtempSync(join(tmpdir(), 'troupe-oracle-'))
+  readonly #urls: string[] = []
   readonly #token = randomUUID()
   readonly #cleanups: (() => unknown)[] = [() => rmSync(this.#directory, { recursive: true, force: true })]
 
-  /** `more` has further flags for both. Call stop() even if it fails. */
-  async start(more: object = {}): Promise<Both & { release: string; version: KubernetesVersion }> {
+  /** `more` has further flags for both, and `urls` has upstream's first. Call stop() even if it fails. */
+  async start(more: object = {}): Promise<Both & { release: string; version: KubernetesVersion; urls: string[] }> {
     if (!bin) throw new Error(noBinary)
     const program = join(bin, 'kube-apiserver')
     const [, release, version] = /v((1\.\d+)\S*)/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))
@@ -46,7 +47,7 @@ export class Servers {
     const starts = [this.#upstream(program, flags), this.#troupe(version, flags)]
     await Promise.allSettled(starts)
     const [upstream, troupe] = await Promise.all(starts)
-    return { release, version: version as KubernetesVersion, upstream, troupe }
+    return { release, version: version as KubernetesVersion, upstream, troupe, urls: this.#urls }
   }
 
   async stop(): Promise<void> {
@@ -70,6 +71,7 @@ export class Servers {
     const cluster = await createCluster({ ...options, kubernetesVersion, kubeApiServer })
     this.#cleanups.push(() => cluster.stop())
     const { ca } = apiOf(cluster.kubeconfig).tls
+    this.#urls[1] = cluster.server
     return this.#sender(cluster.server, () => ca as Buffer)
   }
 
@@ -100,7 +102,8 @@ export class Servers {
     const closed = new Promise((resolve) => child.once('close', resolve))
     this.#cleanups.push(() => (child.kill('SIGKILL') ? closed : undefined))
     let ca: Buffer | undefined
-    const request = this.#sender(`https://127.0.0.1:${port}`, () => ca)
+    this.#urls[0] = `https://127.0.0.1:${port}`
+    const request = this.#sender(this.#urls[0], () => ca)
     await until('kube-apiserver is ready', async () => {
       if (child.exitCode !== null) return true
       ca = readFileSync(join(this.#directory, 'apiserver.crt'))

@@ -1,7 +1,7 @@
-/** Server certificates with Go's verdict on each. test/oracle/certificates checks the verdicts against kube-apiserver. */
+/** Server and client certificates with Go's verdict on each. test/oracle/certificates checks the verdicts against kube-apiserver. */
 import { constants, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:https'
+import { createServer, request } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { derBits, derBoolean, derExplicit, derOctets, derOid, derTime, derValue, pemOfDer, derSequence as seq } from '../../src/pki/der.js'
 
@@ -156,6 +156,73 @@ export const certificateCases = [
   ['negative serial number', under(root, [local], { serial: 0x81 }), 'negative serial number'],
   ['duplicate extension', under(root, [local, unknown(false), unknown(false)]), 'duplicate extension'],
 ]
+
+const serverOnly = usage('1.3.6.1.5.5.7.3.1')
+const isAboutHost = (refusal) => /Common Name|not localhost|any names|IP SANs|not 127/.test(refusal ?? '')
+
+/** A name, what the client sends and the server trusts, and whether Go accepts it. The host's name and the usage differ from a server's. */
+export const clientCases = [
+  ...certificateCases
+    .filter(([name]) => !/^(no bundle|bundle without|empty names|negative serial|duplicate extension)/.test(name))
+    .map(([name, one, refusal]) => [name, one, !refusal || isAboutHost(refusal) || name.endsWith('for clients')]),
+  ['only keyEncipherment', under(root, [keyUsage(0x20)]), true],
+  ['for servers', under(root, [serverOnly]), false],
+  ['intermediate for servers', through([isCa(), serverOnly]), false],
+]
+
+const [users, proxies] = ['users', 'proxies'].map((name) => issue(name, undefined, [isCa()]))
+const team = issue('team', proxies, [isCa()])
+const staff = issue('staff', users, [isCa()])
+const impostor = issue('proxies', undefined, [isCa()])
+const crossSigned = (by, extensions = [isCa()]) => issue('users', by, extensions, { keys: users.keys })
+const oldProxy = issue('old', proxies, [clientOnly])
+
+/** For a server that allows only the proxy name "proxy". Each case has the user with a header that names ann, and the user without one. */
+export const frontProxyCases = {
+  users,
+  proxies,
+  cases: [
+    ['proxy', [issue('proxy', proxies, [])], 'ann', 401],
+    ['proxy through an intermediate', [issue('proxy', team, []), team], 'ann', 401],
+    ['proxy without its intermediate', [issue('proxy', team, [])], 401, 401],
+    ['proxy with another name', [issue('other', proxies, [])], 401, 401],
+    ['client', [issue('proxy', users, [])], 'proxy', 'proxy'],
+    ['client through an intermediate', [issue('proxy', staff, []), staff], 'proxy', 'proxy'],
+    ['client without a name', [issue('', users, [local])], 401, 401],
+    ['client that also sends the proxy CA', [issue('proxy', users, []), proxies], 'proxy', 'proxy'],
+    ["client that also sends a proxy's certificate", [issue('proxy', users, []), oldProxy, team], 'proxy', 'proxy'],
+    ['client whose CA a namesake of the proxy CA signed', [issue('proxy', users, []), crossSigned(impostor), proxies], 'proxy', 'proxy'],
+    ['client whose CA a proxy signed', [issue('proxy', users, []), crossSigned(oldProxy), oldProxy], 'proxy', 'proxy'],
+    ['client whose CA the proxy CA signed', [issue('proxy', users, []), crossSigned(proxies)], 'ann', 'proxy'],
+    ['stranger that sends both CAs', [issue('proxy', impostor, []), proxies, users], 401, 401],
+  ],
+}
+
+/** A client with a CA of its own, which has nothing in common with the cases. */
+export const markerCase = (name) => under(issue(`${name} CA`, undefined, [isCa()]), [], { name })
+
+/** A client whose intermediate CA is valid for one more day, and its own certificate for three. */
+export function shortLivedChain() {
+  const between = issue('middle', root, [isCa()])
+  return { sent: [issue('client', between, [], { days: [-1, 3] }), between], bundle: [authority([], { keys: root.keys, days: [-1, 3] })] }
+}
+
+/** The options of a TLS client that sends these certificates, however weak they are. */
+export const clientOptions = (sent) => ({
+  cert: pemOf(sent),
+  key: sent[0].keys.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  ca: [],
+  ciphers: 'DEFAULT:@SECLEVEL=0',
+  rejectUnauthorized: false,
+})
+
+/** The name under which an API server knows this client, or the status of its refusal. */
+export async function userAt(server, sent, headers = {}) {
+  const options = { method: 'POST', agent: false, headers: { 'content-type': 'application/json', ...headers }, ...clientOptions(sent) }
+  const call = request(`${server}/apis/authentication.k8s.io/v1/selfsubjectreviews`, options)
+  const [response] = await once(call.end('{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}'), 'response')
+  return JSON.parse(await text(response)).status?.userInfo?.username ?? response.statusCode
+}
 
 export const pemOf = (certificates) => certificates.map(({ pem }) => pem).join('')
 

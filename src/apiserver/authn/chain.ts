@@ -13,7 +13,7 @@ import type { Claims, Crypto } from '../ports/crypto.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { userOfBootstrapToken } from './bootstrap-token.js'
 import { userOfCertificate } from './certificate.js'
-import { userOfFrontProxy } from './front-proxy.js'
+import { isFrontProxy, userOfFrontProxy } from './front-proxy.js'
 import type { TokenVerdict } from './jwt.js'
 import type { FrontProxySettings, StaticToken } from './protocol.js'
 import type { SecretTokens } from './secret-tokens.js'
@@ -123,10 +123,16 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
       }
       const token = bearerToken(headers)
       if (token !== undefined) return userOfToken(token)
-      if (certificate === 'untrusted' || !mayBeAnonymous(credentials.url, options.anonymous)) throw unauthorized()
+      if (isRefused(certificate, frontProxy) || !mayBeAnonymous(credentials.url, options.anonymous)) throw unauthorized()
       return anonymousUser
     },
   }
+}
+
+/** A client is not anonymous if the client CA or the front-proxy CA has refused its certificate. */
+function isRefused(certificate: ClientCertificate | 'untrusted' | undefined, frontProxy: FrontProxySettings | undefined): boolean {
+  if (typeof certificate !== 'object') return certificate === 'untrusted'
+  return certificate.signedFor === 'proxy' || (frontProxy !== undefined && !isFrontProxy(certificate, frontProxy))
 }
 
 function mayBeAnonymous(url: string, allowed: AuthenticatorOptions['anonymous']): boolean {

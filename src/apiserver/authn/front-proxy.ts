@@ -14,12 +14,14 @@ export interface ProxiedRequest {
   values(name: string): readonly string[]
 }
 
+export const isFrontProxy = ({ signedFor, commonName }: ClientCertificate, { allowedNames }: FrontProxySettings): boolean =>
+  signedFor !== undefined && (allowedNames.length === 0 || allowedNames.includes(commonName))
+
 /** Returns undefined if the request is not from a trusted proxy or has no username header. */
 export function userOfFrontProxy(request: ProxiedRequest, settings: FrontProxySettings): User | undefined {
   const { certificate, headers } = request
   const values = (name: string): readonly string[] => request.values(name)
-  if (!certificate || certificate === 'untrusted' || certificate.signedFor === undefined) return undefined
-  if (settings.allowedNames.length > 0 && !settings.allowedNames.includes(certificate.commonName)) return undefined
+  if (typeof certificate !== 'object' || !isFrontProxy(certificate, settings)) return undefined
   const first = (names: readonly string[]): string => names.map((name) => headers[name]?.trim() ?? '').find((value) => value !== '') ?? ''
   const name = first(settings.usernameHeaders)
   if (name === '') return undefined

@@ -6,7 +6,7 @@ import type { ReadFile } from '../../flags/document.js'
 import { defaultIssuer, type KubeApiServerValues } from '../../flags/kube-apiserver.js'
 import { refuse } from '../../flags/parse.js'
 import { type AuthenticationConfiguration, readAuthenticationConfiguration } from './authentication-configuration.js'
-import { checkPem, readKeyBlocks, readTokenFile } from './credential-files.js'
+import { checkAuthorities, checkPem, readKeyBlocks, readTokenFile } from './credential-files.js'
 
 /** The client CA and the service account key are not API server settings, because they become part of the cluster's PKI. */
 export interface AuthenticationResult {
@@ -21,26 +21,24 @@ const flagOf = (name: string) => `kube-apiserver's --${name}`
 /** Throws code 'InvalidOption' or 'FileUnusable'. */
 export function authenticationSettings(values: KubeApiServerValues, read: ReadFile): AuthenticationResult {
   const file = (
-    name:
-      | 'client-ca-file'
-      | 'oidc-ca-file'
-      | 'proxy-client-cert-file'
-      | 'proxy-client-key-file'
-      | 'requestheader-client-ca-file'
-      | 'service-account-signing-key-file',
+    name: 'oidc-ca-file' | 'proxy-client-cert-file' | 'proxy-client-key-file' | 'service-account-signing-key-file',
     label: 'CERTIFICATE' | 'KEY',
   ) => {
     const path = values[name]
     return path === undefined ? undefined : checkPem(flagOf(name), path, read(flagOf(name), path), label)
   }
+  const authorities = (name: 'client-ca-file' | 'requestheader-client-ca-file'): string | undefined => {
+    const path = values[name]
+    return path === undefined ? undefined : checkAuthorities(flagOf(name), path, read(flagOf(name), path))
+  }
   const [issuer, ...formerIssuers] = values['service-account-issuer'] ?? []
   const tokens = values['token-auth-file']
-  const clientCa = file('client-ca-file', 'CERTIFICATE')
+  const clientCa = authorities('client-ca-file')
   const serviceAccountKey = file('service-account-signing-key-file', 'KEY')
   const configured = authenticationConfiguration(values, read)
   const oidc = configured ? undefined : oidcSettings(values, file('oidc-ca-file', 'CERTIFICATE'))
   const jwtAuthenticators = configured?.jwtAuthenticators ?? (oidc ? [oidc] : [])
-  const frontProxy = frontProxySettings(values, file('requestheader-client-ca-file', 'CERTIFICATE'))
+  const frontProxy = frontProxySettings(values, authorities('requestheader-client-ca-file'))
   const [certificate, key] = [file('proxy-client-cert-file', 'CERTIFICATE'), file('proxy-client-key-file', 'KEY')]
   if ((certificate === undefined) !== (key === undefined))
     refuse('proxy-client-cert-file', `${flagOf('proxy-client-cert-file')} and --proxy-client-key-file must be given together`)

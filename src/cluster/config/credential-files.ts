@@ -1,8 +1,10 @@
 /** Parses credential files: the CSV of static tokens, and PEM keys and certificates. */
 
 import type { StaticToken } from '../../apiserver/authn/protocol.js'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import { fileError } from '../../flags/document.js'
+import { certificateOf } from '../../pki/certificate.js'
+import { pemBlocks } from '../../pki/pem.js'
 
 /** Each line is token,user,uid[,"group1,group2"] (apiserver/pkg/authentication/token/tokenfile). Throws 'FileUnusable'. */
 export function readTokenFile(file: string, text: string): StaticToken[] {
@@ -42,6 +44,18 @@ export function checkPem(flag: string, path: string, text: string, label: 'CERTI
   throw new CodedError('FileUnusable', `Cannot use "${path}" as ${flag}: it has no PEM block of a ${label.toLowerCase()}`, {
     details: { path },
   })
+}
+
+/** Returns `text` if each of its certificates can be a trust anchor. Throws 'FileUnusable'. */
+export function checkAuthorities(flag: string, path: string, text: string): string {
+  const blocks = pemBlocks(text).filter(({ type, hasHeaders }) => type === 'CERTIFICATE' && !hasHeaders)
+  try {
+    if (blocks.length === 0) throw new Error('it has no PEM block of a certificate')
+    for (const { bytes } of blocks) certificateOf(bytes)
+    return text
+  } catch (cause) {
+    throw new CodedError('FileUnusable', `Cannot use "${path}" as ${flag}: ${messageOf(cause)}`, { details: { path }, cause })
+  }
 }
 
 /** Every key and certificate in a PEM file. Throws code 'FileUnusable' if there is none. */

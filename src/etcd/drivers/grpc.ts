@@ -20,8 +20,8 @@ type UnaryCall = ServerUnaryCall<Buffer, unknown>
 type StreamingCall = ServerWritableStream<Buffer, unknown> | ServerDuplexStream<Buffer, unknown>
 type Handler = (...args: unknown[]) => Promise<unknown>
 
-/** A server for the API, not yet bound to a port. */
-export function createGrpcServer(api: EtcdApi): Server {
+/** A server for the API, not yet bound to a port. `commonName` is that of the certificate of all its clients. */
+export function createGrpcServer(api: EtcdApi, commonName?: string): Server {
   const server = new Server({ 'grpc.max_receive_message_length': messageBytesMax, 'grpc.enable_channelz': 0 })
   for (const name of Object.keys(methods) as MethodName[]) {
     const { request, response, streams } = methods[name]
@@ -35,16 +35,19 @@ export function createGrpcServer(api: EtcdApi): Server {
       responseSerialize: (message: object) => encode(response, message) as Buffer,
       responseDeserialize: (bytes: Buffer) => decode(response, bytes),
     }
-    server.addService({ [name]: definition }, { [name]: (streams === 'none' ? unary : streaming)(api[name] as Handler, request) })
+    server.addService(
+      { [name]: definition },
+      { [name]: (streams === 'none' ? unary : streaming)(api[name] as Handler, request, commonName) },
+    )
   }
   return server
 }
 
-function unary(handler: Handler, type: MessageName) {
+function unary(handler: Handler, type: MessageName, commonName: string | undefined) {
   return async (call: UnaryCall, respond: sendUnaryData<unknown>): Promise<void> => {
     try {
       await nextBatch()
-      respond(null, await handler(decoded(type, call.request), new Caller(call)))
+      respond(null, await handler(decoded(type, call.request), new Caller(call, commonName)))
     } catch (error) {
       respond(statusOf(error))
     }
@@ -64,12 +67,16 @@ function nextBatch(): Promise<void> {
   return batch
 }
 
-function streaming(handler: Handler, type: MessageName) {
+function streaming(handler: Handler, type: MessageName, commonName: string | undefined) {
   return async (call: StreamingCall): Promise<void> => {
     try {
       // A client may wait for the response headers before it sends its first message.
       if (!('request' in call)) call.sendMetadata(new Metadata())
-      await handler('request' in call ? decoded(type, call.request) : requestsOf(call, type), responsesOf(call), new Caller(call))
+      await handler(
+        'request' in call ? decoded(type, call.request) : requestsOf(call, type),
+        responsesOf(call),
+        new Caller(call, commonName),
+      )
       call.end()
     } catch (error) {
       call.emit('error', statusOf(error))
@@ -102,20 +109,18 @@ function responsesOf(call: StreamingCall): Responses<unknown> {
 
 /** Computes each property on demand, because most calls read none. */
 class Caller implements EtcdCall {
+  readonly commonName: string | undefined
   readonly #call: UnaryCall | StreamingCall
   #abort: AbortController | undefined
 
-  constructor(call: UnaryCall | StreamingCall) {
+  constructor(call: UnaryCall | StreamingCall, commonName: string | undefined) {
+    this.commonName = commonName
     this.#call = call
   }
 
   get token(): string | undefined {
     const { metadata } = this.#call
     return (metadata.get('token')[0] ?? metadata.get('authorization')[0])?.toString()
-  }
-
-  get commonName(): string | undefined {
-    return [this.#call.getAuthContext().sslPeerCertificate?.subject?.CN].flat()[0]
   }
 
   get requireLeader(): boolean {

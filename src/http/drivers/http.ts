@@ -11,9 +11,9 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAliveIdleMs } from '../../base/keep-alive.js'
 import { destroyIfEndedByReset } from '../../base/tcp-reset.js'
 import type { Listener, Listening, ListenOptions } from '../listener.js'
-import { createClientCaVerifier } from './client-ca-verifier.js'
+import { ClientVerifier } from './client-verifier.js'
 import { httpLimits } from './http-limits.js'
-import { type Certificates, toHttpRequest } from './http1-request.js'
+import { toHttpRequest } from './http1-request.js'
 import { createHttp2Server, type Http2Server, type Respond } from './http2.js'
 import { ownTurn } from './own-turn.js'
 import { http1Writer } from './response-writer.js'
@@ -29,7 +29,7 @@ export const httpListener: Listener = {
   async listen(options) {
     const closing = new AbortController()
     setMaxListeners(0, closing.signal)
-    const certificates: Certificates = { known: new WeakMap(), verifier: createClientCaVerifier(options) }
+    const verifier = new ClientVerifier(options, () => Date.now())
     const respond: Respond = async (incoming, writer) => {
       await ownTurn()
       const result = await options.serve(incoming)
@@ -46,8 +46,6 @@ export const httpListener: Listener = {
     }
     const server = createServer({
       ...tlsOptions(options),
-      requestCert: true,
-      rejectUnauthorized: false,
       noDelay: true,
       keepAlive: true,
       keepAliveInitialDelay: keepAliveIdleMs,
@@ -64,7 +62,7 @@ export const httpListener: Listener = {
     })
     server.on('timeout', closeIfStillIdle)
     // Not node:http2's allowHTTP1, which takes no HTTP/1.1 limits on Node 20.
-    const http2 = createHttp2Server(options, certificates.verifier, respond)
+    const http2 = createHttp2Server(options, verifier, respond)
     const [http1] = server.listeners('secureConnection')
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
@@ -73,10 +71,10 @@ export const httpListener: Listener = {
       http1?.call(server, socket)
       parseFromStream(socket)
     })
-    const upgrader = createUpgrader(options.serve, closing.signal, (request) => toHttpRequest(request, undefined, certificates))
+    const upgrader = createUpgrader(options.serve, closing.signal, (request) => toHttpRequest(request, undefined, verifier))
     server.on('request', (request, response) => {
       response.on('error', () => {})
-      void respond(toHttpRequest(request, response, certificates), http1Writer(response))
+      void respond(toHttpRequest(request, response, verifier), http1Writer(response))
     })
     server.on('upgrade', (request, socket, head) => void upgrader.upgrade(request, socket, head))
     server.on('tlsClientError', () => {})

@@ -7,39 +7,13 @@ import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import type { ClientCertificate, HttpRequest } from '../listener.js'
-import type { ClientCaVerifier } from './client-ca-verifier.js'
+import type { ClientVerifier } from './client-verifier.js'
 import { ownTurn } from './own-turn.js'
 
-/** Caches each connection's client certificate, by socket. */
-export interface Certificates {
-  readonly known: WeakMap<object, ClientCertificate | 'none' | 'untrusted'>
-  /** Set if a front-proxy CA is configured. */
-  readonly verifier?: ClientCaVerifier | undefined
-}
-
 /** `response` is undefined for an upgrade request, whose signal the upgrader aborts. */
-export function toHttpRequest(request: IncomingMessage, response: ServerResponse | undefined, certificates: Certificates): HttpRequest {
+export function toHttpRequest(request: IncomingMessage, response: ServerResponse | undefined, verifier: ClientVerifier): HttpRequest {
   const socket = request.socket as TLSSocket
-  let certificate = certificates.known.get(socket)
-  if (certificate === undefined) certificates.known.set(socket, (certificate = certificateOf(socket, certificates.verifier)))
-  return new Http1Request(request, response, socket, certificate)
-}
-
-export function certificateOf(socket: TLSSocket, verifier: ClientCaVerifier | undefined): ClientCertificate | 'none' | 'untrusted' {
-  const certificate = socket.getPeerX509Certificate()
-  if (!certificate) return 'none'
-  if (!socket.authorized) return 'untrusted'
-  const { fingerprint256, validTo } = certificate
-  // The text form of the subject escapes commas, and joins the groups of a certificate made by Go with " + ".
-  const { subject } = certificate.toLegacyObject()
-  const values = (name: 'CN' | 'O'): string[] => [subject?.[name] ?? []].flat()
-  return {
-    commonName: values('CN').at(-1) ?? '',
-    organizations: values('O'),
-    fingerprint: fingerprint256.replaceAll(':', '').toLowerCase(),
-    expiresAt: Date.parse(validTo),
-    ...verifier?.of(socket),
-  }
+  return new Http1Request(request, response, socket, verifier.of(socket)())
 }
 
 class Http1Request implements HttpRequest {
@@ -52,19 +26,14 @@ class Http1Request implements HttpRequest {
   readonly #socket: TLSSocket
   #abort: AbortController | undefined
 
-  constructor(
-    request: IncomingMessage,
-    response: ServerResponse | undefined,
-    socket: TLSSocket,
-    certificate: ClientCertificate | 'none' | 'untrusted',
-  ) {
+  constructor(request: IncomingMessage, response: ServerResponse | undefined, socket: TLSSocket, certificate: HttpRequest['certificate']) {
     this.#request = request
     this.#response = response
     this.#socket = socket
     this.method = request.method ?? ''
     this.url = request.url ?? '/'
     this.headers = request.headers as Record<string, string>
-    if (certificate !== 'none') this.certificate = certificate
+    if (certificate) this.certificate = certificate
   }
 
   get upgrade(): 'websocket' | 'other' | undefined {

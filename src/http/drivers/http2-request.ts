@@ -1,12 +1,13 @@
 /** One node:http2 stream as a request and its response writer. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { ClientCertificate, HttpRequest } from '../listener.js'
+import type { PeerCertificate } from './client-verifier.js'
 import { clientGone, headerValues, readBody } from './http1-request.js'
 import type { Headers, ResponseWriter } from './response-writer.js'
 
 /** What all requests of a connection have in common. */
 export interface Peer {
-  readonly certificate: ClientCertificate | 'none' | 'untrusted'
+  readonly certificate: PeerCertificate
   readonly remote: string
   readonly local: string
 }
@@ -38,7 +39,8 @@ export class Http2Request implements HttpRequest, ResponseWriter {
     if (headers[':authority']) this.headers['host'] = headers[':authority']
     this.remote = peer.remote
     this.local = peer.local
-    if (peer.certificate !== 'none') this.certificate = peer.certificate
+    const certificate = peer.certificate()
+    if (certificate) this.certificate = certificate
     const gone = (): void => {
       if (!this.#hasResponded) this.abort()
     }

@@ -4,9 +4,8 @@ import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Sess
 import type { TLSSocket } from 'node:tls'
 import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
 import type { HttpRequest, ListenOptions } from '../listener.js'
-import type { ClientCaVerifier } from './client-ca-verifier.js'
+import type { ClientVerifier } from './client-verifier.js'
 import { httpLimits } from './http-limits.js'
-import { certificateOf } from './http1-request.js'
 import { Http2Request, type Peer } from './http2-request.js'
 import type { ResponseWriter } from './response-writer.js'
 
@@ -22,7 +21,7 @@ export interface Http2Server {
 const handlersPerStreamMax = 4
 const windowBytesMax = 2 ** 31 - 1
 
-export function createHttp2Server(options: ListenOptions, verifier: ClientCaVerifier | undefined, respond: Respond): Http2Server {
+export function createHttp2Server(options: ListenOptions, verifier: ClientVerifier, respond: Respond): Http2Server {
   const { streamsMax = httpLimits.streamsMaxDefault, idleTimeoutMs = httpLimits.idleTimeoutMs } = options
   const server = createServer({
     settings: {
@@ -64,9 +63,9 @@ export function createHttp2Server(options: ListenOptions, verifier: ClientCaVeri
   }
 }
 
-function peerOf(socket: TLSSocket, verifier: ClientCaVerifier | undefined): Peer {
+function peerOf(socket: TLSSocket, verifier: ClientVerifier): Peer {
   return {
-    certificate: certificateOf(socket, verifier),
+    certificate: verifier.of(socket),
     remote: `${socket.remoteAddress}:${socket.remotePort}`,
     local: `${socket.localAddress}:${socket.localPort}`,
   }

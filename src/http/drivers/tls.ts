@@ -1,11 +1,14 @@
 /** The listener's TLS settings: its default certificate, SNI certificates and ciphers. */
 import { createPrivateKey } from 'node:crypto'
-import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type TlsOptions } from 'node:tls'
+import { clientAuthOptions } from '../../pki/drivers/client-certificates.js'
 import { sniPreferences } from '../../pki/sni.js'
 import type { ListenOptions, NamedCertificate } from '../listener.js'
 
-export function tlsOptions(options: ListenOptions): SecureContextOptions & { SNICallback?: SniCallback } {
-  const shared: SecureContextOptions = {
+export function tlsOptions(options: ListenOptions): TlsOptions & { SNICallback?: SniCallback } {
+  const shared: TlsOptions = {
+    ...clientAuthOptions,
+    // These are only named to the client, which picks its certificate by them.
     ca: [options.clientCa, ...(options.frontProxy ? [options.frontProxy.ca] : [])],
     minVersion: options.tlsMinVersion ?? 'TLSv1.2',
     ...(options.ciphers ? { ciphers: options.ciphers.join(':') } : {}),

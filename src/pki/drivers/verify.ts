@@ -1,11 +1,11 @@
-/** Verifies the peer of a TLS connection (../verify/server.ts). node:crypto checks the signatures. */
+/** Verifies the peer of a TLS connection (../verify/chain.ts). node:crypto checks the signatures. */
 import { type KeyObject, X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import { messageOf } from '../../base/errors.js'
 import { type Certificate, certificateOf, fieldsOf, limitOf, oidOf } from '../certificate.js'
 import { pemBlocks } from '../pem.js'
 import { signatureDigests } from '../signatures.js'
-import { serverProblem } from '../verify/server.js'
+import { serverProblem } from '../verify/chain.js'
 
 const rsaBitsMin = 1024
 const curves = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']
@@ -39,9 +39,12 @@ export function parseRoots(bundle: string): Certificate[] {
 export function verifyServer(socket: TLSSocket, host: string, roots: readonly Certificate[]): void {
   let problem: string | undefined
   try {
-    const [leaf, ...intermediates] = sentCertificates(socket).map(({ raw }) => certificateOf(raw))
+    const sent = sentCertificates(socket)
+    const keyRefusal = sent[0] && keyProblem(sent[0].publicKey)
+    if (keyRefusal) throw new Error(keyRefusal)
+    const [leaf, ...intermediates] = sent.map(({ raw }) => certificateOf(raw))
     if (!leaf) throw new Error('it sent none')
-    problem = serverProblem(leaf, { host, roots, intermediates, now: Date.now(), signatureProblem })
+    problem = serverProblem(leaf, host, { roots, intermediates, now: Date.now(), signatureProblem })
   } catch (cause) {
     throw new Error(`tls: failed to parse certificate from server: ${messageOf(cause)}`, { cause })
   }
@@ -49,15 +52,13 @@ export function verifyServer(socket: TLSSocket, host: string, roots: readonly Ce
 }
 
 /** Here `issuerCertificate` is the next one that was sent. getPeerCertificate() would drop those that OpenSSL cannot link. */
-function sentCertificates(socket: TLSSocket): X509Certificate[] {
+export function sentCertificates(socket: TLSSocket): X509Certificate[] {
   const sent: X509Certificate[] = []
   for (let next = socket.getPeerX509Certificate(); next; next = next.issuerCertificate) sent.push(next)
-  const keyRefusal = sent[0] && keyProblem(sent[0].publicKey)
-  if (keyRefusal) throw new Error(keyRefusal)
   return sent
 }
 
-function signatureProblem({ der, signatureAlgorithm }: Certificate, issuer: Certificate): string | undefined {
+export function signatureProblem({ der, signatureAlgorithm }: Certificate, issuer: Certificate): string | undefined {
   const key = new X509Certificate(issuer.der).publicKey
   const problem = algorithmProblem(signatureAlgorithm) ?? keyProblem(key)
   if (problem || new X509Certificate(der).verify(key)) return problem
@@ -80,7 +81,7 @@ function isStandardPss(parameters: Uint8Array | undefined): boolean {
   return id === oidOf(fieldsOf(fieldsOf(mask.der)[1]?.der)[0]) && digestBytes[id] === limitOf(salt.content)
 }
 
-function keyProblem({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): string | undefined {
+export function keyProblem({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): string | undefined {
   const { modulusLength = 0, namedCurve = '' } = asymmetricKeyDetails ?? {}
   if (type === 'rsa') return modulusLength < rsaBitsMin ? `crypto/rsa: ${modulusLength}-bit keys are insecure` : undefined
   if (type === 'ec') return curves.includes(namedCurve) ? undefined : 'x509: unsupported elliptic curve'

@@ -8,6 +8,7 @@ import { BroadcastChannel } from 'node:worker_threads'
 import { serveEtcd } from '../../../src/etcd/drivers/server.js'
 import { runActor } from '../../../src/kernel/thread/entry.js'
 import { ownThreadId } from '../../../src/kernel/thread/thread-time.js'
+import { createMutualTlsServer } from '../../../src/pki/drivers/client-certificates.js'
 import { storeActor } from '../../../src/store/actor.js'
 import { openDisk } from '../../../src/store/drivers/disk.js'
 
@@ -72,4 +73,4 @@ channel.onmessage = () => {
   watch = new Watch()
 }
 
-void runActor(storeActor, { openDisk, serveEtcd })
+void runActor(storeActor, { openDisk, serveEtcd: (...args) => serveEtcd(...args, createMutualTlsServer) })

@@ -1,5 +1,5 @@
 /**
- * Decides whether a server's certificates are trusted, by the rules and with the messages of Go's crypto/x509. OpenSSL's rules differ in
+ * Decides whether a peer's certificates are trusted, by the rules and with the messages of Go's crypto/x509. OpenSSL's rules differ in
  * both directions: it takes a certificate named like its CA for self-signed, and Node accepts a host in the common name.
  */
 import { sameBytes } from '../../base/bytes.js'
@@ -20,30 +20,33 @@ import { nameConstraintProblem, subtreesOf } from './name-constraints.js'
 import { hasValidPolicies } from './policies.js'
 
 export interface Verification {
-  readonly host: string
   /** Each is a trust anchor, whether or not it is self-signed. */
   readonly roots: readonly Certificate[]
-  /** What the server sent after its own certificate, in any order. */
+  /** What the peer sent after its own certificate, in any order. */
   readonly intermediates: readonly Certificate[]
   readonly now: number
   /** Undefined only if the signature is by the issuer's key, with an acceptable algorithm. */
   signatureProblem(certificate: Certificate, issuer: Certificate): string | undefined
 }
 
-/** Bounds the work that a server can cause with certificates that sign each other. */
+/** Bounds the work that a peer can cause with certificates that sign each other. */
 const signatureChecksMax = 100
-const serverUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0']
+const usageIds = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2', any: '2.5.29.37.0' } as const
 const keyCertSign = 0b100
 
 /** Why the server is not trusted, or undefined if it is. Throws DerError for a malformed extension. */
-export function serverProblem(leaf: Certificate, verification: Verification): string | undefined {
-  const problem = ownProblem(leaf, verification.now) ?? hostNameProblem(leaf, verification.host)
-  if (problem) return problem
-  return verification.roots.some(({ der }) => sameBytes(der, leaf.der)) ? chainProblem([leaf]) : searchChains(leaf, verification)
+export function serverProblem(leaf: Certificate, host: string, verification: Verification): string | undefined {
+  return ownProblem(leaf, verification.now) ?? hostNameProblem(leaf, host) ?? searchChains(leaf, usageIds.server, verification)
+}
+
+/** The same for a client, whose names need not match anything. */
+export function clientProblem(leaf: Certificate, verification: Verification): string | undefined {
+  return ownProblem(leaf, verification.now) ?? searchChains(leaf, usageIds.client, verification)
 }
 
 /** Tries each path to a root, depth first. */
-function searchChains(leaf: Certificate, { roots, intermediates, now, signatureProblem }: Verification): string | undefined {
+function searchChains(leaf: Certificate, usage: string, { roots, intermediates, now, signatureProblem }: Verification): string | undefined {
+  if (roots.some(({ der }) => sameBytes(der, leaf.der))) return chainProblem([leaf], usage)
   let checks = 0
   let hint = ''
   let refusal: string | undefined
@@ -60,7 +63,8 @@ function searchChains(leaf: Certificate, { roots, intermediates, now, signatureP
       }
       const isRoot = roots.includes(issuer)
       const longer = [...chain, issuer]
-      const problem = ownProblem(issuer, now) ?? authorityProblem(issuer, chain, isRoot) ?? (isRoot ? chainProblem(longer) : undefined)
+      const problem =
+        ownProblem(issuer, now) ?? authorityProblem(issuer, chain, isRoot) ?? (isRoot ? chainProblem(longer, usage) : undefined)
       if (problem) refusal ??= problem
       else if (isRoot || reachesRoot(issuer, longer)) return true
     }
@@ -109,9 +113,9 @@ function authorityProblem(authority: Certificate, below: readonly Certificate[],
   return name && `a root or intermediate certificate is not authorized to sign for this name: ${name}`
 }
 
-function chainProblem(chain: readonly Certificate[]): string | undefined {
+function chainProblem(chain: readonly Certificate[], usage: string): string | undefined {
   const usages = chain.map((certificate) => extensionFields(certificate, 'extKeyUsage').map(oidOf))
-  if (usages.some((ids) => ids.length > 0 && !ids.some((id) => serverUsages.includes(id))))
+  if (usages.some((ids) => ids.length > 0 && !ids.includes(usage) && !ids.includes(usageIds.any)))
     return 'certificate specifies an incompatible key usage'
   return hasValidPolicies(chain) ? undefined : 'no valid chains built: all candidate chains have invalid policies'
 }
