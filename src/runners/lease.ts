@@ -3,6 +3,7 @@
 import { exactJson } from '../api/codec/exact-json.js'
 import { CodedError } from '../base/errors.js'
 import { controlOf } from '../cluster/control/endpoint.js'
+import { readsOtherFiles } from '../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
 
 /** Calls that leave nothing behind after a reset. Every other call, also one that is added later, ends the sharing of the cluster. */
@@ -23,11 +24,11 @@ const getters = /^(crashes|clock\.now|nodes\.list|cloud\.instances|chaos\.active
 
 /**
  * Clusters with the same key can replace each other. Undefined if the cluster cannot be shared: a callback or signal belongs to one test
- * file, add-ons keep logs, metrics and cloud state outside the API, and chaos objects can harm anything.
+ * file, add-ons keep logs, metrics and cloud state outside the API, chaos objects can harm anything, and a flag's file may be edited.
  */
 export function keyOf(options: ClusterOptions): string | undefined {
   const hasAddons = [options.addons || []].flat().some((name) => name !== 'none')
-  if (options.onLog || options.signal || hasAddons || options.chaos) return undefined
+  if (options.onLog || options.signal || hasAddons || options.chaos || readsOtherFiles(options)) return undefined
   return exactJson(Object.fromEntries(Object.entries(options).sort(([a], [b]) => (a < b ? -1 : 1))))
 }
 

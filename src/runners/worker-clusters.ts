@@ -2,7 +2,7 @@
  * The clusters of one test worker. Each comes from the run's pool or starts here. One that started here is passed to the worker's next
  * file, if that inherits nothing. At most one is kept idle.
  */
-import { leaseFromPool } from '../cluster/remote/pool-lease.js'
+import { leaseFromPool, withManifestsRead } from '../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions } from '../index.js'
 import { keyOf, Lease, resetToStart } from './lease.js'
 
@@ -33,7 +33,7 @@ export class WorkerClusters {
   async acquire(options: ClusterOptions, mayUsePool = true): Promise<Lease> {
     await this.recycle()
     const pooled = mayUsePool && (await leaseFromPool(options))
-    if (!pooled) return this.#acquireOwn(options)
+    if (!pooled) return this.#acquireOwn(await withManifestsRead(options))
     const lease = new Lease(pooled.cluster)
     // Only the handle leads to this cluster, but the objects of manifests change by themselves.
     lease.isPristine = options.manifests === undefined

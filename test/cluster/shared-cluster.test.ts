@@ -1,4 +1,6 @@
 /** What a test file can inherit from the one before it, through the hooks behind useCluster(). */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { createSuite } from '../../src/runners/suite.js'
 import { WorkerClusters } from '../../src/runners/worker-clusters.js'
@@ -47,6 +49,26 @@ t.test('a cluster is not passed on with anything that a reset leaves', async (t)
   ])
     t.equal((await file(leave)).state, 'stopped', String(leave))
   t.equal((await file(() => {}, { ...small, addons: ['logs'] })).state, 'stopped', 'an add-on')
+})
+
+t.test('a file that has changed since the last start gets a new cluster', async (t) => {
+  const folder = t.testdir()
+  const seen = []
+  for (const from of ['a', 'b', 'b']) {
+    writeFileSync(join(folder, 'left.json'), JSON.stringify({ ...configMap, data: { from } }))
+    await file(async ({ client, dataDir }) => seen.push([(await client.get('cm/left')).data.from, dataDir]), {
+      ...small,
+      manifests: folder,
+    })
+  }
+  t.same(
+    seen.map(([from]) => from),
+    ['a', 'b', 'b'],
+  )
+  t.equal(seen[2][1], seen[1][1], 'the same content keeps the cluster')
+  writeFileSync(join(folder, 'tokens'), 'secret,ann,1')
+  const withTokens = await file(() => {}, { ...small, kubeApiServer: { 'token-auth-file': join(folder, 'tokens') } })
+  t.equal(withTokens.state, 'stopped', "a flag's file")
 })
 
 t.test("the journal has the cluster's start, and nothing of an earlier file", async (t) => {

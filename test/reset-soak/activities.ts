@@ -17,7 +17,7 @@ import {
   workload,
 } from './objects.js'
 
-export interface Activity {
+interface Activity {
   readonly name: string
   /** Actors that write because of it. Controllers are named without the suffix '-controller'. */
   readonly actors: readonly string[]

@@ -7,7 +7,7 @@ import { parseExact } from '../../api/codec/exact-json.js'
 import { CodedError } from '../../base/errors.js'
 import { controlOf } from '../../cluster/control/endpoint.js'
 import { failureOf, responseOf, type WireResponse } from '../../cluster/control/wire.js'
-import { readManifests } from '../../cluster/handle/drivers/manifests.js'
+import { withManifestsRead } from '../../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions } from '../../index.js'
 import { Lease } from '../../runners/lease.js'
 import type { Routes } from '../socket/routes.js'
@@ -50,9 +50,7 @@ export class Leases {
 
   async #grant(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const ended = untilClosed(response)
-    const given = parseExact(await text(request)) as ClusterOptions
-    // Read for each lease, so that an edited file gets a new cluster.
-    const options = { ...given, manifests: await readManifests(given.manifests ?? [], ended.signal) }
+    const options = await withManifestsRead(parseExact(await text(request)) as ClusterOptions, ended.signal)
     const cluster = await this.#clusters.take(options)
     const lease = await Lease.next(cluster, { cutsConnections: true })
     const service = await controlOf(cluster).openService(lease.handle, true)

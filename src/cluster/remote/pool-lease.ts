@@ -1,4 +1,4 @@
-/** Decides whether a test's cluster comes from the run's pool. */
+/** Decides whether a test's cluster comes from the run's pool, and what a shared cluster depends on. */
 import type { ClusterOptions } from '../config/cluster-options.js'
 import { poolVariable } from './drivers/pool-address.js'
 import { lease, type PooledCluster } from './drivers/pool-client.js'
@@ -49,6 +49,18 @@ function isPortable(value: unknown, depth = 0): boolean {
     return ['string', 'boolean', 'undefined'].includes(typeof value) || Number.isFinite(value)
   if (depth > 8 || Symbol.toStringTag in value) return false
   return Object.entries(value).every(([name, member]) => !namesFileOrPort.test(name) && isPortable(member, depth + 1))
+}
+
+/** Whether a start reads files other than the manifests. They can name further files, so it is unknown whether any has changed since. */
+export function readsOtherFiles(options: ClusterOptions): boolean {
+  return options.pki !== undefined || Object.entries(options).some(([name, value]) => flagOptions.includes(name) && !isPortable(value))
+}
+
+/** Replaces the sources of the manifests with their objects, so that a file that was edited gets a new cluster. */
+export async function withManifestsRead(options: ClusterOptions, signal?: AbortSignal): Promise<ClusterOptions> {
+  if (options.manifests === undefined) return options
+  const { readManifests } = await import('../handle/drivers/manifests.js')
+  return { ...options, manifests: await readManifests(options.manifests, signal) }
 }
 
 /** Undefined if the run has no pool, or the options need a cluster in this process. */
