@@ -39,18 +39,19 @@ export function readRun(header: TraceHeader, recorded: readonly TraceRecord[]): 
   const { actors, actorOf, indexOf } = indexActors(records)
   const known = clocksOf(records, actors, actorOf, indexOf)
   const run = { header, records, states, actors, actorOf, indexOf, partner: partnersOf(records), known }
-  addClientEntries(run)
+  completeClocks(run)
   return run
 }
 
-/** Outside clients have no slot in the recorded clocks. An event knows of a client what the events in its past know. */
-function addClientEntries({ records, actors, actorOf, indexOf, partner, known }: Run): void {
-  const clients = [...actors.keys()].filter((a) => isClient(actors[a] as RunActor, records))
-  if (clients.length === 0) return
+/**
+ * An event knows what the events in its past know. The recorded clocks lack some of that: outside clients have no slot in them, and a
+ * restarted actor has lost the clock of its predecessor.
+ */
+function completeClocks({ records, actors, actorOf, indexOf, partner, known }: Run): void {
   const width = actors.length
   const learn = (i: number, from: number | undefined): void => {
     if (from === undefined || from < 0 || from >= i) return
-    for (const c of clients) known[i * width + c] = Math.max(known[i * width + c] as number, known[from * width + c] as number)
+    for (let a = 0; a < width; a++) known[i * width + a] = Math.max(known[i * width + a] as number, known[from * width + a] as number)
   }
   for (const [i, { kind }] of records.entries()) {
     learn(i, actors[actorOf[i] as number]?.events[(indexOf[i] as number) - 2])
