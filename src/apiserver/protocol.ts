@@ -41,14 +41,11 @@ export type ApiFrame =
   | { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } }
   | { readonly bytes: Uint8Array }
 
-/** Names a resource in CacheGoals. */
-export const goalKeyOf = ({ group, version, resource }: GroupVersionResource): string => `${group}/${version}/${resource}`
-
 /** What one server knows about the writes to the store. Heartbeats do not count as writes of Troupe's actors. */
 export interface WriteProgress {
   /** It includes every write that preceded the call. With `atLeast`, which saves a read of the store, only that revision and `lastOwnWrite`. */
   readonly revision: number
-  /** The revision of each served resource's last change. */
+  /** The revision of each served resource's last change, by resourceKeyOf(). */
   readonly goals: CacheGoals
   /** The last write that one of Troupe's actors made through this server. */
   readonly lastOwnWrite?: { readonly revision: number; readonly writer: string; readonly what: string }

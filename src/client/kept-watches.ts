@@ -2,6 +2,7 @@
  * Watches that stay open while a reset starts their component again (component.ts). The new informers take them over with their objects,
  * which saves more than a hundred lists for each reset. Nothing but the API's objects passes from the old component to the new one.
  */
+import { resourceKeyOf } from '../api/meta/object.js'
 import { onAbort } from '../base/abort.js'
 import type { Context } from '../kernel/context.js'
 import type { Client } from './client.js'
@@ -71,7 +72,7 @@ class KeptWatch implements ReflectorSink<ApiObject> {
 }
 
 function idOf({ resource, select = {} }: Pick<WatchReader<ApiObject>, 'resource' | 'select'>): string {
-  return `${resource.group}/${resource.version}/${resource.resource} ${resource.kind} ${resource.namespaced} ${JSON.stringify(select)}`
+  return `${resourceKeyOf(resource)} ${resource.kind} ${resource.namespaced} ${JSON.stringify(select)}`
 }
 
 export class KeptWatches {

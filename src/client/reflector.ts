@@ -12,7 +12,7 @@
  * same moment.
  */
 
-import { goalKeyOf } from '../apiserver/protocol.js'
+import { resourceKeyOf } from '../api/meta/object.js'
 import { assert } from '../base/assert.js'
 import { asHeartbeat, type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
@@ -136,7 +136,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   /** A resource without a goal is not in the cluster's store: it is no longer served, or an extension server has it. */
   #tasks(goals: CacheGoals): Task[] {
     const { resource, clock } = this.#options
-    if (this.#completeThrough >= (goals[goalKeyOf(resource)] ?? -1)) return []
+    if (this.#completeThrough >= (goals[resourceKeyOf(resource)] ?? -1)) return []
     if (!this.#retry || this.#refusals < refusalsAwaited) return [{ kind: 'cache', what: `updating its cache of ${this.#name}` }]
     return [{ kind: 'timer', what: `retrying to watch ${this.#name}`, inMs: Math.max(0, Math.ceil(this.#retry.at - clock.monotonic())) }]
   }

@@ -27,6 +27,8 @@ export interface GroupVersionResource {
   readonly resource: string
 }
 
+export const resourceKeyOf = ({ group, version, resource }: GroupVersionResource): string => `${group}/${version}/${resource}`
+
 /** Returns the apiVersion string, such as 'v1' for the core group or 'apps/v1'. */
 export function apiVersionOf({ group, version }: { readonly group: string; readonly version: string }): string {
   return group === '' ? version : `${group}/${version}`

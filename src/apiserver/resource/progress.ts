@@ -1,6 +1,8 @@
 /** The API server's part of the barrier (client/barrier.ts). */
+
+import { resourceKeyOf } from '../../api/meta/object.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { goalKeyOf, type WriteProgress } from '../protocol.js'
+import type { WriteProgress } from '../protocol.js'
 import type { RequestScope } from './request-scope.js'
 
 /** Throws 'Unavailable' if the store does not respond. */
@@ -18,7 +20,7 @@ export async function writeProgress(
   for (const kind of registry.kinds()) {
     if (!kind.verbs.includes('watch')) continue
     const cache = watchCache.resource(kind)
-    goals[goalKeyOf({ group: kind.group, version: kind.version, resource: kind.plural })] = cache.changedAt
+    goals[resourceKeyOf({ group: kind.group, version: kind.version, resource: kind.plural })] = cache.changedAt
     for (const { confirm } of cache.followers)
       if (!confirm) watchedRevision = Math.max(watchedRevision, cache.changedAt)
       else confirm()
