@@ -6,7 +6,7 @@ import t from 'tap'
 import { createSuite } from '../../src/runners/suite.js'
 import { WorkerClusters } from '../../src/runners/worker-clusters.js'
 import { startCluster, until } from '../support/cluster.js'
-import { configMap, deployment, namesOf, podSpec, service, validatingWebhook } from '../support/manifests.js'
+import { configMap, deployment, namesOf, podSpec, service, validatingWebhook, widget, widgetCrd } from '../support/manifests.js'
 
 t.setTimeout(600_000)
 const options = { nodes: 1, replicas: 1, runtime: 'sim' }
@@ -87,6 +87,17 @@ t.test('a deleted workload returns with its statuses and addresses, on a node th
   await cluster.reset(checkpoint)
   await cluster.settled()
   t.same(await state(), before)
+})
+
+t.test("an API server whose cache is late does not go on deleting a restored CRD's objects", async (t) => {
+  await cluster.apply([widgetCrd(), widget('kept', { finalizers: ['example.com/hold'] })])
+  await cluster.chaos.inject({ type: 'delay', from: ['store-1'], to: ['apiserver'], delayMs: 100 })
+  const checkpoint = await cluster.checkpoint()
+  await client.delete(widgetCrd())
+  await cluster.waitFor('widget/kept', ({ metadata }) => Boolean(metadata.deletionTimestamp))
+  await cluster.reset(checkpoint)
+  await cluster.settled()
+  t.equal((await client.get('widget/kept')).metadata.deletionTimestamp, undefined)
 })
 
 t.test('a status that a test wrote is taken back, with or without a kubelet', async (t) => {

@@ -5,7 +5,7 @@ import type { Incarnation } from '../../../kernel/host.js'
 import { beforeAnyReset, type ResetPhase, type ResetState } from '../../../kernel/resets.js'
 import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
 
-const isServer = (role: string): boolean => role === 'apiserver'
+export const isServer = (role: string): boolean => role === 'apiserver'
 const isClient = (role: string): boolean => !isServer(role)
 
 export class Phases {

@@ -16,7 +16,7 @@ import { hasFaults, patienceOf, restingKinds } from '../settle.js'
 import { watchUntil } from '../wait.js'
 import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifference } from './compare.js'
 import { isJoined } from './live-keys.js'
-import type { Phases } from './phases.js'
+import { isServer, type Phases } from './phases.js'
 import { isTerminal, type PodFacts, planRestore, type RestorePlan } from './restore-plan.js'
 
 export interface Saved {
@@ -53,7 +53,7 @@ const watcherGraceMs = 100
 const heldStartMsMax = 5_000
 const namedMax = 10
 
-const writesWhenRestored = (role: string): boolean => role === 'kubelet' || role === 'apiserver'
+const writesWhenRestored = (role: string): boolean => role === 'kubelet' || isServer(role)
 
 export class Reset {
   readonly #parts: ResetParts
@@ -100,6 +100,8 @@ export class Reset {
     for (const [uid, change] of changedPods) if (change > saved.podChanges) changedPods.delete(uid)
     connection.mapper.invalidate()
 
+    // An API server has controllers of its own, which must not act on the objects from before the reset.
+    await this.#barrier('updating the API servers', { revision: written, includes: isServer, kinds: ['cache'] })
     await phases.open('restored')
     onStep('restoring nodes')
     for (const node of saved.nodes) if (node.running) await pool.start(node)
@@ -211,9 +213,7 @@ export class Reset {
     const { context, supervisor, options } = this.#parts.cluster
     const { snapshot, isSettled } = this.#saved
     const params = { keys: changed.map(({ key }) => key) }
-    const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) =>
-      context.actor<ApiServerProtocol>(spec.start.name),
-    )
+    const servers = participants(supervisor, isServer).map(({ spec }) => context.actor<ApiServerProtocol>(spec.start.name))
     const writers = await Promise.all(
       servers.map((server) => server.call('writers', params, { signal: this.#call.signal }).catch(() => [])),
     )
