@@ -5,16 +5,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
-import { unpack } from './unpack.js'
+import { linesOf, unpack } from './unpack.js'
 
 t.setTimeout(290_000)
 
 const { dir, read } = unpack('bb0764e')
-const linesOf = (text) =>
-  text
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line))
 const objects = JSON.parse(read('objects.json'))
 
 async function stdoutOf(...args) {

@@ -1,26 +1,16 @@
-/** The plans of commit 3b4467b reproduce their findings, and a hunt of commit 0bc0581a resumes. */
+/** The plans of commit 3b4467b reproduce their findings, a hunt of 0bc0581a resumes, and the findings of 86567b78 keep their ids. */
 import { join } from 'node:path'
 import t from 'tap'
 import { htmlReport, junitReport, textReport } from '../../src/entry/hunt.js'
 import { readDocument } from '../../src/hunt/drivers/files.js'
+import { readAccepted } from '../../src/hunt/search/accepted.js'
+import { findingId } from '../../src/hunt/search/finding-id.js'
 import { readPlan } from '../../src/hunt/search/plans.js'
 import { interpreter, needsPython } from '../hunt/fixtures.js'
-import { troupe } from '../support/troupe.js'
+import { huntIn } from './run-hunt.js'
 import { unpack } from './unpack.js'
 
 t.setTimeout(600_000)
-
-/** Runs a hunt that must find something. Its paths are relative, as they were when the files were written. */
-async function huntIn(dir: string, flags: string, command: string[]) {
-  const args = `hunt -q --json --manifests crd.yaml --settle 200ms --recovery 300ms ${flags} --`.split(' ')
-  const before = process.cwd()
-  process.chdir(dir)
-  const running = troupe([...args, ...command], { TROUPE_STATE_DIR: dir })
-  process.chdir(before)
-  const { code, stdout, stderr } = await running
-  if (code !== 6) throw new Error(`The hunt exited with ${code}: ${stderr}${stdout}`)
-  return JSON.parse(stdout)
-}
 
 const plans = unpack('3b4467b-plans')
 
@@ -52,4 +42,22 @@ t.test('a resumed hunt keeps its points and findings', needsPython, async (t) =>
   const { points, findings, notes } = await huntIn(dir, '--workload workload.json --faults crash-after --resume', old.command)
   t.strictSame({ points, findings }, { points: old.points, findings: [{ id: 'interrupted-1528061aede2', ...old.findings[0] }] })
   t.match(notes.join('\n'), `Resumed: ${old.points.length} points`)
+})
+
+// accepted.test.ts finds them again in real hunts.
+t.test('the symptoms and plans of 86567b78 give the ids in its file of accepted findings', async (t) => {
+  const { dir, json } = unpack('86567b78-hunt')
+  const entries = await readAccepted(join(dir, 'hunt-accepted.yaml'), readDocument)
+  t.strictSame(
+    entries,
+    json('accepted/hunt-result.json').accepted.map(({ status: _, gap: __, ...entry }) => entry),
+  )
+  const ids = []
+  for (const { bug } of json('hunts.json'))
+    for (const [i, old] of json(`${bug}/hunt-result.json`).findings.entries()) {
+      const plan = await readPlan(join(dir, bug, `finding-${i + 1}.yaml`), { readDocument })
+      t.strictSame(plan, old.plan, bug)
+      ids.push(findingId(plan, old.symptoms))
+    }
+  t.strictSame(ids.sort(), entries.map(({ id }) => id).sort())
 })

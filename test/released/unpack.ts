@@ -21,3 +21,10 @@ export function unpack(name: string, { dir = temporaryFolder(), exclude = [] as 
 
 /** The part of an object that a restart must not change. */
 export const lastingPart = ({ metadata: { uid, labels = {} }, status: _, ...content }) => ({ ...content, uid, labels })
+
+/** Parses newline-delimited JSON. */
+export const linesOf = (text: string) =>
+  text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
