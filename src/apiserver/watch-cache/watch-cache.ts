@@ -38,6 +38,9 @@ const trimEveryMs = 15_000
 /** The number of unclaimed events kept individually. Older ones are folded into #unclaimed. */
 const unclaimedEventsMax = 4_096
 
+/** A value from the store is a view of a whole message, which it would keep in memory. */
+const copyOf = (item: KeyValue): KeyValue => ({ ...item, value: new Uint8Array(item.value) })
+
 export interface WatchCache {
   readonly revision: number
   /** The number of objects of all served resources. */
@@ -242,7 +245,7 @@ class StoreWatchCache implements WatchCache {
       // Its resource may have become known while the list was read.
       const item = listed instanceof StoredItem ? listed : this.#listed(listed)
       if (item instanceof StoredItem) perResource.get(this.#resourceOf(item.key) as ResourceCache)?.push(item)
-      else this.#unclaimed.set(item.key, item)
+      else this.#unclaimed.set(item.key, copyOf(item))
     }
     this.revision = this.#start = at
     this.#rebuilds++
@@ -264,7 +267,7 @@ class StoreWatchCache implements WatchCache {
     for (const event of events) {
       if (!event.item.key.startsWith(registryPrefix)) continue
       const resourceCache = this.#resourceOf(event.item.key)
-      if (!resourceCache) this.#keepUnclaimed(event)
+      if (!resourceCache) this.#keepUnclaimed({ ...event, item: copyOf(event.item) })
       else {
         this.#apply(resourceCache, event)
         touched.add(resourceCache)
