@@ -100,6 +100,57 @@ t.test("an API server whose cache is late does not go on deleting a restored CRD
   t.equal((await client.get('widget/kept')).metadata.deletionTimestamp, undefined)
 })
 
+t.test('a container that ended just before the reset does not count as a restart after it', async (t) => {
+  await cluster.apply(deployment('web'))
+  const checkpoint = await cluster.checkpoint()
+  const killUnreported = async () => {
+    await cluster.chaos.inject({
+      type: 'api-error',
+      code: 500,
+      requests: { actor: 'kubelet-node-1', resource: 'pods', subresource: 'status' },
+    })
+    await cluster.chaos.inject({
+      type: 'container-kill',
+      selector: { labelSelectors: { app: 'web' } },
+      mode: 'all',
+      containerNames: ['main'],
+    })
+  }
+  for (const kill of [() => cluster.kill('kubelet-node-1'), killUnreported]) {
+    await kill()
+    await cluster.reset(checkpoint)
+    await cluster.settled()
+    t.match(await client.list('pods'), [{ status: { containerStatuses: [{ ready: true, restartCount: 0 }] } }])
+  }
+})
+
+t.test('a cloud disk is attached when the cluster has settled, and returns after its deletion', async (t) => {
+  const cloud = await startCluster(t, { ...options, addons: ['cloud'] })
+  const { metadata } = (await cloud.client.list('storageclasses')).find(({ provisioner }) => provisioner === 'disk.cloud.troupe.dev')
+  const spec = { storageClassName: metadata.name, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  const objects = [
+    pod('user', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec },
+  ]
+  // The attachment takes so long that the kubelet has slowed its polling down.
+  const { id } = await cloud.chaos.inject({
+    type: 'api-latency',
+    delayMs: 1_500,
+    requests: { verb: 'create', resource: 'volumeattachments' },
+  })
+  await cloud.apply(objects)
+  await cloud.settled()
+  t.equal((await cloud.client.get('pod/user')).status.phase, 'Running')
+  await cloud.chaos.heal(id)
+  const checkpoint = await cloud.checkpoint()
+  await cloud.delete(objects)
+  await cloud.settled()
+  t.same(await cloud.client.list('pv'), [])
+  await cloud.reset(checkpoint)
+  await cloud.settled()
+  t.match(await cloud.client.list('volumeattachments'), [{ status: { attached: true } }])
+})
+
 t.test('a status that a test wrote is taken back, with or without a kubelet', async (t) => {
   await cluster.apply([pod('gated', { readinessGates: [{ conditionType: 'example.com/go' }] }), pod('unbound', { schedulerName: 'none' })])
   const checkpoint = await cluster.checkpoint()

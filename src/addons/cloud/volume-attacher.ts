@@ -7,6 +7,7 @@ import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult 
 import { removeFinalizer } from '../../controllers/framework/finalizers.js'
 import { diskFinalizer } from './markers.js'
 import type { Disks } from './provider.js'
+import { restoreDisk } from './volume-provisioner.js'
 
 /** The PersistentVolume may be gone by the time of the detach. */
 const diskAnnotation = 'cloud.troupe.dev/disk'
@@ -41,7 +42,9 @@ async function protect({ client }: ControllerKit, attachment: VolumeAttachment):
 }
 
 /** Also runs for disks that are reported as attached, since the cluster may have been restored from a checkpoint or backup. */
-async function attach({ client, now }: ControllerKit, disks: Disks, attachment: VolumeAttachment, disk: string): Promise<ReconcileResult> {
+async function attach(kit: ControllerKit, disks: Disks, attachment: VolumeAttachment, disk: string): Promise<ReconcileResult> {
+  const { client, now } = kit
+  if (attachment.status?.attached) await restoreDisk(kit, disks, disk)
   const status: NonNullable<VolumeAttachment['status']> = await disks.attach(disk, attachment.spec.nodeName).then(
     (devicePath) => ({ attached: true, attachmentMetadata: { devicePath } }),
     (error: unknown) => ({ attached: false, attachError: { message: messageOf(error).slice(0, 256), time: formatTime(now()) } }),

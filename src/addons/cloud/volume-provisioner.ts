@@ -28,6 +28,8 @@ export const volumeProvisioner = (disks: Disks): Controller => ({
     enqueueKeys(kit, attachments, ({ spec }) => [spec.source.persistentVolumeName ?? ''])
     return async (key, kit) => {
       const volume = volumes.cache.get(key)
+      if (volume?.metadata.annotations?.[provisionedBy] === disks.driver && volume.status?.phase === 'Bound')
+        await restoreDisk(kit, disks, volume.spec?.csi?.volumeHandle ?? '')
       if (volume?.spec?.csi?.driver === disks.driver && attachments.cache.byIndex('source', key).length === 0)
         await reclaim(kit, disks, volume)
       const claim = claims.cache.get(key)
@@ -45,6 +47,11 @@ export const volumeProvisioner = (disks: Disks): Controller => ({
     }
   },
 })
+
+/** A reset can bring back a volume whose disk has been deleted. It gets an empty one. */
+export async function restoreDisk({ context }: ControllerKit, disks: Disks, disk: string): Promise<void> {
+  if (context.resets?.state.phase === 'restarted') await disks.create(disk)
+}
 
 async function provision(kit: ControllerKit, disks: Disks, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
   const storageClass = await kit.client.get(api.storageClasses, classOfClaim(claim))

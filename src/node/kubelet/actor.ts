@@ -189,6 +189,10 @@ class Kubelet {
         powerOff: ({ losesUnsynced }) => this.#powerOff(losesUnsynced),
         killContainers: ({ podUid, ids }) =>
           killContainers(runtime, (one) => (podUid === undefined || one.podUid === podUid) && ids.includes(one.id)),
+        resetReport: async () => ({
+          running: (await runtime.list()).containers.flatMap(({ id, state }) => (state.type === 'running' ? id : [])),
+          isHeld: this.#manager?.isHeld === true,
+        }),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
       },
       streams: kubeletStreams(streamParts),

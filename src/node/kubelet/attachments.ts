@@ -1,13 +1,14 @@
 /** The kubelet's side of attaching: it reports status.volumesInUse, and holds pods back until their volumes are attached. */
 import { attachmentName, type CsiVolumeId, uniqueVolumeName } from '../../api/volumes/attachment.js'
-import { sleep } from '../../base/clock.js'
+import { asTimer } from '../../base/clock.js'
 import type { Client } from '../../client/client.js'
-import { nodes, volumeAttachments } from '../../client/resources.js'
+import { pollUntil } from '../../client/poll.js'
+import { keyOf, nodes, volumeAttachments } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
 import type { PodState } from './pod-state.js'
 
 const attachTimeoutMs = 120_000
-const pollMs = { first: 25, max: 1_000 }
+const pollMs = { firstMs: 25, maxMs: 1_000 }
 /** The gRPC status code. */
 const resourceExhausted = 8
 
@@ -59,15 +60,17 @@ export class Attachments {
     this.#used.set(uid, (this.#used.get(uid) ?? new Set<string>()).add(name))
     if (!this.#reported.includes(name)) changed()
     const deadline = context.clock.monotonic() + attachTimeoutMs
-    for (let pauseMs = pollMs.first; !(await this.#isAttached(name)); pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
+    const purpose = { ...asTimer(`attaching a volume of pod ${keyOf(state.pod)}`), dueAt: deadline }
+    await pollUntil({ context, resource: nodes, ...pollMs, purpose }, async () => {
+      if (await this.#isAttached(name)) return true
       if (state.ending) throw new Error('the pod was stopped before the volume was attached')
       if (onLimit && (await this.#isExhausted(volume))) {
         await onLimit()
         throw new AttachLimitError(`Node has reached its volume attachment limit, rejecting pod. unattached volumes=[${name}]`)
       }
       if (context.clock.monotonic() > deadline) throw new Error(`timed out waiting for ${name} to be attached to node "${node}"`)
-      await sleep(context.clock, pauseMs, context.signal)
-    }
+      return false
+    })
     return (await client.get(volumeAttachments, attachmentName(volume, node))).status?.attachmentMetadata ?? {}
   }
 

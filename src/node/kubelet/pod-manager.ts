@@ -67,6 +67,10 @@ export class PodManager {
     if (worker && (!this.#isHeld || isStaticPod(worker.state.pod))) worker.dispatch({ type: 'gone' })
   }
 
+  get isHeld(): boolean {
+    return this.#isHeld
+  }
+
   hold(): void {
     this.#isHeld = true
     this.#restored = undefined

@@ -10,6 +10,7 @@ export interface KubeletProtocol extends KubeletApiProtocol {
       params: { readonly podUid?: string | undefined; readonly ids: readonly string[] }
       result: { readonly killed: number }
     }
+    resetReport: { params: Record<never, never>; result: ResetReport }
     /** Changes a container of a simulated node. `changed` is false unless it is running, and for readiness also started. */
     changeContainer: {
       params: { readonly podUid: string; readonly id: string; readonly change: ContainerChange }
@@ -20,6 +21,14 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     /** Kills all containers without reporting it, as in power-off.ts. The caller then stops the kubelet. Throws 'PowerOffFailed'. */
     powerOff: { params: { readonly losesUnsynced: boolean }; result: { readonly volumesCut: number } }
   }
+}
+
+/** What a reset needs to know before it rewrites the node's pods. */
+export interface ResetReport {
+  /** The ids of the running containers. */
+  readonly running: readonly string[]
+  /** False if the kubelet was still starting when the reset began. It then cannot resume pods. */
+  readonly isHeld: boolean
 }
 
 export type ContainerChange =

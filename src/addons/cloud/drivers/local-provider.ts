@@ -87,6 +87,7 @@ function localDisks(directory: string, instances: Instances): Disks {
   return {
     driver: cloudDiskDriver,
     async create(disk) {
+      if (!isDiskName(disk)) throw new Error(`${JSON.stringify(disk)} is no valid name for a disk`)
       // Containers of any user may write to it. Its parent keeps the machine's other users out.
       await mkdir(pathOf(disk), { recursive: true, mode: 0o750 })
       await chmod(pathOf(disk), 0o777)

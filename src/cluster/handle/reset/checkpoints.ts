@@ -7,6 +7,7 @@ import type { InjectedFaults } from '../injected-faults.js'
 import type { CallOptions } from '../options.js'
 import { hasFaults, namingBusyActors, restingKinds, trySettling } from '../settle.js'
 import type { Checkpoint } from '../types.js'
+import { askKubelets } from './kubelet-reports.js'
 import { Phases } from './phases.js'
 import { Reset, type ResetParts, type Saved } from './reset.js'
 
@@ -74,6 +75,7 @@ export class Checkpoints {
     const { cluster, keyspace, phases, pool } = this.#parts
     const isQuiet = !hasFaults(cluster) && this.#faults.ids().length === 0 && semanticallyEqual(pool.list(), saved.nodes)
     if (saved !== this.#current || !saved.isSettled || !isQuiet || (await keyspace.revision(signal)) !== saved.revision) return false
+    if ((await askKubelets(cluster, pool, saved.snapshot, signal)).lost.size > 0) return false
     await phases.fence()
     return (await keyspace.flush(signal)) === saved.revision
   }

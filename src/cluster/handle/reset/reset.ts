@@ -15,6 +15,7 @@ import type { NodePool, PoolNode } from '../node-pool.js'
 import { hasFaults, patienceOf, restingKinds } from '../settle.js'
 import { watchUntil } from '../wait.js'
 import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifference } from './compare.js'
+import { askKubelets, type KubeletReports } from './kubelet-reports.js'
 import { isJoined } from './live-keys.js'
 import { isServer, type Phases } from './phases.js'
 import { isTerminal, type PodFacts, planRestore, type RestorePlan } from './restore-plan.js'
@@ -91,8 +92,11 @@ export class Reset {
     await phases.hold(signal)
 
     onStep('writing to the store')
-    const { snapshot: before, revision: heldAt } = await keyspace.read(signal)
-    const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted))
+    const [{ snapshot: before, revision: heldAt }, reports] = await Promise.all([
+      keyspace.read(signal),
+      askKubelets(cluster, pool, saved.snapshot, signal),
+    ])
+    const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted, reports))
     const written = Math.max(heldAt, await keyspace.write(plan.writes, signal))
     const restoredAt = connection.clock.monotonic()
     saved.snapshot = plan.saved
@@ -138,7 +142,7 @@ export class Reset {
     return result
   }
 
-  #podFacts(current: Snapshot, rebooted: readonly string[]): PodFacts {
+  #podFacts(current: Snapshot, rebooted: readonly string[], reports: KubeletReports): PodFacts {
     const { cluster, changedPods } = this.#parts
     const saved = this.#saved
     const nodeOf = (name: string): Unstructured | undefined => decode(saved.snapshot.get(prefixes.nodes + name))
@@ -154,8 +158,13 @@ export class Reset {
         if (!nodeName) return (mayHaveRunElsewhere ??= hasJoined())
         return isRunning.get(nodeName) ?? runsElsewhere(nodeOf(nodeName))
       },
-      isLost: ({ metadata, spec }) => rebooted.includes(spec.nodeName) || (changedPods.get(metadata.uid ?? '') ?? 0) > saved.podChanges,
-      canResume: (pod) => this.#isSimulated(pod) && cluster.supervisor.incarnation(`kubelet-${pod.spec.nodeName}`)?.isReady === true,
+      isLost: (pod) =>
+        rebooted.includes(pod.spec.nodeName) ||
+        reports.lost.has(pod.metadata.uid) ||
+        (changedPods.get(pod.metadata.uid ?? '') ?? 0) > saved.podChanges,
+      canResume: (pod) =>
+        this.#isSimulated(pod) &&
+        (reports.byNode.get(pod.spec.nodeName)?.isHeld ?? cluster.supervisor.incarnation(`kubelet-${pod.spec.nodeName}`)?.isReady === true),
       newUid: () => crypto.randomUUID(),
     }
   }
