@@ -90,14 +90,15 @@ t.test('a deleted workload returns with its statuses and addresses, on a node th
 })
 
 t.test("an API server whose cache is late does not go on deleting a restored CRD's objects", async (t) => {
-  await cluster.apply([widgetCrd(), widget('kept', { finalizers: ['example.com/hold'] })])
+  const names = [...'abcdefghijklmnopqrst']
+  await cluster.apply([widgetCrd(), ...names.map((name) => widget(name))])
   await cluster.chaos.inject({ type: 'delay', from: ['store-1'], to: ['apiserver'], delayMs: 100 })
   const checkpoint = await cluster.checkpoint()
   await client.delete(widgetCrd())
-  await cluster.waitFor('widget/kept', ({ metadata }) => Boolean(metadata.deletionTimestamp))
+  await cluster.waitFor('widget/a', 'deleted')
   await cluster.reset(checkpoint)
   await cluster.settled()
-  t.equal((await client.get('widget/kept')).metadata.deletionTimestamp, undefined)
+  t.same(namesOf(await client.list('widgets')), names)
 })
 
 t.test('a container that ended just before the reset does not count as a restart after it', async (t) => {
@@ -135,7 +136,7 @@ t.test('a cloud disk is attached when the cluster has settled, and returns after
   // The attachment takes so long that the kubelet has slowed its polling down.
   const { id } = await cloud.chaos.inject({
     type: 'api-latency',
-    delayMs: 1_500,
+    delayMs: 1_700,
     requests: { verb: 'create', resource: 'volumeattachments' },
   })
   await cloud.apply(objects)

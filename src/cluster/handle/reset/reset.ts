@@ -245,5 +245,5 @@ function describeDifferences(differences: readonly ResetDifference[]): string {
         `${object} was ${change} by ${writers.join(' and ') || 'an unknown writer'}${fields.length > 0 ? ` (${fields.join(', ')})` : ''}`,
     )
   if (differences.length > namedMax) lines.push(`and ${differences.length - namedMax} more`)
-  return `${lines.join('; ')}. A reset does not take the clock back, so a deadline that has passed since the checkpoint applies again.`
+  return `${lines.join('; ')}. The usual cause is a deadline that has passed since the checkpoint, because a reset does not take the clock back.`
 }
