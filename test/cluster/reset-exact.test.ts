@@ -90,15 +90,18 @@ t.test('a deleted workload returns with its statuses and addresses, on a node th
 })
 
 t.test("an API server whose cache is late does not go on deleting a restored CRD's objects", async (t) => {
-  const names = [...'abcdefghijklmnopqrst']
-  await cluster.apply([widgetCrd(), ...names.map((name) => widget(name))])
-  await cluster.chaos.inject({ type: 'delay', from: ['store-1'], to: ['apiserver'], delayMs: 100 })
-  const checkpoint = await cluster.checkpoint()
-  await client.delete(widgetCrd())
-  await cluster.waitFor('widget/a', 'deleted')
-  await cluster.reset(checkpoint)
+  await cluster.apply([widgetCrd(), widget('kept')])
   await cluster.settled()
-  t.same(namesOf(await client.list('widgets')), names)
+  await cluster.chaos.inject({ type: 'delay', from: ['store-1'], to: ['apiserver'], delayMs: 200 })
+  const checkpoint = await cluster.checkpoint()
+  const revision = async () => (await cluster.store.status()).revision
+  const before = await revision()
+  // The reset begins when the store has the deletion, and the API server has not seen it yet. A heartbeat can also end the wait.
+  const deletion = client.delete(widgetCrd()).catch(() => {})
+  await until('the store has a write', async () => (await revision()) > before)
+  await Promise.all([cluster.reset(checkpoint), deletion])
+  await cluster.settled()
+  t.same(namesOf(await client.list('widgets')), ['kept'])
 })
 
 t.test('a container that ended just before the reset does not count as a restart after it', async (t) => {

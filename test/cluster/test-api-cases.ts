@@ -6,6 +6,7 @@ import t from 'tap'
 import { createCluster, openImageStore } from '../../src/index.js'
 import { deployment, service } from '../support/manifests.js'
 import { eventually } from '../support/network-cluster.js'
+import { until } from '../support/until.js'
 
 const runtime = process.env.RUNTIME
 if (runtime === 'oci') await (await openImageStore()).import(process.env.ARCHIVE)
@@ -87,6 +88,29 @@ await test('a new node reuses the addresses of a removed one, and reset stops co
     )
   await cluster.reset(empty)
   t.notOk(await hasContainers())
+})
+
+await test("a reset holds other writers through a restored pod's probe delay, and brings a finished pod back unchanged", async (t) => {
+  const pod = (name, spec) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec })
+  const pods = [
+    pod('slow', { containers: [{ ...container, readinessProbe: { ...container.readinessProbe, initialDelaySeconds: 7 } }] }),
+    pod('done', { restartPolicy: 'Never', containers: [{ ...container, command: ['true'] }] }),
+  ]
+  await cluster.apply(pods)
+  await cluster.waitFor('pod/slow', 'Ready')
+  await cluster.waitFor('pod/done', 'Succeeded')
+  await cluster.settled()
+  const { status } = await client.get('pod/done')
+  const checkpoint = await cluster.checkpoint()
+  await cluster.delete(pods)
+  const reset = cluster.reset(checkpoint)
+  await cluster.waitFor('pod/slow', 'exists')
+  const late = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'late' } }
+  await until('a write is accepted', () => client.create(late))
+  t.ok((await client.get('pod/slow')).status.containerStatuses[0].ready, 'only when the pod is Ready')
+  await reset
+  t.same((await client.get('pod/done')).status, status)
+  await cluster.reset()
 })
 
 await test('advancing the clock ends a crash loop back-off', async (t) => {

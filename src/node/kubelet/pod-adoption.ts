@@ -119,6 +119,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     }
   } else if (record.last) record.restartCount++
   if (before.imageID) record.imageId = before.imageID
+  if (before.user?.linux) record.user = { ...before.user.linux, supplementalGroups: before.user.linux.supplementalGroups ?? [] }
 }
 
 function exitOf({ id, state }: Container): Termination {

@@ -50,8 +50,10 @@ interface ResetCall extends Pick<BarrierOptions, 'onBusy'> {
 
 /** An operator cannot say that it has seen the restored objects. Its writes are refused for this long after they were written. */
 const watcherGraceMs = 100
-/** A real pod may need the controllers or the API in order to become Ready, so they are held only this long for it. */
-const heldStartMsMax = 5_000
+/** A real pod may need the controllers or the API in order to become Ready, so they are held only this long after its first probe. */
+const heldStartMs = 5_000
+/** Half of a call's default time-out. */
+const heldMsMax = 15_000
 const namedMax = 10
 
 const writesWhenRestored = (role: string): boolean => role === 'kubelet' || isServer(role)
@@ -179,7 +181,8 @@ export class Reset {
     if (plan.rerun.size === 0) return true
     const late = new AbortController()
     const areSimulated = [...plan.rerun.values()].every((pod) => this.#isSimulated(pod))
-    const timer = areSimulated ? undefined : this.#parts.connection.clock.after(heldStartMsMax, () => late.abort())
+    const heldMs = Math.min(heldMsMax, heldStartMs + Math.max(...[...plan.rerun.values()].map(probeDelayMsOf)))
+    const timer = areSimulated ? undefined : this.#parts.connection.clock.after(heldMs, () => late.abort())
     await this.#untilPodsReady(plan, eitherSignal(this.#call.signal, late.signal))
       .catch((error: unknown) => {
         if (!late.signal.aborted) throw error
@@ -187,6 +190,7 @@ export class Reset {
       .finally(() => timer?.cancel())
     const areReady = !late.signal.aborted
     late.abort()
+    if (!areReady) this.#parts.cluster.context.log.warn('reset() let other clients write before the restored pods were Ready', { heldMs })
     await this.#barrier('restoring pods', { includes: writesWhenRestored })
     return areReady
   }
@@ -235,6 +239,11 @@ export class Reset {
     })
     if (differences.length > 0) throw new CodedError('ResetIncomplete', describeDifferences(differences), { details: { differences } })
   }
+}
+
+function probeDelayMsOf({ spec: { initContainers = [], containers } }: Unstructured): number {
+  const probes = [...initContainers, ...containers].flatMap(({ startupProbe, readinessProbe }) => [startupProbe, readinessProbe])
+  return 1000 * Math.max(...probes.map((probe) => probe?.initialDelaySeconds ?? 0))
 }
 
 function describeDifferences(differences: readonly ResetDifference[]): string {
