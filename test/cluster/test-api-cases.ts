@@ -96,6 +96,7 @@ await test("a reset holds other writers through a restored pod's probe delay, an
     pod('slow', { containers: [{ ...container, readinessProbe: { ...container.readinessProbe, initialDelaySeconds: 7 } }] }),
     pod('done', { restartPolicy: 'Never', containers: [{ ...container, command: ['true'] }] }),
   ]
+  const empty = await cluster.checkpoint()
   await cluster.apply(pods)
   await cluster.waitFor('pod/slow', 'Ready')
   await cluster.waitFor('pod/done', 'Succeeded')
@@ -110,7 +111,7 @@ await test("a reset holds other writers through a restored pod's probe delay, an
   t.ok((await client.get('pod/slow')).status.containerStatuses[0].ready, 'only when the pod is Ready')
   await reset
   t.same((await client.get('pod/done')).status, status)
-  await cluster.reset()
+  await cluster.reset(empty)
 })
 
 await test('advancing the clock ends a crash loop back-off', async (t) => {
