@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
 import { assert as invariant } from '../../src/base/assert.js'
-import { configMaps, directed, exhaustive, secrets, simulate, sleep, sweep } from '../../src/entry/sim.js'
+import { configMaps, directed, exhaustive, pods, secrets, simulate, sleep, sweep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { simulate as simulateWorld } from '../../src/sim/simulation.js'
 import { assessRun, Tally } from '../../src/sim/tally.js'
@@ -49,6 +49,24 @@ t.test('the deprecated names play, cast and stage give the same run as run, topo
   t.same([current.ok, deprecated.ok, deprecated.hash], [true, true, current.hash])
   t.ok(roles[0].includes('kubelet'))
   t.same(roles[1], roles[0])
+})
+
+t.test("settled() waits for the cluster and for a user's controller, and names one that never finishes", { timeout }, async (t) => {
+  const createPod = async (client) => void (await client.create(pods, pod).catch(() => {}))
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: shop.metadata, spec: { containers: [{ name: 'c', image: 'nginx' }] } }
+  const seen = []
+  async function settle(sim) {
+    await sim.settled()
+    await workload(sim)
+    const { timers } = await sim.settled()
+    seen.push((await sim.client.get(pods, 'shop', { namespace: 'default' })).status.phase, timers)
+  }
+  t.match(await run(createPod, { topology: 'cluster', run: settle }), { ok: true })
+  t.same(seen, ['Running', []])
+  t.match(await run(() => new Promise(() => {}), { run: settle }), {
+    ok: false,
+    message: /did not settle.*mine: reconciling default\/shop/,
+  })
 })
 
 t.test('the run ends at the event', { timeout }, async (t) => {
