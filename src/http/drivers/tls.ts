@@ -5,7 +5,7 @@ import { clientAuthOptions } from '../../pki/drivers/client-certificates.js'
 import { sniPreferences } from '../../pki/sni.js'
 import type { ListenOptions, NamedCertificate } from '../listener.js'
 
-export function tlsOptions(options: ListenOptions): TlsOptions & { SNICallback?: SniCallback } {
+export function tlsOptions(options: ListenOptions): TlsOptions {
   const shared: TlsOptions = {
     ...clientAuthOptions,
     // These are only named to the client, which picks its certificate by them.
@@ -22,8 +22,6 @@ export function tlsOptions(options: ListenOptions): TlsOptions & { SNICallback?:
   const preferences = sniPreferences(createPrivateKey(options.key).asymmetricKeyType, shared.ciphers ?? DEFAULT_CIPHERS)
   return { ...own, ...preferences, SNICallback: (name, done) => done(null, contextFor(name, named)) }
 }
-
-type SniCallback = (name: string, done: (error: Error | null, context?: SecureContext) => void) => void
 
 /** An exact name takes precedence over a wildcard. Undefined selects the default certificate. */
 function contextFor(name: string, named: readonly (NamedCertificate & { readonly context: SecureContext })[]): SecureContext | undefined {
