@@ -26,6 +26,17 @@ t.test('decoded objects stay within their bound, and those in use are kept', asy
   t.strictSame(cold.object, coldObject)
 })
 
+t.test('a version that leaves the history also leaves the cache of decoded objects', async (t) => {
+  const form = { ...plain, decoded: new DecodedCache(1_000_000) }
+  const cache = new ResourceCache({ storage: 'pods', namespaced: true }, form, 0)
+  const versions = [1, 2].map((revision) => pod('a', revision, '', form))
+  for (const version of versions) cache.put(version)
+  cache.notify()
+  for (const version of versions) void version.object
+  cache.halveHistory()
+  t.equal(form.decoded.bytes, versions[1].size)
+})
+
 t.test("an event is offered only to the watchers of the Pod's old and new node", async (t) => {
   const cache = new ResourceCache({ storage: 'pods', namespaced: true }, plain, 0)
   const offered: string[] = []

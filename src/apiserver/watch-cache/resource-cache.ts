@@ -40,6 +40,11 @@ const historyEventsMin = 100
 
 const byKey = (a: StoredItem, b: StoredItem): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
 
+function releaseReplaced({ type, item, previous }: CacheEvent): void {
+  previous?.release()
+  if (type === 'DELETED') item.release()
+}
+
 export class ResourceCache {
   readonly storage: string
   readonly namespaced: boolean
@@ -184,8 +189,7 @@ export class ResourceCache {
       this.#followers.forCandidates(event.item, event.previous, (follower) => {
         if (follower.wake && follower.cursor <= this.#dispatched && follower.matches(event)) follower.wake()
       })
-      event.previous?.release()
-      if (event.type === 'DELETED') event.item.release()
+      releaseReplaced(event)
     }
   }
 
@@ -251,7 +255,11 @@ export class ResourceCache {
   #cut(count: number): void {
     const gone = this.#log.splice(0, count)
     this.#first += gone.length
-    for (const { previous } of gone) this.historyBytes -= previous?.size ?? 0
+    for (const event of gone) {
+      this.historyBytes -= event.previous?.size ?? 0
+      // A watcher may have decoded them again since notify().
+      releaseReplaced(event)
+    }
     this.start = (gone.at(-1) as CacheEvent).revision
   }
 

@@ -25,6 +25,8 @@ export class Connection {
   readonly mapper: ResourceMapper
   /** Aborted when the cluster begins to stop. */
   readonly stopping: AbortSignal
+  /** The calls in progress. In Node 20, AbortSignal.any() would leave an entry on `stopping` for every call that was ever made. */
+  readonly #calls = new Set<AbortController>()
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor({
@@ -45,6 +47,9 @@ export class Connection {
     this.server = server
     this.pki = environment.pki
     this.stopping = signal
+    signal.addEventListener('abort', () => {
+      for (const call of this.#calls) call.abort(signal.reason)
+    })
     this.client = createClient({ transport, clock: this.clock, userAgent: 'troupe' })
     this.mapper = new ResourceMapper(this.client)
   }
@@ -60,7 +65,9 @@ export class Connection {
     if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) throw failure('InvalidOption', 'timeoutMs must be a positive number')
     const deadline = new AbortController()
     const timer = this.clock.after(Math.min(timeoutMs, timerMsMax), () => deadline.abort())
-    const signal = AbortSignal.any([this.stopping, deadline.signal, ...(options.signal ? [options.signal] : [])])
+    const signal = options.signal ? AbortSignal.any([deadline.signal, options.signal]) : deadline.signal
+    if (this.stopping.aborted) deadline.abort(this.stopping.reason)
+    this.#calls.add(deadline)
     try {
       signal.throwIfAborted()
       return await untilAborted(work(signal), signal)
@@ -72,6 +79,7 @@ export class Connection {
       throw error instanceof CodedError ? failure(error.code, error.message, { details: error.details }) : error
     } finally {
       timer.cancel()
+      this.#calls.delete(deadline)
     }
   }
 
