@@ -5,6 +5,7 @@
 import type { Event, ObjectReference } from '../api/types/core-v1.js'
 import { asTimer, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
+import { createRandom } from '../base/random.js'
 import type { Context } from '../kernel/context.js'
 import { forgetful } from '../kernel/resets.js'
 import type { Client } from './client.js'
@@ -47,6 +48,8 @@ interface Correlator {
   ): { series: Series; message: string } | undefined
 }
 
+const ordinalsPerMs = 1_000_000
+
 export interface RecorderOptions {
   readonly context: Context
   readonly client: Client
@@ -61,7 +64,9 @@ export function createEventRecorder({ context, client, component, host }: Record
   const queue: (() => Promise<void>)[] = []
   let dropped = 0
   let wake: (() => void) | undefined
-  const correlator = forgetful(resets, createCorrelator)
+  // Two components can record an event for one object in the same millisecond, so they must not count from the same number.
+  const firstOrdinal = createRandom(`${component}/${host}`).below(ordinalsPerMs)
+  const correlator = forgetful(resets, () => createCorrelator(firstOrdinal))
   /** Ends the wait before a retry. */
   let giveUp: AbortController | undefined
   const dropAll = (): void => {
@@ -155,11 +160,11 @@ export function referenceTo({ apiVersion, kind, metadata }: ApiObject): ObjectRe
   }
 }
 
-function createCorrelator(): Correlator {
+function createCorrelator(firstOrdinal: number): Correlator {
   const series = new Map<string, Series>()
   const similar = new Map<string, { messages: Set<string>; at: number }>()
   const buckets = new Map<string, { tokens: number; at: number }>()
-  let ordinal = 0
+  let ordinal = firstOrdinal
 
   const muted = (object: string, now: number): boolean => {
     const bucket = buckets.get(object) ?? { tokens: spamBurst, at: now }
@@ -187,7 +192,7 @@ function createCorrelator(): Correlator {
       const known = series.get(key)
       const one: Series = known ?? {
         // As in client-go: the object's name and the time in hexadecimal nanoseconds. The ordinal keeps names unique.
-        name: `${reference.name}.${(BigInt(now) * 1_000_000n + BigInt(ordinal++ % 1_000_000)).toString(16)}`,
+        name: `${reference.name}.${(BigInt(now) * 1_000_000n + BigInt(ordinal++ % ordinalsPerMs)).toString(16)}`,
         namespace: reference.namespace || 'default',
         count: 0,
         first: now,

@@ -297,3 +297,19 @@ t.test('an informer that keeps failing reports a problem until it recovers', asy
   await harness.run(70_000)
   t.equal(problem, undefined)
 })
+
+t.test('two components record events for one object in the same millisecond', async (t) => {
+  const harness = createControllerHarness(1)
+  const object = harness.api.put('pods', pod('a'))
+  for (const component of ['scheduler', 'kubelet'])
+    createEventRecorder({ ...harness.actor(component), component }).event(object, 'Normal', 'Seen', component)
+  await harness.run(100)
+  t.same(
+    harness.api
+      .all('events')
+      .map(({ message }) => message)
+      .sort(),
+    ['kubelet', 'scheduler'],
+  )
+  harness.stop()
+})
