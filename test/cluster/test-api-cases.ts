@@ -114,6 +114,47 @@ await test("a reset holds other writers through a restored pod's probe delay, an
   await cluster.reset(empty)
 })
 
+await test('what is written while a restored pod waits for another writer does not survive', async (t) => {
+  // The pod serves only after a connection to port 8081, which this test makes once it has been able to write.
+  const command = ['sh', '-c', `busybox nc -l -p 8081 </dev/null; ${script}`]
+  const app = [
+    deployment('web', 1, { containers: [{ ...container, command }] }),
+    service('web', { ports: [{ port: 80, targetPort: 'http' }] }),
+  ]
+  const podOfApp = async () => (await client.list('pods')).find(({ metadata }) => !metadata.deletionTimestamp)
+  const unblock = () =>
+    until('the pod is Ready', async () => {
+      const { metadata, status } = await podOfApp()
+      await using forward = await client.portForward(`pod/${metadata.name}`, 8081)
+      await fetch(forward.url, { signal: AbortSignal.timeout(1000) }).catch(() => {})
+      return status.containerStatuses[0].ready
+    })
+  const empty = await cluster.checkpoint()
+  await cluster.apply(app)
+  await unblock()
+  await cluster.waitFor('deployment/web', 'Available')
+  await cluster.settled()
+  const { status } = await client.get('deployment/web')
+  const checkpoint = await cluster.checkpoint()
+  await cluster.delete(app)
+  await until('the pod is gone', async () => (await client.list('pods')).length === 0)
+
+  const reset = cluster.reset(checkpoint, { timeoutMs: 90_000 })
+  await cluster.waitFor('deployment/web', 'exists')
+  await until('a write is accepted', () => client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'late' } }))
+  await client.patch('endpoints/web', { metadata: { annotations: { late: 'true' } } })
+  await unblock()
+  const started = await podOfApp()
+  await reset
+  await t.rejects(client.get('configmap/late'), { code: 'NotFound' })
+  t.notOk((await client.get('endpoints/web')).metadata.annotations?.late)
+  t.same((await client.get('deployment/web')).status, status)
+  t.equal(await page(), 'hello\n')
+  await cluster.reset(checkpoint)
+  t.same((await podOfApp()).status.containerStatuses, started.status.containerStatuses, 'the pod has started only once')
+  await cluster.reset(empty)
+})
+
 await test('advancing the clock ends a crash loop back-off', async (t) => {
   const containers = [{ ...container, command: ['sh', '-c', 'echo broken; exit 1'] }]
   await cluster.clock.advance('1h')

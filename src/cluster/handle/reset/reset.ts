@@ -18,7 +18,7 @@ import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifferen
 import { askKubelets, type KubeletReports } from './kubelet-reports.js'
 import { isJoined } from './live-keys.js'
 import { isServer, type Phases } from './phases.js'
-import { isTerminal, type PodFacts, planRestore, type RestorePlan } from './restore-plan.js'
+import { isTerminal, type PodFacts, type PodsByKey, planRestore, type RestorePlan } from './restore-plan.js'
 
 export interface Saved {
   snapshot: Snapshot
@@ -50,7 +50,7 @@ interface ResetCall extends Pick<BarrierOptions, 'onBusy'> {
 
 /** An operator cannot say that it has seen the restored objects. Its writes are refused for this long after they were written. */
 const watcherGraceMs = 100
-/** A real pod may need the controllers or the API in order to become Ready, so they are held only this long after its first probe. */
+/** A real pod may need a write in order to become Ready, so the writers are held only this long after its first probe. */
 const heldStartMs = 5_000
 /** Half of a call's default time-out. */
 const heldMsMax = 15_000
@@ -70,23 +70,28 @@ export class Reset {
   }
 
   async run(): Promise<void> {
-    const { pool, phases, keyspace, connection } = this.#parts
     const { signal, onStep } = this.#call
     signal.throwIfAborted()
     onStep('restoring nodes')
-    const rebooted = await pool.stopOthers(this.#saved.nodes)
+    const rebooted = await this.#parts.pool.stopOthers(this.#saved.nodes)
     signal.throwIfAborted()
-    const { plan, arePodsReady } = await this.#whileHeld(rebooted).finally(async () => {
+    const starting = await this.#restore(rebooted, new Map())
+    if (starting.size === 0) return
+    // These pods may be waiting for any writer. The checkpoint is restored around them once they are Ready.
+    await this.#untilPodsReady(starting, signal)
+    await this.#restore([], starting)
+  }
+
+  /** Returns the pods that run again if it has stopped before the comparison because of them. It does not stop for `started` pods. */
+  #restore(rebooted: readonly string[], started: PodsByKey): Promise<PodsByKey> {
+    const { phases, keyspace, connection } = this.#parts
+    return this.#whileHeld(rebooted, started).finally(async () => {
       await phases.release()
       await keyspace.fenceAborted(connection.stopping)
     })
-    if (arePodsReady) return
-    await this.#untilPodsReady(plan, signal)
-    await this.#barrier('waiting for controllers', { patienceMs: patienceOf(this.#parts.cluster) })
-    this.#adoptNewRuns(plan, (await keyspace.read(signal)).snapshot)
   }
 
-  async #whileHeld(rebooted: readonly string[]): Promise<{ plan: RestorePlan; arePodsReady: boolean }> {
+  async #whileHeld(rebooted: readonly string[], started: PodsByKey): Promise<PodsByKey> {
     const { cluster, connection, keyspace, phases, pool, changedPods } = this.#parts
     const { signal, onStep } = this.#call
     const saved = this.#saved
@@ -98,7 +103,7 @@ export class Reset {
       keyspace.read(signal),
       askKubelets(cluster, pool, saved.snapshot, signal),
     ])
-    const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted, reports))
+    const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted, reports), started)
     const written = Math.max(heldAt, await keyspace.write(plan.writes, signal))
     const restoredAt = connection.clock.monotonic()
     saved.snapshot = plan.saved
@@ -112,7 +117,7 @@ export class Reset {
     onStep('restoring nodes')
     for (const node of saved.nodes) if (node.running) await pool.start(node)
     const restored = await this.#barrier('restoring pods', { revision: written, includes: writesWhenRestored })
-    const arePodsReady = await this.#awaitRerunPods(plan)
+    if (!(await this.#awaitRerunPods(plan.rerun, started.size === 0))) return plan.rerun
 
     await phases.open('restarted')
     const { watchedRevision } = await this.#barrier('waiting for controllers', {
@@ -127,7 +132,7 @@ export class Reset {
     await this.#verify(compare(saved.snapshot, snapshot))
     saved.revision = revision
     this.#adoptNewRuns(plan, snapshot)
-    return { plan, arePodsReady }
+    return new Map()
   }
 
   /** Waits until the call's time-out, unless the checkpoint's own faults may keep the actors from finishing. */
@@ -176,26 +181,27 @@ export class Reset {
     return node?.status?.nodeInfo?.containerRuntimeVersion?.startsWith('troupe-sim:') === true
   }
 
-  /** Returns false if real pods are still starting. Otherwise the controllers never see that the pods were not Ready. */
-  async #awaitRerunPods(plan: RestorePlan): Promise<boolean> {
-    if (plan.rerun.size === 0) return true
+  /** Returns false if real pods are still starting and `mayGiveWay` is set. The controllers do not see that the pods were not Ready. */
+  async #awaitRerunPods(rerun: PodsByKey, mayGiveWay: boolean): Promise<boolean> {
+    if (rerun.size === 0) return true
     const late = new AbortController()
-    const areSimulated = [...plan.rerun.values()].every((pod) => this.#isSimulated(pod))
-    const heldMs = Math.min(heldMsMax, heldStartMs + Math.max(...[...plan.rerun.values()].map(probeDelayMsOf)))
-    const timer = areSimulated ? undefined : this.#parts.connection.clock.after(heldMs, () => late.abort())
-    await this.#untilPodsReady(plan, eitherSignal(this.#call.signal, late.signal))
-      .catch((error: unknown) => {
-        if (!late.signal.aborted) throw error
-      })
-      .finally(() => timer?.cancel())
-    const areReady = !late.signal.aborted
-    late.abort()
-    if (!areReady) this.#parts.cluster.context.log.warn('reset() let other clients write before the restored pods were Ready', { heldMs })
+    const areSimulated = [...rerun.values()].every((pod) => this.#isSimulated(pod))
+    const heldMs = Math.min(heldMsMax, heldStartMs + Math.max(...[...rerun.values()].map(probeDelayMsOf)))
+    const timer = mayGiveWay && !areSimulated ? this.#parts.connection.clock.after(heldMs, () => late.abort()) : undefined
+    try {
+      await this.#untilPodsReady(rerun, eitherSignal(this.#call.signal, late.signal))
+    } catch (error) {
+      if (late.signal.aborted) return false
+      throw error
+    } finally {
+      timer?.cancel()
+      late.abort()
+    }
     await this.#barrier('restoring pods', { includes: writesWhenRestored })
-    return areReady
+    return true
   }
 
-  async #untilPodsReady({ rerun }: RestorePlan, signal: AbortSignal): Promise<void> {
+  async #untilPodsReady(rerun: PodsByKey, signal: AbortSignal): Promise<void> {
     for (const { metadata } of [...rerun.values()].filter(isReady)) {
       const { name, namespace = '' } = metadata
       this.#call.onStep(`waiting for pod ${namespace}/${name} to be ready again`)

@@ -5,12 +5,14 @@ import { decode, deletions, encode, isSameValue, prefixes, type Snapshot, type W
 import type { Unstructured } from '../kinds.js'
 import { liveKeys } from './live-keys.js'
 
+export type PodsByKey = ReadonlyMap<string, Unstructured>
+
 export interface RestorePlan {
   readonly writes: readonly Write[]
   /** The checkpoint, with the new UIDs of the pods that run again. */
   readonly saved: Snapshot
-  /** By key, the pods that start from Pending, as the checkpoint has them. */
-  readonly rerun: ReadonlyMap<string, Unstructured>
+  /** The pods that get new containers in this reset, as the checkpoint has them. */
+  readonly rerun: PodsByKey
 }
 
 /** What the store does not show about a pod of the checkpoint. */
@@ -27,7 +29,8 @@ export interface PodFacts {
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 export const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
-export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodFacts): RestorePlan {
+/** `started` has the pods that this reset has already run again. */
+export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodFacts, started: PodsByKey): RestorePlan {
   const uids = new Map<string, string>()
   const rerun = new Map<string, Unstructured>()
   /** The pods that do not get the checkpoint's status. */
@@ -37,6 +40,11 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodF
     if (!pod || isTerminal(pod) || !facts.hasKubelet(pod)) continue
     const now = current.get(key)
     const live = now && isSameValue(now.value, item.value) ? pod : decode(now)
+    if (live && started.has(key) && isSameRun({ ...pod, status: live.status }, live)) {
+      rerun.set(key, pod)
+      statuses.set(key, live.status)
+      continue
+    }
     if (live && !facts.isLost(pod) && isSameRun(pod, live)) {
       if (!hasSameContainers(pod, live)) statuses.set(key, live.status)
       continue
