@@ -12,7 +12,7 @@ import { InvariantError } from '../base/assert.js'
 import { asHeartbeat, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { Client } from '../client/client.js'
-import { createEventRecorder } from '../client/events.js'
+import { createSeriesRecorder, type Occurrence } from '../client/event-series.js'
 import { keyOf, pods } from '../client/resources.js'
 import { isNotFound } from '../client/status-error.js'
 import type { Context } from '../kernel/context.js'
@@ -204,7 +204,7 @@ class SchedulerLoop {
       log,
       background,
       client: this.#client,
-      events: createEventRecorder({ context: this.#context, client: this.#client, component: schedulerName }),
+      events: createSeriesRecorder(this.#context, this.#client, schedulerName),
       snapshot: () => this.#cache.snapshot(),
       pod: (key) => this.#sources.pod(key),
       namespaceLabels: (namespace) => this.#sources.namespaces.cache.get(namespace)?.metadata.labels,
@@ -247,8 +247,8 @@ class SchedulerLoop {
     return framework
   }
 
-  #recordEvent({ pod }: PodInfo, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    this.#frameworkOf(pod.spec?.schedulerName).handle.events.event(pod, type, reason, message)
+  #recordEvent({ pod }: PodInfo, occurrence: Occurrence): void {
+    this.#frameworkOf(pod.spec?.schedulerName).handle.events.event(pod, occurrence)
   }
 
   async #run(): Promise<void> {
@@ -309,7 +309,7 @@ class SchedulerLoop {
   #dropIfDeleting(entry: QueuedPod): boolean {
     const { pod } = entry
     if (!isTerminating(pod)) return false
-    this.#recordEvent(pod, 'Warning', 'FailedScheduling', `skip schedule deleting pod: ${pod.key}`)
+    this.#recordEvent(pod, failedScheduling(`skip schedule deleting pod: ${pod.key}`))
     this.#queue.done(entry)
     return true
   }
@@ -352,7 +352,7 @@ class SchedulerLoop {
 
   #bound({ pod, attempts }: QueuedPod, node: string): void {
     this.#metrics.podAttempts.observe(attempts)
-    this.#recordEvent(pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${node}`)
+    this.#recordEvent(pod, { type: 'Normal', reason: 'Scheduled', action: 'Binding', note: `Successfully assigned ${pod.key} to ${node}` })
   }
 
   /** Requeues the pod and reports the failure in an event and its status, unless it has been deleted or bound meanwhile. */
@@ -367,7 +367,7 @@ class SchedulerLoop {
     this.explanations.record(newest.uid, entry.attempts, this.#context.clock.now(), failure)
     if (nominatedNode !== undefined) this.#nominator.nominate(newest, nominatedNode)
     this.#queue.requeue(entry, { rejectors, pending, failure: isError })
-    this.#recordEvent(newest, 'Warning', 'FailedScheduling', truncated(message))
+    this.#recordEvent(newest, failedScheduling(truncated(message)))
     this.#statuses.update(newest, {
       reason: isError ? 'SchedulerError' : 'Unschedulable',
       message,
@@ -437,4 +437,8 @@ function metricsOf({ metrics }: Context) {
       for (const [queue, value] of Object.entries({ active, backoff, unschedulable, gated })) pending.set(value, { queue })
     },
   }
+}
+
+function failedScheduling(note: string): Occurrence {
+  return { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', note }
 }

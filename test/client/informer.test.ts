@@ -3,6 +3,7 @@ import t from 'tap'
 import { ApiError } from '../../src/api/meta/status.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { createReadYourWrites } from '../../src/client/consistency.js'
+import { createSeriesRecorder } from '../../src/client/event-series.js'
 import { createEventRecorder } from '../../src/client/events.js'
 import { createInformer } from '../../src/client/informer.js'
 import { compareResourceVersions, keyOf, pathOf, pods } from '../../src/client/resources.js'
@@ -278,7 +279,13 @@ t.test('identical events are counted, similar ones are combined, and floods are 
   t.match(failed.at(-1), { count: 5, message: '(combined from similar events): failure 13' })
   for (let i = 0; i < 100; i++) recorder.event(subject, 'Normal', `Reason${i}`, 'x')
   await harness.run(1000)
-  t.equal(harness.api.all('events').length, 11 + 25 - 17, 'the burst of 25 is used up')
+  t.equal(harness.api.all('events').length, 11 + 25 - 3, 'the burst of 25 Normal events is used up')
+  recorder.event(subject, 'Warning', 'DeadlineExceeded', 'late')
+  await harness.run(1000)
+  t.equal(harness.api.all('events').at(-1).reason, 'DeadlineExceeded', 'warnings have their own limit')
+  recorder.event({ kind: 'ClusterRole', name: 'system:node' }, 'Normal', 'Seen', 'x')
+  await harness.run(1000)
+  t.match(harness.api.all('events').at(-1).metadata.name, /^[0-9a-f-]{36}$/, 'a name that is no DNS subdomain is replaced')
   harness.stop()
 })
 
@@ -311,5 +318,26 @@ t.test('two components record events for one object in the same millisecond', as
       .sort(),
     ['kubelet', 'scheduler'],
   )
+  harness.stop()
+})
+
+t.test('events about one version of an object form a series, whose count is written at two and when it ends', async (t) => {
+  const harness = createControllerHarness(1)
+  const { context, client } = harness.actor('scheduler')
+  const recorder = createSeriesRecorder(context, client, 'default-scheduler')
+  const subject = harness.api.put('pods', pod('a'))
+  const record = (note: string) => recorder.event(subject, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', note })
+  const stored = () => harness.api.all('events.events.k8s.io').map(({ note, series }) => [note, series?.count])
+  for (let i = 0; i < 40; i++) record(`attempt ${i}`)
+  await harness.run(1000)
+  t.strictSame(stored(), [['attempt 0', 2]])
+  await harness.run(400_000)
+  t.strictSame(stored(), [['attempt 0', 40]])
+  record('later')
+  await harness.run(1000)
+  t.strictSame(stored(), [
+    ['attempt 0', 40],
+    ['later', undefined],
+  ])
   harness.stop()
 })

@@ -119,8 +119,9 @@ t.test("a group's pods share its claims, which are unreserved when no pod of the
   t.strictSame(harness.events('FailedScheduling'), [
     `0/1 nodes are available: podgroup.scheduling.k8s.io "g" not found. no new claims to deallocate, ${notHelpful}`,
     `0/1 nodes are available: 1 resourceclaim not available on the node. ResourceClaim unreserved for PodGroup`,
-    `0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, ${notHelpful}`,
   ])
+  const [, unreserved] = harness.api.all('events.events.k8s.io').filter(({ reason }) => reason === 'FailedScheduling')
+  t.equal(unreserved.series.count, 2, 'another attempt deallocates the claim')
   t.strictSame(claimOf(harness, 'a').status.reservedFor, reservedFor, 'the new allocation is reserved for the group')
   harness.stop()
 })

@@ -93,9 +93,9 @@ t.test("a gang's pod preempts on its own, and is not retried during the preempti
   addMember(harness, 'boss', 'g', { cpu: '4', priority: 10 })
   await harness.until('it is bound', () => harness.nodeOf('boss') === 'n1', 10_000)
   await harness.run(1000)
-  const failures = harness.api.all('events').filter(({ reason }: Loose) => reason === 'FailedScheduling')
+  const failures = harness.api.all('events.events.k8s.io').filter(({ reason }: Loose) => reason === 'FailedScheduling')
   t.strictSame(
-    failures.map(({ count }: Loose) => count),
+    failures.map(({ series }: Loose) => series?.count ?? 1),
     [1],
   )
   harness.stop()

@@ -86,9 +86,9 @@ export function createSchedulerHarness(
     nodeOf: (name) => api.get('pods', `default/${name}`)?.spec.nodeName,
     events: (reason) =>
       api
-        .all('events')
+        .all('events.events.k8s.io')
         .filter((event: Loose) => event.reason === reason)
-        .map((event: Loose) => event.message),
+        .map((event: Loose) => event.note),
   }
 }
 

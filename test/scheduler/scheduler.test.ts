@@ -35,12 +35,12 @@ t.test('each profile schedules the pods with its scheduler name, and other pods 
   t.equal(harness.nodeOf('c'), undefined, 'no profile has its scheduler name')
   t.strictSame(
     harness.api
-      .all('events')
-      .map(({ reason, source }: Loose) => [reason, source.component])
+      .all('events.events.k8s.io')
+      .map(({ reason, action, reportingController }: Loose) => [reason, action, reportingController])
       .sort(),
     [
-      ['FailedScheduling', 'one'],
-      ['Scheduled', 'two'],
+      ['FailedScheduling', 'Scheduling', 'one'],
+      ['Scheduled', 'Binding', 'two'],
     ],
   )
   harness.stop()
@@ -100,14 +100,11 @@ t.test('an unschedulable pod reports the reason, and is retried when a node is a
   t.equal(condition(harness, 'a').status, 'False')
   await harness.run(20_000)
   t.strictSame(harness.events('FailedScheduling'), [message], 'the pod is not retried without an event')
-  t.equal(harness.api.all('events').find((event: Loose) => event.reason === 'FailedScheduling').count, 1)
+  const attempts = () => harness.api.all('events.events.k8s.io').map(({ series }: Loose) => series?.count ?? 1)
+  t.strictSame(attempts(), [1])
   harness.addNode('n4', { cpu: '1' })
   await harness.run(20_000)
-  t.equal(
-    harness.api.all('events').find((event: Loose) => event.reason === 'FailedScheduling').count,
-    1,
-    'a node that is too small does not requeue the pod',
-  )
+  t.strictSame(attempts(), [1, 1], 'a node without the taints requeues the pod once, although it is too small')
   harness.addNode('n5', { cpu: '3' })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n5', 2000)
   harness.stop()
@@ -229,12 +226,16 @@ t.test('a pod is not retried while its victims are being evicted', async (t) => 
   harness.addPod('boss', { cpu: '4', priority: 10 })
   await harness.until('boss bound', () => harness.nodeOf('boss') === 'n1', 10_000)
   await harness.run(1000)
-  const failures = harness.api.all('events').filter((event: Loose) => event.reason === 'FailedScheduling')
+  const failures = harness.api.all('events.events.k8s.io').filter((event: Loose) => event.reason === 'FailedScheduling')
   t.strictSame(
-    failures.map(({ count, message }: Loose) => [count, message]),
+    failures.map(({ series, note }: Loose) => [series?.count ?? 1, note]),
     [[1, '0/1 nodes are available: 1 Insufficient cpu.']],
   )
   t.equal(harness.events('Preempted').length, 4)
+  t.match(
+    harness.api.all('events.events.k8s.io').find(({ reason }: Loose) => reason === 'Preempted'),
+    { action: 'Preempting', related: { kind: 'Pod', name: 'boss' } },
+  )
   harness.stop()
 })
 

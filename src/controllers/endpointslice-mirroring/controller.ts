@@ -14,6 +14,7 @@ const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader'
 
 export const endpointSliceMirroringController: Controller = {
   name: endpointSliceMirroringDefinition.name,
+  component: 'endpoint-slice-mirroring-controller',
   start(kit) {
     const services = kit.watch(servicesResource, {
       trim(service) {

@@ -41,6 +41,7 @@ interface State {
 
 export const endpointSliceController: Controller = {
   name: endpointSliceDefinition.name,
+  component: 'endpoint-slice-controller',
   start(kit) {
     const services = kit.watch(servicesResource, {
       indexes: { namespace: byNamespace, topology: (service) => (wantsTopologyHints(service) ? ['auto'] : []) },

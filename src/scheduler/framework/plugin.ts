@@ -20,7 +20,7 @@ import type { Clock } from '../../base/clock.js'
 import type { Metrics } from '../../base/metrics.js'
 import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
-import type { EventRecorder } from '../../client/events.js'
+import type { SeriesRecorder } from '../../client/event-series.js'
 import type { DeviceLedger } from '../devices/ledger.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
@@ -164,7 +164,7 @@ export interface Handle {
   readonly clock: Clock
   readonly random: Random
   readonly client: Client
-  readonly events: EventRecorder
+  readonly events: SeriesRecorder
   readonly metrics: Metrics
   readonly signal: AbortSignal
   /** Enabled feature gates that are disabled by default. */

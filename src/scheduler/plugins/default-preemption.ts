@@ -47,7 +47,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
       const best = pickCandidate(state.read(candidateReview)?.(candidates) ?? candidates, handle.clock.now())
       if (!best) return { status: prefixed(unschedulable(diagnosis.message())), nominatedNode: '' }
       const { uid, key, priority } = newest
-      executor.start({ type: 'pod', uid, key, priority, pods: [newest] }, best.victims, best.node)
+      executor.start({ type: 'pod', object: newest.pod, uid, key, priority, pods: [newest] }, best.victims, best.node)
       return { status: success, nominatedNode: best.node }
     },
     async podGroupPostFilter({ group }, pods, fits) {
@@ -61,7 +61,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
       const victims = await selectGroupVictims(handle, priority, fits)
       if (victims.status.code !== 'Success') return victims.status
       pendingVictims.set(uid, victims.pods)
-      executor.start({ type: 'podgroup', uid, key: keyOf(group), priority, pods }, victims.pods, 'cluster')
+      executor.start({ type: 'podgroup', object: group, uid, key: keyOf(group), priority, pods }, victims.pods, 'cluster')
       // The group fits without victims, so no deletion will requeue it.
       if (victims.pods.length === 0) for (const { key } of pods) handle.activate(key)
       return success

@@ -271,7 +271,8 @@ async function preBind(handle: Handle, unreserving: PendingUnreserves, state: Cy
   if (problem !== undefined) return failed(problem)
   const all = data.created ? [...claims, data.created] : claims
   if (!all.some(hasBindingConditions)) return success
-  handle.events.event(pod.pod, 'Normal', 'BindingConditionsPending', `waiting for binding conditions for device on node ${node}`)
+  const note = `waiting for binding conditions for device on node ${node}`
+  handle.events.event(pod.pod, { type: 'Normal', reason: 'BindingConditionsPending', action: 'Scheduling', note })
   return untilReady(handle, all)
 }
 

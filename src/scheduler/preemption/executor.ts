@@ -5,7 +5,7 @@
 
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
-import { pods } from '../../client/resources.js'
+import { type ApiObject, pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import type { Handle } from '../framework/plugin.js'
@@ -17,6 +17,7 @@ export const disruptionReason = 'PreemptionByScheduler'
 /** The pod or PodGroup that preempts. */
 interface Preemptor {
   readonly type: 'pod' | 'podgroup'
+  readonly object: ApiObject
   readonly uid: string
   /** namespace/name. */
   readonly key: string
@@ -99,7 +100,8 @@ async function evict(handle: Handle, preemptor: Preemptor, victim: PodInfo, node
       if (isNotFound(error)) return
       throw error
     }
-  handle.events.event(victim.pod, 'Normal', 'Preempted', `Preempted by ${preemptor.type} ${preemptor.uid} on node ${nodeName}`)
+  const note = `Preempted by ${preemptor.type} ${preemptor.uid} on node ${nodeName}`
+  handle.events.event(victim.pod, { type: 'Normal', reason: 'Preempted', action: 'Preempting', note, related: preemptor.object })
 }
 
 function disruption({ clock, schedulerName }: Handle, { type }: Preemptor, { pod }: PodInfo) {
