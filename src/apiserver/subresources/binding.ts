@@ -3,7 +3,7 @@
  * the `bindings` resource does the same.
  */
 import { type Gates, isGateOn } from '../../api/gates/history.js'
-import { setCondition } from '../../api/meta/conditions.js'
+import { findCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest, conflict, type Status } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
@@ -84,8 +84,12 @@ function bound(
   if (pod.spec) pod.spec.nodeName = node.name
   if (metadata.annotations) pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations }
   if (metadata.labels && isGateOn('PodTopologyLabelsAdmission', gates)) pod.metadata.labels = { ...pod.metadata.labels, ...metadata.labels }
-  const condition: PodCondition = { type: 'PodScheduled', status: 'True' }
-  const conditions = setCondition(pod.status?.conditions, condition, now) as PodCondition[]
+  // The condition is replaced, so it keeps no reason or message from the time that the pod waited.
+  const before = findCondition(pod.status?.conditions, 'PodScheduled')
+  const lastTransitionTime = before?.status === 'True' ? before.lastTransitionTime : now
+  const condition: PodCondition = { type: 'PodScheduled', status: 'True', lastTransitionTime }
+  const others = pod.status?.conditions ?? []
+  const conditions = before ? others.map((one) => (one === before ? condition : one)) : [...others, condition]
   pod.status = { ...pod.status, conditions }
   if (isGateOn('ClearingNominatedNodeNameAfterBinding', gates)) delete pod.status.nominatedNodeName
   return pod
