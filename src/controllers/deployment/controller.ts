@@ -97,7 +97,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   })
   const hasRunningPods = (uid: string) => caches.pods.cache.byIndex('claim', uid).some((pod) => !isPodTerminal(pod))
   const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
-  for (const action of plan.actions) await applyAction(kit, caches, deployment, action, plan.status)
+  for (const action of plan.actions) await applyAction(kit, caches, deployment, action)
   await updateStatus(dueToDeadline(kit, deployment, plan.status), caches, deployment, plan)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
@@ -118,18 +118,12 @@ async function rejectEmptySelector(kit: ControllerKit, caches: Caches, deploymen
   return undefined
 }
 
-async function applyAction(
-  kit: ControllerKit,
-  caches: Caches,
-  deployment: Deployment,
-  action: Action,
-  status: DeploymentStatus,
-): Promise<void> {
+async function applyAction(kit: ControllerKit, caches: Caches, deployment: Deployment, action: Action): Promise<void> {
   const key = keyOf(deployment)
   const { name } = action.replicaSet.metadata
   switch (action.type) {
     case 'create': {
-      await createReplicaSet(kit, caches, deployment, action.replicaSet, status)
+      await createReplicaSet(kit, caches, deployment, action.replicaSet)
       const to = replicasOf(action.replicaSet)
       if (to > 0) kit.events.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${to}`)
       return
@@ -151,26 +145,19 @@ async function applyAction(
   }
 }
 
-async function createReplicaSet(
-  kit: ControllerKit,
-  caches: Caches,
-  deployment: Deployment,
-  replicaSet: ReplicaSet,
-  status: DeploymentStatus,
-): Promise<void> {
+async function createReplicaSet(kit: ControllerKit, caches: Caches, deployment: Deployment, replicaSet: ReplicaSet): Promise<void> {
   try {
     await createDependent(kit, keyOf(deployment), caches.replicaSets, replicaSet)
   } catch (error) {
-    if (isNamespaceTerminating(error)) return
+    if (isNamespaceTerminating(error)) throw error
     if (isAlreadyExists(error)) return resolveCollision(kit, caches, deployment, replicaSet)
     const message = `Failed to create new replica set "${replicaSet.metadata.name}": ${messageOf(error)}`
     if (hasProgressDeadline(deployment)) {
       const failed = condition('Progressing', 'False', 'ReplicaSetCreateError', message, kit.now())
       const conditions = withCondition(deployment.status?.conditions ?? [], failed)
-      await updateStatus(kit, caches, deployment, {
-        actions: [],
-        status: { ...deployment.status, observedGeneration: status.observedGeneration, conditions },
-      })
+      // observedGeneration stays behind. Beside the old counts, a current one would mean that the rollout is complete.
+      // The refusal is reported and retried even if this write fails.
+      await updateStatus(kit, caches, deployment, { actions: [], status: { ...deployment.status, conditions } }).catch(() => undefined)
     }
     kit.events.event(deployment, 'Warning', 'ReplicaSetCreateError', message)
     throw error
