@@ -138,6 +138,8 @@ export interface ClientConfig {
   readonly clock: Clock
   /** The component's name. The server uses it as the default field manager. */
   readonly userAgent: string
+  /** The field manager of writes that name none, if it is not the user agent. */
+  readonly fieldManager?: string | undefined
 }
 
 /**
@@ -149,6 +151,10 @@ const bookmarkSilenceMsMax = 70_000
 export function createClient(config: ClientConfig): Client {
   const requester = createRequester(config)
   const { send, json } = requester
+  const writeQuery = ({ fieldManager = config.fieldManager, dryRun }: WriteOptions): Record<string, string> => ({
+    ...(fieldManager ? { fieldManager } : {}),
+    ...(dryRun ? { dryRun: 'All' } : {}),
+  })
   return {
     get: (resource, name, options = {}) =>
       json(
@@ -311,10 +317,6 @@ function listQuery(options: ListOptions): Record<string, string> {
   if (options.limit !== undefined) query.limit = String(options.limit)
   if (options.continue) query.continue = options.continue
   return query
-}
-
-function writeQuery({ fieldManager, dryRun }: WriteOptions): Record<string, string> {
-  return { ...(fieldManager ? { fieldManager } : {}), ...(dryRun ? { dryRun: 'All' } : {}) }
 }
 
 function withQuery(path: string, query: Record<string, string>): string {

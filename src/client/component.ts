@@ -12,6 +12,8 @@ import type { Transport } from './transport.js'
 
 export interface ComponentOptions {
   readonly userAgent: string
+  /** Defaults to the user agent. */
+  readonly fieldManager?: string
   readonly election: Election | undefined
 }
 
@@ -21,7 +23,7 @@ export interface ComponentOptions {
  */
 export function runComponent<T>(
   actor: Context,
-  { userAgent, election }: ComponentOptions,
+  { userAgent, fieldManager, election }: ComponentOptions,
   start: (context: Context, client: Client) => T,
 ): () => T | undefined {
   let running: { readonly scope: Scope; readonly result: T } | undefined
@@ -39,7 +41,7 @@ export function runComponent<T>(
       if (running) return
       const scope = openScope(actor)
       const context: InformerContext = { ...scope.context, watches }
-      const client = createClient({ transport: scoped(transport, context.signal), clock: context.clock, userAgent })
+      const client = createClient({ transport: scoped(transport, context.signal), clock: context.clock, userAgent, fieldManager })
       running = { scope, result: start(context, client) }
     }
     actor.resets?.onPhase(follow, actor.signal)

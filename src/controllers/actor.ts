@@ -23,7 +23,9 @@ export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, Co
 }
 
 function begin(actor: Context, controller: Controller, settings: ControllerConfig, ports: ControllerPorts): Instance<ControllerProtocol> {
-  const running = runComponent(actor, { userAgent: controller.name, election: settings.election }, (context, client) => {
+  // Upstream's controllers share one field manager, and tools such as Argo CD name it to ignore their fields.
+  const identity = { userAgent: controller.name, fieldManager: 'kube-controller-manager' }
+  const running = runComponent(actor, { ...identity, election: settings.election }, (context, client) => {
     const idle = new IdleTracker(context)
     return { idle, inspect: runController(controller, { context, client, settings, ports, idle }) }
   })

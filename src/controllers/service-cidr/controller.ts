@@ -3,7 +3,7 @@
  * IPs that no other ServiceCIDR covers.
  */
 
-import { findCondition, setCondition } from '../../api/meta/conditions.js'
+import { findCondition } from '../../api/meta/conditions.js'
 import { serviceCidrFinalizer } from '../../api/meta/controller-defaults.js'
 import type { IPAddress, ServiceCIDR } from '../../api/types/networking-v1.js'
 import { type Cidr, cidrContains, parseCidr, parseIp } from '../../api/validation/ip.js'
@@ -80,8 +80,13 @@ async function setReadyCondition({ client, now }: ControllerKit, range: ServiceC
   const old = findCondition(range.status?.conditions, 'Ready')
   // Compare only the status, because the default ServiceCIDR has its own message.
   if (old?.status === condition.status) return
-  const conditions = [...setCondition(range.status?.conditions, condition, formatTime(now()))]
+  const applied: ServiceCIDR = {
+    apiVersion: range.apiVersion,
+    kind: range.kind,
+    metadata: { name: range.metadata.name },
+    status: { conditions: [{ ...condition, lastTransitionTime: formatTime(now()) }] },
+  }
   await client
-    .patch(serviceCidrs, range.metadata.name, 'merge', { status: { conditions } }, { subresource: 'status' })
+    .apply(serviceCidrs, applied, { subresource: 'status', fieldManager: serviceCidrDefinition.name, force: true })
     .catch(ignoreNotFound)
 }

@@ -27,12 +27,13 @@ export const policyStatusController: Controller = {
       const expressionWarnings = await check(policy, kit.client)
       const { apiVersion, kind } = policy
       const status = { observedGeneration: generation, typeChecking: expressionWarnings.length > 0 ? { expressionWarnings } : {} }
-      const applied = { apiVersion, kind, metadata: { name: key }, status } as ValidatingAdmissionPolicy
-      const written = await kit.client.apply(validatingAdmissionPolicies, applied, {
-        subresource: 'status',
-        fieldManager: name,
-        force: true,
-      })
+      const apply = (fieldManager: string, fields: object): Promise<ValidatingAdmissionPolicy> => {
+        const applied = { apiVersion, kind, metadata: { name: key }, ...fields } as ValidatingAdmissionPolicy
+        return kit.client.apply(validatingAdmissionPolicies, applied, { subresource: 'status', fieldManager, force: true })
+      }
+      // Troupe 0.2 applied under the controller's name, and warnings stay until the manager that owns them gives them up.
+      if (expressionWarnings.length === 0 && policy.status?.typeChecking?.expressionWarnings) await apply(name, {})
+      const written = await apply('validatingadmissionpolicy-status', { status })
       kit.writes.wrote(key, policies, written)
       return undefined
     }

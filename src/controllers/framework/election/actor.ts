@@ -28,7 +28,12 @@ class Campaign {
     const { clock, log } = context
     this.#context = context
     this.#election = election
-    const client = createClient({ transport: createActorTransport(context), clock, userAgent: context.self.name })
+    const client = createClient({
+      transport: createActorTransport(context),
+      clock,
+      userAgent: context.self.name,
+      fieldManager: election.name,
+    })
     const onChange = (term: LeaseTerm | undefined): void => {
       log.info(term ? 'Became the leader' : 'Stopped leading', { lease: election.name })
       for (const member of this.#members) notify(member, term)
