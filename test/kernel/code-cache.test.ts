@@ -13,7 +13,8 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { syncBuiltinESMExports } from 'node:module'
+import os, { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -21,6 +22,7 @@ import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { runBundle, writeCode } from '../../src/kernel/thread/bundle.js'
 import { codeFileOf, readCodeCache } from '../../src/kernel/thread/code-cache.js'
+import { UserCodeCache } from '../../src/kernel/thread/user-code-cache.js'
 
 const dir = mkdtempSync(join(tmpdir(), 'troupe-code-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
@@ -154,18 +156,40 @@ t.test('the cache is private, and is not used once others could write to it', { 
   t.same(readdirSync(folder), [])
 })
 
-if (process.geteuid?.() === 0)
-  t.test("root neither runs another user's cache nor creates folders in their home", async (t) => {
-    const { run, cache, file, home } = installedBundle('sudo')
+if (process.geteuid?.() === 0) {
+  t.test("root does not run another user's cache", async (t) => {
+    const { run, cache, file } = installedBundle('sudo')
     await run()
     chownSync(file(), 65534, 65534)
     await run()
     t.equal(cache().runs, 1)
-    rmSync(join(home, 'troupe'), { recursive: true })
-    chownSync(home, 65534, 65534)
-    t.equal(await run(), 0)
-    t.same(readdirSync(home), [])
   })
+
+  t.test("when HOME is another user's, root keeps its cache in its own home directory", async (t) => {
+    const [foreign, own] = ['foreign-', 'own-'].map((prefix) => mkdtempSync(join(dir, prefix)))
+    const [{ userInfo }, { HOME, XDG_CACHE_HOME = '' }] = [os, process.env]
+    const setUp = (variables, account) => {
+      Object.assign(process.env, variables)
+      os.userInfo = account
+      syncBuiltinESMExports()
+    }
+    setUp({ HOME: foreign, XDG_CACHE_HOME: '' }, () => ({ homedir: own }))
+    t.teardown(() => setUp({ HOME, XDG_CACHE_HOME }, userInfo))
+    const cache = new UserCodeCache('bundle', 'actor', 1)
+    const save = (runs) => cache.write(() => ({ code: Buffer.from('code'), runs }))
+    chownSync(foreign, 65534, 65534)
+    save(1)
+    t.equal(cache.read()?.runs, 1)
+    t.same(readdirSync(foreign), [])
+    t.equal(readdirSync(join(own, '.cache/troupe/code')).length, 1)
+
+    const theirs = join(foreign, '.cache/troupe/code')
+    mkdirSync(theirs, { recursive: true, mode: 0o700 })
+    chownSync(theirs, 65534, 65534)
+    save(2)
+    t.same([cache.read()?.runs, readdirSync(theirs)], [2, []], 'also if that user has a cache')
+  })
+}
 
 t.test('the oldest caches are removed beyond 64 MiB, and no other file is', async (t) => {
   const { run, folder } = installedBundle('bounded')

@@ -2,7 +2,8 @@
  * The code that running actors have compiled, in the user's cache folder. V8 runs a cache unchecked, so a file is used only if nobody
  * else could have written it. Nothing here throws: a cluster works without a cache.
  */
-import { closeSync, existsSync, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, type Stats, statSync } from 'node:fs'
+import { closeSync, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, type Stats, statSync } from 'node:fs'
+import { userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { cacheDirectory } from './cache-directory.js'
@@ -29,7 +30,7 @@ export class UserCodeCache {
   read(): CodeCache | undefined {
     let descriptor: number | undefined
     try {
-      const folder = cacheDirectory('code')
+      const folder = codeFolder()
       if (!isUsable(folder)) return undefined
       descriptor = openSync(join(folder, this.#fileName), 'r')
       return isPrivate(fstatSync(descriptor)) ? readCodeCache(descriptor, this.#sourceCrc) : undefined
@@ -43,8 +44,8 @@ export class UserCodeCache {
   /** `create` is called only if the file can be written. */
   write(create: () => CodeCache): void {
     try {
-      const folder = cacheDirectory('code')
-      if (isAbsolute(folder)) makeOwnFolder(folder)
+      const folder = codeFolder()
+      if (isAbsolute(folder) && canOwn(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 })
       if (!isUsable(folder)) return
       writeCodeCache(join(folder, this.#fileName), this.#sourceCrc, create, 0o600)
       removeOldest(folder)
@@ -56,13 +57,20 @@ export class UserCodeCache {
 
 const isUsable = (folder: string): boolean => isAbsolute(folder) && isPrivate(statSync(folder))
 
-/** Under sudo, HOME can be another user's, who could not use or remove a folder of root's. */
-function makeOwnFolder(folder: string): void {
-  const parent = dirname(folder)
-  if (existsSync(folder) || parent === folder) return
-  makeOwnFolder(parent)
-  const stats = statSync(parent)
-  if (isOwn(stats) || stats.mode & stickyBit) mkdirSync(folder, { mode: 0o700 })
+/**
+ * Under sudo and in the container jobs of GitHub Actions, root's HOME is another user's, who could not use or remove a folder of root's.
+ * Root then uses the home directory of its own account.
+ */
+function codeFolder(): string {
+  const folder = cacheDirectory('code')
+  return process.geteuid?.() === 0 && !canOwn(folder) ? join(userInfo().homedir, '.cache', 'troupe', 'code') : folder
+}
+
+/** Whether the nearest part of the path that exists is this user's, or is shared like /tmp. */
+function canOwn(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false })
+  if (stats) return isOwn(stats) || (stats.mode & stickyBit) !== 0
+  return dirname(path) !== path && canOwn(dirname(path))
 }
 
 /** The temporary files of killed threads count too. */
