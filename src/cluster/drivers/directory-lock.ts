@@ -5,11 +5,12 @@
  * The file reads `PID START METHOD SCOPE`. Releases without a kernel lock write and read only the first two words.
  */
 import { spawn } from 'node:child_process'
-import { createHash } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import {
   closeSync,
   constants,
+  existsSync,
   fstatSync,
   ftruncateSync,
   lstatSync,
@@ -18,9 +19,11 @@ import {
   realpathSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeSync,
 } from 'node:fs'
 import { connect, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
@@ -37,6 +40,8 @@ const socketName = 'lock.sock'
 /** isLocked() holds the lock for a moment, and so does a process that is about to be refused. */
 const attemptsMax = 5
 const retryDelayMs = 30
+/** A socket's address is limited to about 100 bytes, and a directory's path is not. */
+const addressBytesMax = 100
 
 /** Whether an entry of the directory is part of a lock, and not a user's file of that name. A power cut can leave zero bytes in it. */
 export function isLockFile(dir: string, name: string): boolean {
@@ -134,12 +139,13 @@ function holderOf(dir: string): { pid: number; start: string; method: string | u
 /** Whether the directory has a holder that our own flock() could not have found. */
 async function isHeldOtherwise(dir: string, outcome: 'locked' | 'unavailable'): Promise<boolean> {
   const { pid, start, method, scope } = holderOf(dir)
-  if (method === 'socket') return isListeningIn(dir, socketName)
   // A holder that cannot be checked is presumed to run.
-  if (method === 'flock') return outcome === 'unavailable' && (scope !== pidScope() || isAlive(pid, start))
+  const mayRun = () => scope !== pidScope() || isAlive(pid, start)
+  if (method === 'socket') return (await isListeningIn(dir, socketName)) ?? mayRun()
+  if (method === 'flock') return outcome === 'unavailable' && mayRun()
   if (!(pid > 0)) return false
   // A cluster that runs pods shows itself to every namespace by the socket of its runtime server.
-  return isAlive(pid, start) || isAliveInContainer(pid, start) || isListeningIn(dir, 'runtime.sock')
+  return isAlive(pid, start) || isAliveInContainer(pid, start) || (await isListeningIn(dir, 'runtime.sock')) === true
 }
 
 /** Node has no flock(2). The lock that flock(1) takes on an inherited descriptor lasts until this process closes its own. */
@@ -156,42 +162,65 @@ async function flock(fd: number, mode: '-x' | '-s'): Promise<'locked' | 'busy' |
   }
 }
 
-/** A socket's address is limited to about 100 bytes, and a directory's path is not. */
-function socketIn(dir: string, name: string): { address: string; close(): void } {
-  const path = join(realpathSync(dir), name)
-  if (process.platform === 'win32') return { address: `\\\\.\\pipe\\troupe-${createHash('sha256').update(path).digest('hex')}`, close() {} }
-  if (Buffer.byteLength(path) <= 100) return { address: path, close() {} }
-  const fd = openSync(dir, 'r')
-  return { address: `/proc/self/fd/${fd}/${name}`, close: () => closeSync(fd) }
+interface SocketAddress {
+  readonly address: string
+  /** Call it once the socket is bound or connected, so that a crash leaves nothing behind. */
+  unlink?(): void
+  close?(): void
+}
+
+/** Returns a short address for the socket. Throws if it has none. */
+function socketIn(dir: string, name: string): SocketAddress {
+  const real = realpathSync(dir)
+  const path = join(real, name)
+  if (process.platform === 'win32') return { address: `\\\\.\\pipe\\troupe-${createHash('sha256').update(path).digest('hex')}` }
+  if (Buffer.byteLength(path) <= addressBytesMax) return { address: path }
+  if (process.platform === 'linux') {
+    const fd = openSync(dir, 'r')
+    return { address: `/proc/self/fd/${fd}/${name}`, close: () => closeSync(fd) }
+  }
+  const linkName = `troupe-link-${randomBytes(8).toString('hex')}`
+  const link = join(Buffer.byteLength(join(tmpdir(), linkName, name)) <= addressBytesMax ? tmpdir() : '/tmp', linkName)
+  symlinkSync(real, link)
+  return { address: join(link, name), unlink: () => rmSync(link, { force: true }) }
 }
 
 async function listenIn(dir: string, removesStale = true): Promise<DirectoryLock | 'busy' | 'unavailable'> {
-  const { address, close } = socketIn(dir, socketName)
   const server = createServer((connection) => connection.destroy()).unref()
+  let socket: SocketAddress | undefined
   try {
-    await once(server.listen(address), 'listening')
-    return {
-      release() {
-        server.close()
-        close()
-      },
-    }
+    socket = socketIn(dir, socketName)
+    await once(server.listen(socket.address), 'listening').finally(socket.unlink)
   } catch (error) {
-    close()
+    socket?.close?.()
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') return 'unavailable'
-    if (!removesStale || (await isListeningIn(dir, socketName))) return 'busy'
+    if (!removesStale || (await isListeningIn(dir, socketName)) !== false) return 'busy'
     rmSync(join(dir, socketName), { force: true })
     return listenIn(dir, false)
   }
+  const { unlink, close } = socket
+  return {
+    release() {
+      try {
+        // Node removes the socket by its address, which no longer leads to it.
+        if (unlink) rmSync(join(dir, socketName), { force: true })
+      } catch {
+        // The next holder removes it.
+      }
+      server.close()
+      close?.()
+    },
+  }
 }
 
-async function isListeningIn(dir: string, name: string): Promise<boolean> {
+/** Returns undefined if the socket exists but has no usable address. */
+async function isListeningIn(dir: string, name: string): Promise<boolean | undefined> {
   try {
-    const { address, close } = socketIn(dir, name)
-    return await isListening(address).finally(close)
+    const { address, unlink, close } = socketIn(dir, name)
+    return await isListening(address).finally(unlink).finally(close)
   } catch {
-    // The holder of a temporary directory has just removed it.
-    return false
+    // The holder of a temporary directory may have just removed it.
+    return existsSync(join(dir, name)) ? undefined : false
   }
 }
 

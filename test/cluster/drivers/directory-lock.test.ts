@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { isLocked } from '../../../src/cluster/drivers/directory-lock.js'
-import { startOf } from '../../../src/cluster/drivers/process-identity.js'
+import { pidScope, startOf } from '../../../src/cluster/drivers/process-identity.js'
 import { findTool } from '../../../src/kernel/drivers/host-tools.js'
 import { isWindows, noLinks, noSpecialFiles } from '../../support/platform.js'
 
@@ -67,6 +67,35 @@ for (const [method, env] of Object.entries({ flock: {}, socket: withoutFlock }))
     t.equal((await contender(t, dir, { env: withoutFlock })).outcome, 'locked')
   })
 }
+
+/** Imitates macOS, and hides /proc from sockets. */
+const onMac = (script) => `Object.defineProperty(process, 'platform', { value: 'darwin' })
+  const { Server, Socket } = await import('node:net')
+  for (const [prototype, name] of [[Server.prototype, 'listen'], [Socket.prototype, 'connect']]) {
+    const original = prototype[name]
+    prototype[name] = function (...args) {
+      if (JSON.stringify(args).includes('/proc/')) throw new Error('no /proc')
+      return original.apply(this, args)
+    }
+  }
+  ${script}`
+
+t.test('without /proc, a long path is locked by a socket too', { skip: noSpecialFiles }, async (t) => {
+  const dir = newDir()
+  const links = mkdtempSync('/tmp/troupe-links-')
+  t.teardown(() => rmSync(links, { recursive: true }))
+  const start = (TMPDIR, script = opens) => contender(t, dir, { script: onMac(script), env: { TMPDIR } })
+  const first = await start(links)
+  t.equal(first.outcome, 'locked')
+  t.match(readFileSync(join(dir, 'lock'), 'utf8'), / socket /)
+  t.equal((await start(join(links, 'missing'))).outcome, 'DataDirInUse', 'where no link can be made, the pid decides')
+  writeFileSync(join(dir, 'lock'), `${process.pid} 1 socket ${pidScope()}\n`)
+  t.equal((await start(dir)).outcome, 'DataDirInUse', 'otherwise the socket does, even with a long TMPDIR')
+  await first.crash()
+  const releases = opens.replace("() => 'locked'", "async (opened) => (await opened.release(), 'released')")
+  t.equal((await start(links, releases)).outcome, 'released')
+  t.same([readdirSync(dir), readdirSync(links)], [['version'], []], 'neither a crash nor a release leaves anything')
+})
 
 t.test('one of many simultaneous starts takes over a stale lock', async (t) => {
   const dir = newDir()
