@@ -107,8 +107,8 @@ export interface Strategy<T = KubeObject> {
   readonly applyDefaults?: (object: T) => void
   /** Clears the status and sets server-assigned fields. Runs before a create is validated. */
   readonly prepareForCreate?: (object: T, context: StrategyContext) => void
-  /** Runs after a create is validated. It adds the defaults that upstream applies only when it reads the object back. */
-  readonly finishCreate?: (object: T) => void
+  /** Runs after a write is validated. It adds the defaults that upstream applies only when it reads the object back. */
+  readonly finishWrite?: (object: T) => void
   /** Copies from `old` the fields that an update may not change (status, allocated fields). Runs before an update is validated. */
   readonly prepareForUpdate?: (object: T, old: T, context: StrategyContext) => void
   /** Like prepareForUpdate, for the status subresource. Resets everything but the status, with the same exceptions as upstream. */
@@ -136,6 +136,7 @@ export interface Strategy<T = KubeObject> {
   readonly authorizeWrite?: (object: T, old: T | undefined, authorizer: WriteAuthorizer) => FieldError[]
   /** Returns the warnings for a create or, with `old`, an update. */
   readonly warnings?: (object: T, old?: T, gates?: Gates) => string[]
+  readonly statusWarnings?: (object: T) => string[]
   /** Validates the name. `prefix` is true for a generateName. Default: 'dns-subdomain'. */
   readonly nameRule?:
     | 'dns-subdomain'

@@ -45,6 +45,25 @@ for (const [title, gates] of Object.entries({
     }
   })
 
+t.test("only 1.34 drops a claim's allocationTimestamp with the binding conditions", async (t) => {
+  const claims = '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims'
+  const allocationTimestamp = '2002-03-04T05:06:07Z'
+  for (const [gates, expected] of [
+    [{ kubernetesVersion: '1.34' }, undefined],
+    [{ gatesOff: ['DRADeviceBindingConditions'] }, allocationTimestamp],
+  ] as const) {
+    const harness = await start(t, gates)
+    await harness.ask('POST', claims, { metadata: { name: 'a' } })
+    const { body } = await harness.ask(
+      'PATCH',
+      `${claims}/a/status`,
+      { status: { allocation: { allocationTimestamp } } },
+      patchHeaders('merge'),
+    )
+    t.equal(body.status.allocation.allocationTimestamp, expected)
+  }
+})
+
 t.test('an object keeps a feature that it used before the gate was turned off, and no other', async (t) => {
   const path = '/apis/apps/v1/namespaces/default/deployments'
   const before = await createResourceHarness()

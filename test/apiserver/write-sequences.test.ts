@@ -11,7 +11,7 @@ const samples = samplesOf('1.36')
 let count = 0
 
 /** Returns requests for a new object. `changes` maps dotted paths in the sample to values. Time passes before each request. */
-function subject(title: string, ownName = `case-${++count}`) {
+function subject(title: string, ownName = `case-${++count}`, server = harness) {
   const { kind, object } = samples.find((sample) => sample.title === title)
   const name = kind.kind === 'CustomResourceDefinition' ? 'widgets.oracle.test' : ownName
   const collection = collectionOf(kind).replace(/namespaces\/\w+/, 'namespaces/default')
@@ -19,13 +19,14 @@ function subject(title: string, ownName = `case-${++count}`) {
   const pathOf = (dotted: string) => dotted.split('.').map((key) => (/^\d+$/.test(key) ? Number(key) : key))
   const bodyOf = (changes: object) => Object.entries(changes).reduce((all, [at, value]) => withEdit(all, { path: pathOf(at), value }), base)
   const ask = async (...request: Parameters<typeof harness.ask>): Promise<Loose> => {
-    await harness.pass(2_000)
-    return (await harness.ask(...request)).body
+    await server.pass(2_000)
+    return (await server.ask(...request)).body
   }
   const patch = (type: Parameters<typeof patchHeaders>[0], body: object, subresource = '', manager = 'patcher') =>
     ask('PATCH', `${collection}/${name}${subresource}?fieldManager=${manager}`, body, patchHeaders(type))
   return {
     patch,
+    path: `${collection}/${name}`,
     create: (changes = {}) => ask('POST', `${collection}?fieldManager=creator`, bodyOf(changes)),
     apply: (changes = {}) => patch('apply', bodyOf(changes), '', 'applier'),
   }
@@ -156,4 +157,100 @@ t.test("odd names get upstream's messages", async (t) => {
   t.match(pod, { code: 500, message: `invalid resource name "a%": [may not contain '%']` })
   const quota = await subject('resource-quota').create({ 'spec.scopeSelector.matchExpressions.0.scopeName': '<' })
   t.match(quota.message, 'scopeName: Invalid value: "\\u003c": unsupported scope')
+})
+
+t.test('an empty list inside an atomic struct does not change its owner', async (t) => {
+  const binding = subject('admission-binding')
+  await binding.apply({ 'spec.matchResources.excludeResourceRules': [] })
+  t.strictSame(managersOf(await binding.patch('merge', { spec: { matchResources: { excludeResourceRules: [] } } })), ['applier'])
+  const webhook = subject('mutating-webhook')
+  await webhook.apply({ 'webhooks.0.namespaceSelector': {} })
+  const emptyLabels = [{ op: 'add', path: '/webhooks/0/namespaceSelector/matchLabels', value: {} }]
+  t.strictSame(managersOf(await webhook.patch('json', emptyLabels)), ['applier'])
+})
+
+t.test('an apply prunes the same fields when managers use several versions', async (t) => {
+  const [v1, v2] = [subject('autoscaler-v1', 'pruned'), subject('autoscaler', 'pruned')]
+  await v2.apply()
+  t.equal((await v1.apply()).spec.minReplicas, 1)
+  // Only 1.34 turns an emptied map into null.
+  const older = await createResourceHarness({ gates: { kubernetesVersion: '1.34' } })
+  t.teardown(() => older.stop())
+  const [definition, typed, free] = ['definition', 'widget', 'widget-schemaless'].map((title) => subject(title, 'pruned', older))
+  await definition.apply()
+  await free.apply()
+  await typed.patch('apply', { apiVersion: 'oracle.test/v1', kind: 'Widget', status: { replicas: 1 } }, '/status')
+  t.strictSame((await free.apply({ spec: null })).spec, { replicas: 1 })
+})
+
+t.test("autoscaling/v1 has every source of an autoscaler's metric, whatever its type", async (t) => {
+  const [v1, v2] = [subject('autoscaler-v1', 'sources'), subject('autoscaler', 'sources')]
+  const object = { describedObject: { kind: 'Pod', name: 'a' }, metric: { name: 'a' }, current: { value: '0', averageValue: '2' } }
+  await v2.create()
+  await v2.patch('merge', { status: { currentMetrics: [{ resource: {}, object }] } }, '/status')
+  const { annotations } = (await v1.patch('merge', { status: { desiredReplicas: 3 } }, '/status')).metadata
+  t.equal(
+    annotations['autoscaling.alpha.kubernetes.io/current-metrics'],
+    '[{"type":"","object":{"target":{"kind":"Pod","name":"a"},"metricName":"a","currentValue":"0","averageValue":"2"},' +
+      '"resource":{"name":"","currentAverageValue":"0"}}]',
+  )
+  const [metric] = (await v2.patch('merge', {})).status.currentMetrics
+  t.strictSame(metric, { type: '', object, resource: { name: '', current: { averageValue: '0' } } })
+})
+
+t.test('an empty value is returned as storage would give it back', async (t) => {
+  const capacity = { cpu: '2' }
+  const node = subject('node')
+  t.strictSame((await node.create({ status: { capacity, allocatable: {} } })).status.allocatable, capacity)
+  const emptied = await node.patch('json', [{ op: 'add', path: '/status/allocatable', value: {} }], '/status')
+  t.strictSame(emptied.status.allocatable, capacity)
+  const definition = subject('definition')
+  const { spec } = await definition.apply({ 'spec.versions.1.schema.openAPIV3Schema.items': [] })
+  t.strictSame(spec.versions[1].schema.openAPIV3Schema, { type: 'object', 'x-kubernetes-preserve-unknown-fields': true })
+  const noConditions = { status: { conditions: [] } }
+  const { body } = await harness.ask('PATCH', `${definition.path}/status?dryRun=All`, noConditions, patchHeaders('merge'))
+  t.strictSame(body.status.conditions, [])
+})
+
+t.test('a patch sorts the keys of the free-form objects that it changes', async (t) => {
+  const { create, patch } = subject('controller-revision')
+  await create({ data: { c: { z: 1, y: 2 } } })
+  t.match((await patch('merge', { data: { a: { z: 1, y: 2 } } })).message, '{"a":{"y":2,"z":1},"c":{"z":1,"y":2}}: field is immutable')
+  t.match((await patch('json', [{ op: 'add', path: '/data/a', value: 1 }])).message, '{"a":1,"c":{"z":1,"y":2}}: field is immutable')
+})
+
+t.test('a custom resource with a null apiVersion cannot be decoded', async (t) => {
+  await subject('definition').apply()
+  t.equal(
+    (await subject('widget').create({ apiVersion: null })).message,
+    'Widget in version "" cannot be handled as a Widget: .apiVersion accessor error: <nil> is of the type <nil>, expected string',
+  )
+})
+
+t.test('each legacy address field warns of an address that is not canonical', async (t) => {
+  const ip = '2001:DB8::1'
+  const loadBalancer = { ingress: [{ ip }] }
+  for (const [title, subresource, change, paths] of [
+    [
+      'service-balanced',
+      '',
+      { spec: { loadBalancerIP: ip, loadBalancerSourceRanges: ['2001:DB8::/64'] } },
+      ['spec.loadBalancerIP', 'spec.loadBalancerSourceRanges[0]'],
+    ],
+    ['service-balanced', '/status', { status: { loadBalancer } }, ['status.loadBalancer.ingress[0]']],
+    ['ingress', '/status', { status: { loadBalancer } }, ['status.loadBalancer.ingress[0]']],
+    [
+      'pod',
+      '/status',
+      { status: { podIP: ip, podIPs: [{ ip }], hostIP: ip, hostIPs: [{ ip }] } },
+      ['status.podIPs[0].ip', 'status.hostIPs[0].ip'],
+    ],
+    ['deployment', '', { spec: { template: { spec: { hostAliases: [{ ip }] } } } }, ['spec.template.spec.hostAliases[0].ip']],
+  ] as const) {
+    const { create, path } = subject(title)
+    await create()
+    const { warnings } = await harness.ask('PATCH', `${path}${subresource}`, change, patchHeaders('merge'))
+    const warned = warnings.filter((text) => text.includes('canonical format')).map((text) => text.split(':')[0])
+    t.strictSame(warned, paths, `${title}${subresource}`)
+  }
 })

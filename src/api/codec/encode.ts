@@ -42,6 +42,8 @@ export function encodeJson(object: Readonly<Record<string, unknown>>, schema: Ob
 function wireField(value: unknown, field: FieldSchema): unknown {
   if (value === undefined || value === null) return field.always ? zeroWireValue(field) : undefined
   const wire = wireValue(value, field.type)
+  // In a schema, Go writes an empty list of `items` as null, and reads that back as absent.
+  if (field.type.type === 'any' && field.type.form === 'JSONSchemaPropsOrArray' && Array.isArray(wire) && isEmpty(wire)) return undefined
   if (field.pointer) return wire
   if (field.type.type === 'list' || field.type.type === 'map') return isEmpty(wire) ? (field.always ? null : undefined) : wire
   return !field.always && (wire === '' || wire === 0 || wire === false) ? undefined : wire

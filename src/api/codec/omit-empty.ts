@@ -35,13 +35,13 @@ const isComposite = (type: TypeSchema): boolean => isCollection(type) || 'object
 const stored = rulesBy(({ type, pointer }) => ({ omits: isCollection(type) && !pointer, inside: type }))
 const tracked = rulesBy(({ type, pointer, always }) => ({
   omits: isCollection(type) && !pointer && !always,
-  inside: shapeOf(type, undefined) === 'atomic' ? undefined : type,
+  inside: type.type === 'list' && shapeOf(type, undefined) === 'atomic' ? undefined : type,
 }))
 
 /** Returns the object as storage gives it back, or the same object if that is no change. Protobuf cannot hold any empty collection. */
 export const omitEmpty = <T extends object>(object: T, schema: ObjectSchema): T => omitInObject(object, schema, stored)
 
-/** Returns the object as the field manager sees it. Only omitempty hides a collection, and atomic values are compared as they are. */
+/** Returns the object as the field manager sees it. Only omitempty hides a collection, and atomic lists are compared as they are. */
 export const omitUntracked = <T extends object>(object: T, schema: ObjectSchema): T => omitInObject(object, schema, tracked)
 
 function omitInObject<T extends object>(object: T, schema: ObjectSchema, rules: Rules): T {

@@ -47,13 +47,13 @@ function reread(object: KubeObject, custom: NonNullable<ObjectSchema['custom']>)
 }
 
 /** Converts an object in place with strategy None. */
-export function convertCustom(object: KubeObject, apiVersion: string, { schemas }: CustomVersions): KubeObject {
+export function convertCustom(object: KubeObject, apiVersion: string, { schemas }: CustomVersions, keepsNulls = false): KubeObject {
   if (object.apiVersion === apiVersion) return object
   object.apiVersion = apiVersion
   const custom = schemas.get(apiVersion)?.custom
   if (custom) {
     pruneUnknown(object, custom.structural)
-    pruneNulls(object, custom.structural)
+    if (!keepsNulls) pruneNulls(object, custom.structural)
   }
   return object
 }

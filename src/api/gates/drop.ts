@@ -17,8 +17,9 @@ export function dropGatedFields(registry: Registry, kind: Kind, object: KubeObje
   const isOn = (gate: GateName): boolean => isApiGateOn(gate, registry.gates, serves)
   const spec = podSpecIn(kind, object)
   if (spec) for (const fields of podSpecFields) if (!isOn(fields.gate)) dropUnlessKept(fields, spec, old && podSpecIn(kind, old))
+  const minor = minorOf(registry.kubernetesVersion)
   for (const fields of resourceFields[`${kind.group}/${kind.plural}`] ?? [])
-    if (!isOn(fields.gate) && minorOf(registry.kubernetesVersion) >= (fields.since ?? 0)) dropUnlessKept(fields, object, old)
+    if (!isOn(fields.gate) && minor >= (fields.since ?? 0) && minor <= (fields.until ?? minor)) dropUnlessKept(fields, object, old)
 }
 
 /**

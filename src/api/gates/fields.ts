@@ -11,6 +11,8 @@ export interface GatedFields<Root = unknown> {
   readonly gate: GateName
   /** The first minor release that drops the fields, if earlier ones forgot to. */
   readonly since?: number
+  /** The last minor release that drops the fields, if later ones keep them. */
+  readonly until?: number
   readonly paths: readonly string[]
   /** An update keeps the fields if the old object has one of these paths. Default: `paths`. */
   readonly keptBy?: readonly string[] | ((old: Root) => boolean)
@@ -101,6 +103,7 @@ function claimStatusFields(gate: GateName, paths: readonly string[]): GatedField
 }
 
 const results = 'status.allocation.devices.results.*'
+const bindingResults = claimStatusFields('DRADeviceBindingConditions', [`${results}.bindingConditions|bindingFailureConditions`])
 const devices = 'spec.devices.*.basic?'
 const bindingFields = `${devices}.bindingConditions|bindingFailureConditions|bindsToNode`
 const terminatingReplicas: GatedFields = { gate: 'DeploymentReplicaSetTerminatingReplicas', paths: ['status.terminatingReplicas'] }
@@ -142,7 +145,8 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
     ...claimSpecFields('spec'),
     claimStatusFields('DRAAdminAccess', [`${results}.adminAccess`]),
     claimStatusFields('DRAConsumableCapacity', [`${results}.shareID|consumedCapacity`, 'status.devices.*.shareID']),
-    claimStatusFields('DRADeviceBindingConditions', [`${results}.bindingConditions|bindingFailureConditions`]),
+    bindingResults,
+    { ...bindingResults, until: 34, paths: ['status.allocation.allocationTimestamp'] },
     claimStatusFields('DRAResourceClaimDeviceStatus', ['status.devices']),
   ],
   'resource.k8s.io/resourceclaimtemplates': claimSpecFields('spec.spec'),

@@ -43,6 +43,9 @@ const opaque: Readonly<Record<string, OpaqueForm>> = {
   w: 'JSONSchemaPropsOrStringArray',
 }
 
+/** Definitions are stored as JSON, not protobuf, so this list stays empty instead of becoming null, as if it were behind a pointer. */
+const keptWhenEmpty = 'v1.CustomResourceDefinitionStatus.conditions'
+
 interface Package {
   readonly name: string
   readonly group: string
@@ -155,7 +158,7 @@ class TableObject implements ObjectSchema {
       patchStrategy: patch ? (patch.split(',') as FieldSchema['patchStrategy']) : [],
       ...(mergeKey === undefined ? {} : { patchMergeKey: mergeKey }),
       ...(preset === '=' ? { zeroDefault: true } : preset === undefined ? {} : { default: JSON.parse(preset.slice(1)) as unknown }),
-      ...(flags.includes('*') ? { pointer: true } : {}),
+      ...(flags.includes('*') || `${this.goType}.${name}` === keptWhenEmpty ? { pointer: true } : {}),
       ...(flags.includes('+') ? { always: true } : {}),
       ...(numbers === undefined ? {} : { protobuf: numbers.split('.').map(Number) }),
     }

@@ -12,8 +12,11 @@ import { defaultAutoscaler } from '../../api/kinds/autoscaling/horizontal-pod-au
 import { v1beta1Conversions } from '../../api/kinds/resource/v1beta1.js'
 import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
 
-/** Converts an object that the caller owns. It may modify the object in place. */
-export type Convert = (object: KubeObject) => KubeObject
+/**
+ * Converts an object that the caller owns. It may modify the object in place. The field manager sets `isTracking`, because it must see
+ * what an apply has removed: nothing is then defaulted, and nulls stay.
+ */
+export type Convert = (object: KubeObject, isTracking?: boolean) => KubeObject
 
 const eventFields: readonly (readonly [string, string])[] = [
   ['involvedObject', 'regarding'],
@@ -39,9 +42,9 @@ const conversions: ReadonlyMap<string, Convert> = new Map<string, Convert>([
   ['HorizontalPodAutoscaler autoscaling/v2 autoscaling/v1', autoscalerToV1],
   [
     'HorizontalPodAutoscaler autoscaling/v1 autoscaling/v2',
-    (object) => {
+    (object, isTracking) => {
       const scaler = autoscalerFromV1(object)
-      defaultAutoscaler(scaler)
+      if (!isTracking) defaultAutoscaler(scaler)
       return scaler
     },
   ],
@@ -53,7 +56,7 @@ const conversions: ReadonlyMap<string, Convert> = new Map<string, Convert>([
 
 /** Returns the conversion between two versions of a kind. The default only rewrites apiVersion. */
 export function conversionOf({ kind, versions }: Pick<Kind, 'kind' | 'versions'>, from: string, to: string): Convert {
-  if (versions) return (object) => convertCustom(object, to, versions)
+  if (versions) return (object, isTracking) => convertCustom(object, to, versions, isTracking)
   return conversions.get(`${kind} ${from} ${to}`) ?? ((object) => Object.assign(object, { apiVersion: to }))
 }
 

@@ -7,15 +7,15 @@
 import { decodeObject, UndecodableBody } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
 import { exact } from '../../api/codec/exact-json.js'
-import { JsonSyntaxError, type JsonText, parseJson } from '../../api/codec/json-text.js'
+import { JsonSyntaxError, type JsonText, ordered, parseJson } from '../../api/codec/json-text.js'
 import { parseYaml, YamlError } from '../../api/codec/yaml.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest } from '../../api/meta/status.js'
-import { applyJsonPatch } from '../../api/patch/json-patch.js'
+import { applyJsonPatch, equalJson } from '../../api/patch/json-patch.js'
 import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
-import { getOwn } from '../../base/records.js'
+import { getOwn, isRecord } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
 import { decodePatched, type ParsedPatch, type PatchForm } from './patched-object.js'
@@ -60,16 +60,30 @@ export function patcherOf(
   const reading: ParsedPatch = { type, text, target, registry, validation, warn: warnTo(call) }
   const patched = (document: KubeObject): unknown => {
     switch (type) {
-      case 'json':
+      case 'json': {
         // A path may name a field that the client saw as null.
-        return applyJsonPatch(target.schema.custom ? document : toWire(document, target.schema), patch)
+        const wire = target.schema.custom ? document : toWire(document, target.schema)
+        return withChangesSorted(applyJsonPatch(wire, patch), wire)
+      }
       case 'merge':
-        return applyMergePatch(document, patch)
+        return withChangesSorted(applyMergePatch(document, ordered(text.value)), document)
       case 'strategic':
         return patch === null ? document : applyStrategicMerge(document, patch, target.schema)
     }
   }
   return (old) => decodePatched(patched(old), old, reading)
+}
+
+/**
+ * Upstream's patch library encodes each object that it changes as a Go map, with sorted keys. A free-form field keeps that order. Returns
+ * `before` itself if nothing has changed.
+ */
+function withChangesSorted(patched: unknown, before: unknown): unknown {
+  if (patched === before || !isRecord(patched) || !isRecord(before)) return equalJson(patched, before) ? before : patched
+  const keys = Object.keys(patched).sort()
+  const members = keys.map((key) => [key, withChangesSorted(patched[key], getOwn(before, key))] as const)
+  const isSame = keys.length === Object.keys(before).length && members.every(([key, value]) => value === getOwn(before, key))
+  return isSame ? before : Object.fromEntries(members)
 }
 
 function parsePatch(body: Uint8Array, type: PatchForm): JsonText {

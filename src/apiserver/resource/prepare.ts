@@ -93,7 +93,7 @@ export function prepareForCreate(
     const metadata = strategy.validatesMetadataLast && own.length > 0 ? [] : validateMetadata(kind, object, context)
     return [...denied, ...metadata, ...own]
   })
-  strategy.finishCreate?.(object)
+  strategy.finishWrite?.(object)
   for (const text of strategy.warnings?.(object, undefined, context) ?? []) warn(warningAs(scope.registry.kubernetesVersion, text))
 }
 
@@ -115,7 +115,6 @@ export interface UpdateRules {
   ) => FieldError[]
   readonly createsWhenAbsent: boolean
   readonly unconditional: boolean
-  /** Only the main resource's rules produce warnings. */
   readonly warnings?: Strategy['warnings'] | undefined
   readonly revalidatesMetadata?: Strategy['revalidatesMetadata'] | undefined
   /** If true, the update does not increase metadata.generation. */
@@ -130,6 +129,7 @@ export function updateRules(kind: Kind, subresource: string): UpdateRules {
     return {
       prepare: strategy.prepareForStatusUpdate ?? keepAllButStatus,
       validate: strategy.validateStatusUpdate ?? (() => []),
+      warnings: strategy.statusWarnings,
       revalidatesMetadata: strategy.validateStatusUpdate ? 'change' : 'never',
       createsWhenAbsent: false,
       unconditional,
@@ -186,6 +186,7 @@ export function prepareForUpdate(
     ...(again === 'all' || again === 'both' ? validateMetadata(kind, object, context) : []),
     ...rules.validate(object, old, warn, context),
   ])
+  kind.strategy.finishWrite?.(object)
   for (const text of rules.warnings?.(object, old, context) ?? []) warn(warningAs(scope.registry.kubernetesVersion, text))
 }
 

@@ -86,8 +86,8 @@ function converter(registry: Registry, kind: Tracked['kind']): ConvertVersion {
     if (!schema) return undefined
     const convert = conversionOf(kind, object.apiVersion, apiVersion)
     const from = kind.versions ? undefined : registry.schemaOf({ group, version, ...parseApiVersion(object.apiVersion), kind: kind.kind })
-    if (!from) return { object: convert(cloneJson(object)), schema }
+    if (!from) return { object: convert(cloneJson(object), true), schema }
     // In an apply, the object has nulls, which conversions do not expect.
-    return { object: toWire(convert(decodeValue(object, from).object as KubeObject), schema) as KubeObject, schema }
+    return { object: toWire(convert(decodeValue(object, from).object as KubeObject, true), schema) as KubeObject, schema }
   }
 }

@@ -133,7 +133,7 @@ function strategyFailure(kind: Parameters<typeof created>[0], object: ReturnType
   try {
     strategy.applyDefaults?.(object)
     strategy.prepareForCreate?.(object, context)
-    strategy.finishCreate?.(object)
+    strategy.finishWrite?.(object)
     const old = structuredClone(object)
     strategy.prepareForUpdate?.(object, old, context)
     strategy.prepareForStatusUpdate?.(object, old, context)

@@ -22,7 +22,7 @@ export function created(kind: Kind, body: unknown): KubeObject {
   object.metadata.uid = 'uid'
   if (kind.strategy.prepareForCreate) kind.strategy.prepareForCreate(object, { now: 0, uid: () => 'uid' })
   else if (kind.subresources.some(({ name }) => name === 'status')) delete object.status
-  kind.strategy.finishCreate?.(object)
+  kind.strategy.finishWrite?.(object)
   if (kind.strategy.hasGeneration) object.metadata.generation = 1
   if (kind.namespaced) object.metadata.namespace = 'golden'
   delete object.metadata.uid

@@ -12,8 +12,9 @@ const known: Readonly<Record<string, RegExp>> = {
   "Troupe does not name the type of a map's keys": /of type map\[v1\.\w+\]\S+\n +→ .*of type map\[string\]/,
   "Troupe converts an autoscaler's status through v1 more often": /^stored\.status\.currentMetrics.*averageValue: undefined → "0"$/m,
   'upstream cannot apply to the scale of this custom resource': /^response: 500 .*convert CR to an invalid group\/version: autoscaling/m,
-  'Troupe reads empty bytes as absent': /caBundle=""\nreturned\.metadata\.generation: 2 → 1$/,
-  "Troupe keeps a schema's empty list of items": /\nreturned\.spec\.versions\S+\.items: undefined → \[\]$/,
+  "upstream cannot apply a field that another manager's version lacks":
+    /^response: 500 failed to convert new object.*: field not declared in schema\n +→ 20[01] $/m,
+  'upstream counts a generation for empty bytes that no client can see': /caBundle="".*\n\w+\.metadata\.generation: \d+ → \d+$/,
   'upstream makes up node ports in a dry run': /dryRun=All.*\nreturned\.spec\.healthCheckNodePort: -?\d+ → 30000$/,
 }
 

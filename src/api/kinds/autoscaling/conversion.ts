@@ -34,8 +34,8 @@ export function autoscalerToV1(object: KubeObject): KubeObject {
   const cpu = metrics.find(isCpuUtilization)
   if (cpu) spec.targetCPUUtilizationPercentage = dig(cpu, 'resource', 'target', 'averageUtilization')
   const others = metrics.filter((metric) => !isCpuUtilization(metric))
-  if (others.length > 0) annotations[metricsAnnotation] = JSON.stringify(others.map((metric) => metricToV1(metric, 'target', 'target')))
-  const currentCpu = currentMetrics.find(
+  if (others.length > 0) annotations[metricsAnnotation] = JSON.stringify(others.map((metric) => metricToV1(metric, 'target')))
+  const currentCpu = currentMetrics.findLast(
     (metric) =>
       metric.type === 'Resource' &&
       dig(metric, 'resource', 'name') === 'cpu' &&
@@ -43,7 +43,7 @@ export function autoscalerToV1(object: KubeObject): KubeObject {
   )
   if (currentCpu) status.currentCPUUtilizationPercentage = dig(currentCpu, 'resource', 'current', 'averageUtilization')
   if (currentMetrics.length > 0)
-    annotations[currentMetricsAnnotation] = JSON.stringify(currentMetrics.map((metric) => metricToV1(metric, 'current', 'current')))
+    annotations[currentMetricsAnnotation] = JSON.stringify(currentMetrics.map((metric) => metricToV1(metric, 'current')))
   if (conditions.length > 0) annotations[conditionsAnnotation] = JSON.stringify(conditions)
   if (behavior !== undefined) annotations[behaviorAnnotation] = JSON.stringify(behaviorToV1(behavior as Fields))
   return buildVersion(object, 'autoscaling/v1', annotations, spec, status)
@@ -54,7 +54,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject & HorizontalPod
   const { targetCPUUtilizationPercentage, ...spec } = { ...(object.spec as Fields) }
   const { currentCPUUtilizationPercentage, ...status } = { ...(object.status as Fields) }
   const held = object.metadata.annotations ?? {}
-  const metrics = (parseAnnotation(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target', 'target'))
+  const metrics = (parseAnnotation(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target'))
   if (metrics.length === 0 || (targetCPUUtilizationPercentage !== undefined && targetCPUUtilizationPercentage !== null))
     metrics.push({
       type: 'Resource',
@@ -66,7 +66,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject & HorizontalPod
   spec.metrics = metrics
   const behavior = behaviorFromV1(parseAnnotation(held[behaviorAnnotation]))
   if (behavior) spec.behavior = behavior
-  const currentMetrics = parseAnnotation(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current', 'current'))
+  const currentMetrics = parseAnnotation(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current'))
   if (currentMetrics) status.currentMetrics = currentMetrics
   else if (currentCPUUtilizationPercentage !== undefined)
     status.currentMetrics = [
@@ -136,71 +136,74 @@ function isCpuUtilization(metric: Fields): boolean {
   )
 }
 
-/**
- * Converts a v2 metric or metric status to v1's flat fields. `from` is the v2 field to read, and `prefix` is the prefix of the v1 field
- * names.
- */
-function metricToV1(metric: Fields, from: 'target' | 'current', prefix: 'target' | 'current'): Fields {
-  const { type } = metric
-  const source = memberOf(metric)
-  const amount = (source[from] ?? {}) as Fields
-  const named = source.metric as Fields | undefined
-  // The annotation has the order of Go's fields.
-  const flat = omitUndefined({
-    name: source.name,
-    target: source.describedObject,
-    metricName: named?.name,
-    metricSelector: type === 'External' ? named?.selector : undefined,
-    [`${prefix}Value`]: type === 'Object' || type === 'External' ? (amount.value ?? zeroOf(type, prefix, 'value')) : undefined,
-    [`${prefix}AverageUtilization`]: named ? undefined : amount.averageUtilization,
-    [`${prefix}AverageValue`]: type === 'Object' ? undefined : (amount.averageValue ?? zeroOf(type, prefix, 'averageValue')),
-    selector: type === 'External' ? undefined : named?.selector,
-    averageValue: type === 'Object' ? amount.averageValue : undefined,
-    container: source.container,
+/** The v2 field that has a metric's amounts, in its spec or its status. It is also the prefix of v1's field names. */
+type Side = 'target' | 'current'
+
+/** In the order of Go's fields. A metric's `type` does not matter: a status is not validated, and can have any of them. */
+const sources = ['object', 'pods', 'resource', 'containerResource', 'external'] as const
+type Source = (typeof sources)[number]
+
+function convertSources(metric: Fields, convert: (fields: Fields, source: Source) => Fields): Fields {
+  const present = sources.filter((source) => metric[source])
+  const converted = present.map((source) => [source, omitUndefined(convert(metric[source] as Fields, source))])
+  return { type: metric.type ?? '', ...Object.fromEntries(converted) }
+}
+
+/** Converts a v2 metric or metric status to v1's flat fields, in the order of Go's fields. */
+function metricToV1(metric: Fields, side: Side): Fields {
+  return convertSources(metric, (fields, source) => {
+    const amounts = (fields[side] ?? {}) as Fields
+    const value = amounts.value ?? zeroOf(source, side, 'value')
+    const averageValue = amounts.averageValue ?? zeroOf(source, side, 'averageValue')
+    const { name: metricName = '', selector } = (fields.metric ?? {}) as Fields
+    if (source === 'object')
+      return { target: fields.describedObject ?? noObject(), metricName, [`${side}Value`]: value, selector, averageValue }
+    if (source === 'pods') return { metricName, [`${side}AverageValue`]: averageValue, selector }
+    if (source === 'external')
+      return { metricName, metricSelector: selector, [`${side}Value`]: value, [`${side}AverageValue`]: averageValue }
+    return {
+      name: fields.name ?? '',
+      [`${side}AverageUtilization`]: amounts.averageUtilization,
+      [`${side}AverageValue`]: averageValue,
+      container: containerOf(fields, source),
+    }
   })
-  return { type, [memberName(type)]: flat }
 }
 
-/** Returns '0' for the quantities that are not pointers in v1, and so are always present. */
-function zeroOf(type: unknown, prefix: 'target' | 'current', amount: 'value' | 'averageValue'): '0' | undefined {
-  const [value, average] =
-    prefix === 'target'
-      ? [['Object'], ['Pods']]
-      : [
-          ['Object', 'External'],
-          ['Pods', 'Resource', 'ContainerResource'],
-        ]
-  return (amount === 'value' ? value : average)?.includes(String(type)) ? '0' : undefined
+function metricFromV1(metric: Fields, side: Side): Fields {
+  return convertSources(metric, (flat, source) => {
+    const amounts = (type: string, fields: Fields): Fields => ({
+      [side]: omitUndefined({ type: side === 'target' ? type : undefined, ...fields }),
+    })
+    const value = flat[`${side}Value`] ?? zeroOf(source, side, 'value')
+    const averageValue = flat[source === 'object' ? 'averageValue' : `${side}AverageValue`] ?? zeroOf(source, side, 'averageValue')
+    const named = omitUndefined({ name: flat.metricName ?? '', selector: source === 'external' ? flat.metricSelector : flat.selector })
+    if (source === 'object') {
+      const isAverage = side === 'target' && averageValue !== undefined
+      const given = { value: isAverage && value === '0' ? undefined : value, averageValue }
+      return { describedObject: flat.target ?? noObject(), metric: named, ...amounts(isAverage ? 'AverageValue' : 'Value', given) }
+    }
+    if (source === 'pods') return { metric: named, ...amounts('AverageValue', { averageValue }) }
+    if (source === 'external') return { metric: named, ...amounts(value === undefined ? 'AverageValue' : 'Value', { value, averageValue }) }
+    const averageUtilization = flat[`${side}AverageUtilization`]
+    return {
+      name: flat.name ?? '',
+      container: containerOf(flat, source),
+      ...amounts(averageUtilization === undefined ? 'AverageValue' : 'Utilization', { averageValue, averageUtilization }),
+    }
+  })
 }
 
-function metricFromV1(metric: Fields, to: 'target' | 'current', prefix: 'target' | 'current'): Fields {
-  const { type } = metric
-  const flat = memberOf(metric)
-  const averageValue = flat[type === 'Object' ? 'averageValue' : `${prefix}AverageValue`] ?? zeroOf(type, prefix, 'averageValue')
-  const given = flat[`${prefix}Value`] ?? zeroOf(type, prefix, 'value')
-  const value = type === 'Object' && averageValue !== undefined && given === '0' ? undefined : given
-  const averageUtilization = flat[`${prefix}AverageUtilization`]
-  const kindOfTarget = averageUtilization !== undefined ? 'Utilization' : averageValue !== undefined ? 'AverageValue' : 'Value'
-  const selector = flat.metricSelector ?? flat.selector
-  return {
-    type,
-    [memberName(type)]: omitUndefined({
-      name: flat.name,
-      container: flat.container,
-      describedObject: flat.target,
-      metric: flat.metricName === undefined ? undefined : omitUndefined({ name: flat.metricName, selector }),
-      [to]: omitUndefined({ type: to === 'target' ? kindOfTarget : undefined, value, averageValue, averageUtilization }),
-    }),
-  }
+/** The quantities that are not pointers in v1, and so are always present. */
+const alwaysPresent: Readonly<Record<Side, Record<'value' | 'averageValue', readonly Source[]>>> = {
+  target: { value: ['object'], averageValue: ['pods'] },
+  current: { value: ['object', 'external'], averageValue: ['pods', 'resource', 'containerResource'] },
 }
+const zeroOf = (source: Source, side: Side, amount: 'value' | 'averageValue'): '0' | undefined =>
+  alwaysPresent[side][amount].includes(source) ? '0' : undefined
+const noObject = (): Fields => ({ kind: '', name: '' })
+const containerOf = ({ container = '' }: Fields, source: Source): unknown => (source === 'containerResource' ? container : undefined)
 
-function memberName(type: unknown): string {
-  const text = String(type)
-  return text.slice(0, 1).toLowerCase() + text.slice(1)
-}
-function memberOf(metric: Fields): Fields {
-  return (metric[memberName(metric.type)] ?? {}) as Fields
-}
 function omitUndefined(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 }

@@ -22,7 +22,7 @@ export const jobStrategy: Strategy<Job> = {
     const { spec } = object
     if (spec && !spec.manualSelector) generateSelector(object)
   },
-  finishCreate: defaultLabels,
+  finishWrite: defaultLabels,
   warnings: (object, old) => [...podNameWarnings(object, 'Pod names and hostnames'), ...templateWarnings(object, old)],
   hasGeneration: true,
   selectableFields: { 'status.successful': (object) => String(object.status?.succeeded ?? 0) },

@@ -13,6 +13,10 @@ import { roundResources } from './resource-list.js'
 
 export const nodeStrategy: Strategy<Node> = {
   applyDefaults,
+  // Storage loses an empty list of resources, which is then defaulted like an absent one.
+  finishWrite: ({ status }) => {
+    if (status?.capacity && Object.keys(status.allocatable ?? {}).length === 0) status.allocatable = { ...status.capacity }
+  },
   validate: validateNode,
   validateUpdate: validateNodeUpdate,
   validateStatusUpdate: validateNodeStatusUpdate,

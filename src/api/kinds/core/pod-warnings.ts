@@ -4,9 +4,9 @@
  */
 
 import type { ApiObject, ObjectMeta } from '../../meta/object.js'
-import type { Affinity, EnvVar, PodAffinityTerm, PodSpec, PodTemplateSpec, ResourceRequirements } from '../../types/core-v1.js'
-import { FieldPath } from '../../validation/field-path.js'
-import { validateLegacyIp, warningsForIp } from '../../validation/ip.js'
+import type { Affinity, EnvVar, Pod, PodAffinityTerm, PodSpec, PodTemplateSpec, ResourceRequirements } from '../../types/core-v1.js'
+import { FieldPath, field } from '../../validation/field-path.js'
+import { warningsForIp } from '../../validation/ip.js'
 import { isDns1123Label } from '../../validation/names.js'
 import { annotatedProfiles, appArmorAnnotation } from './app-armor.js'
 import { type AnyContainer, containersOf } from './containers.js'
@@ -31,13 +31,16 @@ export function podWarnings(spec: PodSpec, metadata: Readonly<Partial<ObjectMeta
       ? [`${path.child('terminationGracePeriodSeconds')}: must be >= 0; negative values are invalid and will be treated as 1`]
       : []),
     ...podAffinityWarnings(spec.affinity, path.child('affinity')),
-    ...(spec.dnsConfig?.nameservers ?? []).flatMap((ip, i) => laxIpWarnings(path.child('dnsConfig', 'nameservers').index(i), ip)),
-    ...(spec.hostAliases ?? []).flatMap(({ ip }, i) => laxIpWarnings(path.child('hostAliases').index(i).child('ip'), ip)),
+    ...(spec.dnsConfig?.nameservers ?? []).flatMap((ip, i) => warningsForIp(path.child('dnsConfig', 'nameservers').index(i), ip)),
+    ...(spec.hostAliases ?? []).flatMap(({ ip = '' }, i) => warningsForIp(path.child('hostAliases').index(i).child('ip'), ip)),
   ]
 }
 
-/** Warns of an address that was accepted only because strict validation is off. */
-const laxIpWarnings = (path: FieldPath, ip = ''): string[] => (validateLegacyIp(path, ip).length > 0 ? warningsForIp(path, ip) : [])
+export function podStatusWarnings({ status }: Pod): string[] {
+  return (['podIPs', 'hostIPs'] as const).flatMap((name) =>
+    (status?.[name] ?? []).flatMap(({ ip = '' }, i) => warningsForIp(field('status', name).index(i).child('ip'), ip)),
+  )
+}
 
 /** Returns the warnings for the object's Pod template at path `at`. An update that leaves the generation unchanged gets none. */
 export function templateWarnings(object: ApiObject, old: ApiObject | undefined, at: readonly string[] = ['spec', 'template']): string[] {

@@ -13,7 +13,7 @@ import { adoptAppArmorAnnotations } from './app-armor.js'
 import { mergeLabelKeys } from './pod-affinity.js'
 import { defaultPodResources, qosClassOf } from './pod-resources.js'
 import { defaultPodSpec, dropInitAnnotations, mirrorServiceAccount } from './pod-spec.js'
-import { podNameWarnings, podWarnings } from './pod-warnings.js'
+import { podNameWarnings, podStatusWarnings, podWarnings } from './pod-warnings.js'
 import { fillResources } from './resource-list.js'
 
 export const podStrategy: Strategy<Pod> = {
@@ -27,6 +27,7 @@ export const podStrategy: Strategy<Pod> = {
   hasGeneration: true,
   gracePeriodSeconds,
   warnings,
+  statusWarnings: podStatusWarnings,
   selectableFields: {
     'spec.nodeName': (pod) => specOf(pod).nodeName ?? '',
     'spec.restartPolicy': (pod) => specOf(pod).restartPolicy ?? '',

@@ -3,8 +3,9 @@
 import { minorOf } from '../../../base/kubernetes-version.js'
 import type { Gates } from '../../gates/history.js'
 import type { Service, ServiceSpec } from '../../types/core-v1.js'
+import type { Ingress } from '../../types/networking-v1.js'
 import { field } from '../../validation/field-path.js'
-import { warningsForIp } from '../../validation/ip.js'
+import { warningsForCidr, warningsForIp } from '../../validation/ip.js'
 
 const topologyHints = 'service.kubernetes.io/topology-aware-hints'
 const topologyMode = 'service.kubernetes.io/topology-mode'
@@ -19,11 +20,24 @@ export function serviceWarnings({ metadata, spec = {} }: Service, _old?: Service
     ...(isHeadless || spec.type === 'ExternalName' ? [] : addressWarnings(spec.clusterIPs, 'clusterIPs')),
     ...(isHeadless ? headlessWarnings(spec) : []),
     ...addressWarnings(spec.externalIPs, 'externalIPs'),
-    ...typeWarnings(spec, !isHeadless && minor >= 36),
+    ...(minor >= 36 && spec.externalIPs?.length && !isHeadless && spec.type !== 'ExternalName'
+      ? ['spec.externalIPs is deprecated and may no longer be implemented in some clusters']
+      : []),
+    ...warningsForIp(field('spec', 'loadBalancerIP'), spec.loadBalancerIP ?? ''),
+    ...(spec.loadBalancerSourceRanges ?? []).flatMap((cidr, i) =>
+      warningsForCidr(field('spec', 'loadBalancerSourceRanges').index(i), cidr),
+    ),
+    ...typeWarnings(spec),
     ...(minor >= 35 && spec.trafficDistribution === 'PreferClose'
       ? ['spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"']
       : []),
   ]
+}
+
+/** For the status of a Service or an Ingress. */
+export function loadBalancerWarnings({ status }: Service | Ingress): string[] {
+  const path = field('status', 'loadBalancer', 'ingress')
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip = '' }, i) => warningsForIp(path.index(i), ip))
 }
 
 const addressWarnings = (addresses: readonly string[] | undefined, name: string): string[] =>
@@ -37,11 +51,9 @@ function headlessWarnings({ loadBalancerIP, externalIPs, sessionAffinity }: Serv
   ]
 }
 
-function typeWarnings({ type, externalIPs, externalName }: ServiceSpec, deprecatesExternalIps: boolean): string[] {
+function typeWarnings({ type, externalIPs, externalName }: ServiceSpec): string[] {
   const isExternal = type === 'ExternalName'
   const texts: string[] = []
-  if (externalIPs?.length && deprecatesExternalIps && !isExternal)
-    texts.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
   if (externalIPs?.length && isExternal) texts.push('spec.externalIPs is ignored when spec.type is "ExternalName"')
   if (!isExternal && externalName) texts.push('spec.externalName is ignored when spec.type is not "ExternalName"')
   return texts

@@ -11,7 +11,7 @@ import { same } from '../../validation/checks.js'
 import { validateService, validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/core/service.js'
 import { nameRules } from '../../validation/names.js'
 import { keepStatus } from '../carry-over.js'
-import { serviceWarnings } from './service-warnings.js'
+import { loadBalancerWarnings, serviceWarnings } from './service-warnings.js'
 
 const affinitySeconds = 10_800
 
@@ -26,6 +26,7 @@ export const serviceStrategy: Strategy<Service> = {
   validateUpdate: validateServiceUpdate,
   validateStatusUpdate: validateServiceStatusUpdate,
   warnings: serviceWarnings,
+  statusWarnings: loadBalancerWarnings,
   nameRule: (name, prefix, _service, gates) =>
     nameRules[isGateOn('RelaxedServiceNameValidation', gates) ? 'dns-label' : 'dns-1035-label'](name, prefix),
   allowCreateOnUpdate: true,

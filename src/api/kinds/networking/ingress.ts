@@ -4,6 +4,7 @@ import { tablePrinter } from '../../printers/cells.js'
 import { ingressRow } from '../../printers/networking.js'
 import type { Ingress } from '../../types/networking-v1.js'
 import { validateIngress, validateIngressStatusUpdate, validateIngressUpdate } from '../../validation/networking/ingress.js'
+import { loadBalancerWarnings } from '../core/service-warnings.js'
 
 const classAnnotation = 'kubernetes.io/ingress.class'
 
@@ -16,5 +17,6 @@ export const ingressStrategy: Strategy<Ingress> = {
     old || metadata.annotations?.[classAnnotation] === undefined
       ? []
       : [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`],
+  statusWarnings: loadBalancerWarnings,
   ...tablePrinter('Ingress', ingressRow),
 }
