@@ -198,6 +198,12 @@ t.test("autoscaling/v1 has every source of an autoscaler's metric, whatever its 
   t.strictSame(metric, { type: '', object, resource: { name: '', current: { averageValue: '0' } } })
 })
 
+t.test('autoscaling/v1 ignores an annotation of the wrong shape', async (t) => {
+  const annotations = { 'autoscaling.alpha.kubernetes.io/metrics': '{}', 'autoscaling.alpha.kubernetes.io/current-metrics': '[1]' }
+  const { kind, metadata } = await subject('autoscaler-v1').create({ 'metadata.annotations': annotations })
+  t.strictSame([kind, metadata.annotations], ['HorizontalPodAutoscaler', undefined])
+})
+
 t.test('an empty value is returned as storage would give it back', async (t) => {
   const capacity = { cpu: '2' }
   const node = subject('node')

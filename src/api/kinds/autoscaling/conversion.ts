@@ -2,6 +2,7 @@
  * Converts HorizontalPodAutoscaler between autoscaling/v1 and autoscaling/v2, like pkg/apis/autoscaling/v1/conversion.go. Fields that v1
  * lacks are stored as JSON in annotations, so a round trip loses nothing.
  */
+import { isRecord } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../types/autoscaling-v2.js'
 
@@ -54,7 +55,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject & HorizontalPod
   const { targetCPUUtilizationPercentage, ...spec } = { ...(object.spec as Fields) }
   const { currentCPUUtilizationPercentage, ...status } = { ...(object.status as Fields) }
   const held = object.metadata.annotations ?? {}
-  const metrics = (parseAnnotation(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target'))
+  const metrics = (parseList(held[metricsAnnotation]) ?? []).map((metric) => metricFromV1(metric, 'target'))
   if (metrics.length === 0 || (targetCPUUtilizationPercentage !== undefined && targetCPUUtilizationPercentage !== null))
     metrics.push({
       type: 'Resource',
@@ -66,13 +67,13 @@ export function autoscalerFromV1(object: KubeObject): KubeObject & HorizontalPod
   spec.metrics = metrics
   const behavior = behaviorFromV1(parseAnnotation(held[behaviorAnnotation]))
   if (behavior) spec.behavior = behavior
-  const currentMetrics = parseAnnotation(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current'))
+  const currentMetrics = parseList(held[currentMetricsAnnotation])?.map((metric) => metricFromV1(metric, 'current'))
   if (currentMetrics) status.currentMetrics = currentMetrics
   else if (currentCPUUtilizationPercentage !== undefined)
     status.currentMetrics = [
       { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: currentCPUUtilizationPercentage } } },
     ]
-  const conditions = parseAnnotation(held[conditionsAnnotation])
+  const conditions = parseList(held[conditionsAnnotation])
   if (conditions) status.conditions = conditions
   return buildVersion(object, 'autoscaling/v2', withoutFieldAnnotations(held), spec, status) as KubeObject & HorizontalPodAutoscaler
 }
@@ -211,11 +212,19 @@ function dig(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce<unknown>((at, name) => (typeof at === 'object' && at !== null ? (at as Fields)[name] : undefined), value)
 }
 
+/** Anything but a list of objects is treated as absent. */
+function parseList(text: string | undefined): Fields[] | undefined {
+  const list = parseAnnotation(text)
+  if (!Array.isArray(list)) return undefined
+  const items = list.map((item: unknown) => item ?? {})
+  return items.every(isRecord) ? items : undefined
+}
+
 /** Parses an annotation. Invalid JSON is treated as absent. */
-function parseAnnotation(text: string | undefined): Fields[] | undefined {
+function parseAnnotation(text: string | undefined): unknown {
   if (text === undefined) return undefined
   try {
-    return JSON.parse(text) as Fields[]
+    return JSON.parse(text)
   } catch {
     return undefined
   }
