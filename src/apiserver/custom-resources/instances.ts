@@ -5,17 +5,9 @@ import { prefixEnd } from '../../store/client.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { deleteObject } from '../resource/delete.js'
 import { noDeleteOptions } from '../resource/delete-options.js'
-import { internalCall } from '../resource/internal-call.js'
+import { admitsAll, internalCall } from '../resource/internal-call.js'
 import { prefixOf } from '../resource/keys.js'
 import type { RequestScope } from '../resource/request-scope.js'
-
-/** Admission is skipped, because the deletion of the CRD was already admitted. */
-const admitsAll: RequestScope['admission'] = {
-  admit: async () => {},
-  validate: async () => {},
-  callsWebhooks: () => false,
-  admitUnstored: async () => {},
-}
 
 /** Deletes each object through the normal path, so that finalizers are honored. Returns true when none is left. */
 export async function deleteInstances(scope: RequestScope, kind: Kind): Promise<boolean> {

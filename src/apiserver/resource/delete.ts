@@ -4,13 +4,16 @@
  */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import { conflict, notFound, type Status, serverTimeout } from '../../api/meta/status.js'
+import { ApiError, conflict, notFound, type Status, serverTimeout } from '../../api/meta/status.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
+import { InvariantError } from '../../base/assert.js'
+import { messageOf } from '../../base/errors.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { dryRunResult } from './create.js'
-import { type DeleteOptions, parseDeleteOptions } from './delete-options.js'
+import { type DeleteOptions, noDeleteOptions, parseDeleteOptions } from './delete-options.js'
+import { admitsAll, internalCall } from './internal-call.js'
 import { keyOf } from './keys.js'
 import { strategyContext } from './prepare.js'
 import { present } from './present.js'
@@ -121,7 +124,10 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
       call,
     )
     if (committed.type === 'done') {
-      if (text === undefined) return { served: present(kind, item.at(committed.revision)), gone: true }
+      if (text === undefined) {
+        await afterRemoval(scope, call, target)
+        return { served: present(kind, item.at(committed.revision)), gone: true }
+      }
       item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
       await scope.converter.prepare(kind, [item])
       if (step.type === 'mark' && !step.thenDelete) return { served: present(kind, item), gone: false }
@@ -134,6 +140,25 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
     } else await scope.reader.fresh('', call)
   }
   throw serverTimeout(resourceOf(kind), 'delete', 1)
+}
+
+/**
+ * Deletes the Endpoints of a Service that was just removed, whoever wrote them, so that a new Service of that name does not get them. The
+ * Service is gone by now, so a failure does not fail the request.
+ */
+export async function afterRemoval(scope: RequestScope, { resetState }: ApiCall, service: ResourceTarget): Promise<void> {
+  if (service.kind.group !== '' || service.kind.plural !== 'services') return
+  const kind = scope.registry.findResource({ group: '', version: 'v1', resource: 'endpoints' })
+  if (!kind) return
+  const { namespace, name } = service
+  const target: ResourceTarget = { type: 'resource', verb: 'delete', kind, namespace, name, rest: '' }
+  try {
+    await deleteObject({ ...scope, admission: admitsAll }, { ...internalCall(scope.context, target), resetState }, target, noDeleteOptions)
+  } catch (error) {
+    if (error instanceof InvariantError) throw error
+    if (!(error instanceof ApiError) || error.status.code !== 404)
+      scope.context.log.warn('Cannot delete the Endpoints of a Service', { namespace, name, error: messageOf(error) })
+  }
 }
 
 type Step =

@@ -1,6 +1,7 @@
 /** Builds the ApiCall for a write that the server itself initiates, so that it takes the same path as a client's. */
 import type { Context } from '../../kernel/context.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { RequestScope } from './request-scope.js'
 
 export function internalCall({ signal, resets }: Pick<Context, 'signal' | 'resets'>, target: ResourceTarget): ApiCall {
   return {
@@ -15,4 +16,12 @@ export function internalCall({ signal, resets }: Pick<Context, 'signal' | 'reset
     resetState: resets?.state,
     warnings: [],
   }
+}
+
+/** Skips admission, for a deletion that follows from one that was admitted. */
+export const admitsAll: RequestScope['admission'] = {
+  admit: async () => {},
+  validate: async () => {},
+  callsWebhooks: () => false,
+  admitUnstored: async () => {},
 }

@@ -15,6 +15,7 @@ import { StoredItem } from '../watch-cache/stored-item.js'
 import { type Companions, noCompanions } from './commit.js'
 import { withUntouchedPart } from './conversion.js'
 import { createObject, dryRunResult } from './create.js'
+import { afterRemoval } from './delete.js'
 import { sameObject } from './equal.js'
 import { authorizeFields } from './field-authorization.js'
 import { keyOf, registryPrefix } from './keys.js'
@@ -183,6 +184,7 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   )
   if (committed.type === 'conflict') return committed
   if (committed.type === 'refused') return { type: 'companion-conflict' }
+  if (deletes) await afterRemoval(scope, call, target)
   const { key, namespace, name } = item
   const stored = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
   await scope.converter.prepare(kind, [stored])
