@@ -9,7 +9,8 @@ import { planEndpoints } from '../../src/controllers/endpoints/reconcile.js'
 import { endpointSliceController } from '../../src/controllers/endpointslice/controller.js'
 import { planSlices } from '../../src/controllers/endpointslice/reconcile.js'
 import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
-import { createControllerHarness, readyPod, writePod } from '../support/controller-harness.js'
+import { planMirror } from '../../src/controllers/endpointslice-mirroring/reconcile.js'
+import { createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
 const service = (spec: Loose = {}): Service => ({
@@ -214,6 +215,78 @@ t.test('topology hints follow the CPU of each zone', async (t) => {
   }
   t.equal(hints({ a: '4', b: '4' }, 'abab'), 'abab')
   t.equal(hints({ a: '2', b: '6' }, 'aaab'), 'abbb')
+  t.equal(hints({ a: '4', b: '4' }, 'aaaaaaabbbbb'), 'aaaaaabbbbbb', 'a zone that is not overloaded gets its share too')
   t.match(hints({ a: '4', b: '4' }, 'aab'), /overload threshold \(3 endpoints, 2 zones\)/)
   t.match(hints({ a: '4' }, 'aa'), /Insufficient Node information/)
+})
+
+t.test('ports share a subset if the same addresses serve them', async (t) => {
+  const ports = [
+    { name: 'fixed', port: 80, targetPort: 80, protocol: 'TCP' },
+    { name: 'named', port: 81, targetPort: 'web', protocol: 'TCP' },
+  ]
+  const pods = [1, 2].map((n) => pod(n, { ports: [{ name: 'web', containerPort: 8000 + n, protocol: 'TCP' }] }))
+  t.strictSame(
+    planEndpoints(service({ ports }), pods).subsets.map(
+      (one) => `${one.ports.map(({ port }) => port)}: ${one.addresses.map(({ ip }) => ip)}`,
+    ),
+    ['80: 10.1.0.1,10.1.0.2', '8001: 10.1.0.1', '8002: 10.1.0.2'],
+  )
+  const subsets = [
+    { addresses: [{ ip: '10.1.0.1' }], ports: [{ name: 'a', port: 1 }] },
+    { addresses: [{ ip: '10.1.0.1' }], ports: [{ name: 'b', port: 2 }] },
+  ]
+  const { create } = planMirror({ apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'db' }, subsets }, [])
+  t.strictSame(
+    create.map((slice) => slice.ports.length),
+    [2],
+    'mirrored slices are grouped in the same way',
+  )
+})
+
+t.test('truncation shortens every subset in proportion', async (t) => {
+  const ports = [{ name: 'named', port: 81, targetPort: 'web', protocol: 'TCP' }]
+  const pods = Array.from({ length: 2000 }, (_, i) =>
+    pod(i, { ips: [`10.${i >> 8}.0.${i & 255}`], ports: [{ name: 'web', containerPort: i < 1500 ? 1 : 2, protocol: 'TCP' }] }),
+  )
+  t.strictSame(
+    planEndpoints(service({ ports }), pods).subsets.map(({ addresses }) => addresses.length),
+    [750, 250],
+  )
+})
+
+t.test('new endpoints that fit in no one slice get a new slice', async (t) => {
+  const planned = (count, slices) =>
+    planSlices({ service: service(), pods: Array.from({ length: count }, (_, i) => pod(i)), slices, nodeOf: () => node(), endpointsMax: 4 })
+  const { create: slices } = planned(3, [])
+  const counts = ({ create, update }) => [create.length, update.length]
+  t.strictSame(counts(planned(4, slices)), [0, 1])
+  t.strictSame(counts(planned(5, slices)), [1, 0])
+})
+
+t.test("a Service's slices survive a change to ExternalName, and its events explain missing pods and hints", async (t) => {
+  const harness = createControllerHarness('events')
+  const { api } = harness
+  harness.start(endpointSliceController)
+  const status = { allocatable: { cpu: '1' }, conditions: [{ type: 'Ready', status: 'True' }] }
+  for (const name of ['n1', 'n2'])
+    writeWithStatus(api, 'nodes', { ...node(), metadata: { name, labels: { 'topology.kubernetes.io/zone': name } }, status })
+  for (const n of [1, 2, 3]) writePod(api, pod(n, { spec: { nodeName: `n${n}` } }))
+  const change = (annotations, spec = {}) => {
+    const current = api.get('services', 'default/web') ?? service()
+    api.put('services', { ...current, metadata: { ...current.metadata, annotations }, spec: { ...current.spec, ...spec } })
+  }
+  const recorded = (reason) => api.all('events').find((one) => one.reason === reason)
+  change({ 'service.kubernetes.io/topology-mode': 'Auto' })
+  await harness.until('hints are on', () => recorded('TopologyAwareHintsEnabled'))
+  change({})
+  await harness.until('hints are off', () => recorded('TopologyAwareHintsDisabled'))
+  t.match(recorded('FailedToUpdateEndpointSlices'), {
+    source: { component: 'endpoint-slice-controller' },
+    message: 'Error updating Endpoint Slices for Service default/web: skipping Pod p3 for Service default/web: Node n3 Not Found',
+  })
+  change({}, { type: 'ExternalName' })
+  await harness.run(5000)
+  t.equal(api.all('endpointslices.discovery.k8s.io').length, 1)
+  harness.stop()
 })

@@ -1,11 +1,9 @@
-/**
- * A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint, pkg/api/v1/endpoints RepackSubsets).
- * Addresses with the same ports share a subset. Everything is sorted so that results can be compared.
- */
+/** A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint). */
 import { targetPortOf } from '../../api/meta/service-ports.js'
 import type { EndpointAddress, EndpointPort, EndpointSubset, Pod, Service } from '../../api/types/core-v1.js'
 import { isPodReady } from '../framework/pods.js'
 import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
+import { repackSubsets, subsetOf } from '../framework/subsets.js'
 
 /** The most addresses in one Endpoints object. Beyond that it is truncated and annotated as over capacity. */
 const addressesMax = 1000
@@ -17,39 +15,34 @@ export interface EndpointsPlan {
 
 /** `pods` are the pods that the Service selects. */
 export function planEndpoints(service: Service, pods: readonly Pod[]): EndpointsPlan {
-  const byPorts = new Map<string, { ports: EndpointPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }>()
   const publishNotReady = service.spec?.publishNotReadyAddresses === true
-  for (const pod of pods) {
+  const ofPods = pods.flatMap((pod) => {
     const address = addressOf(service, pod)
-    if (!address || !isEndpointPod(pod, publishNotReady)) continue
+    if (!address || !isEndpointPod(pod, publishNotReady)) return []
     const ports = portsOf(service, pod)
-    if (ports.length === 0 && (!isHeadless(service) || service.spec?.ports?.length)) continue
-    const key = JSON.stringify(ports)
-    const group = byPorts.get(key) ?? { ports, ready: [], notReady: [] }
-    byPorts.set(key, group)
-    if (publishNotReady || isPodReady(pod)) group.ready.push(address)
-    else group.notReady.push(address)
-  }
-  let left = addressesMax
-  let truncated = false
-  const take = (addresses: EndpointAddress[]): EndpointAddress[] => {
-    const taken = addresses.sort((a, b) => compare(a.ip, b.ip) || compare(a.targetRef?.uid ?? '', b.targetRef?.uid ?? '')).slice(0, left)
-    truncated ||= taken.length < addresses.length
-    left -= taken.length
-    return taken
-  }
-  const groups = [...byPorts].sort(([a], [b]) => compare(a, b)).map(([, group]) => group)
-  // Truncation drops not-ready addresses first.
-  const ready = groups.map((group) => take(group.ready))
-  const subsets = groups.map((group, i) => {
-    const notReady = take(group.notReady)
-    return {
-      ...(ready[i]?.length ? { addresses: ready[i] } : {}),
-      ...(notReady.length > 0 ? { notReadyAddresses: notReady } : {}),
-      ...(group.ports.length > 0 ? { ports: group.ports } : {}),
-    }
+    if (ports.length === 0 && (!isHeadless(service) || service.spec?.ports?.length)) return []
+    return publishNotReady || isPodReady(pod) ? subsetOf([address], [], ports) : subsetOf([], [address], ports)
   })
-  return { subsets: subsets.filter(({ addresses, notReadyAddresses }) => addresses || notReadyAddresses), truncated }
+  const subsets = repackSubsets(ofPods)
+  const [ready, notReady] = [subsets.map(({ addresses = [] }) => addresses), subsets.map(({ notReadyAddresses = [] }) => notReadyAddresses)]
+  if (countOf(ready) + countOf(notReady) <= addressesMax) return { subsets, truncated: false }
+  // Ready addresses come first.
+  const [keptReady, keptNotReady] = [truncate(ready, addressesMax), truncate(notReady, Math.max(0, addressesMax - countOf(ready)))]
+  const kept = subsets.map(({ ports }, i) => subsetOf(keptReady[i] ?? [], keptNotReady[i] ?? [], ports))
+  return { subsets: kept.filter(({ addresses, notReadyAddresses }) => addresses || notReadyAddresses), truncated: true }
+}
+
+const countOf = (lists: readonly EndpointAddress[][]): number => lists.reduce((sum, { length }) => sum + length, 0)
+
+/** Shortens each list in proportion to its length, so that they have at most `max` addresses together. */
+function truncate(lists: readonly EndpointAddress[][], max: number): EndpointAddress[][] {
+  const total = countOf(lists)
+  let left = max
+  return lists.map((list) => {
+    const kept = list.slice(0, Math.min(left, Math.ceil((list.length * max) / total)))
+    left -= kept.length
+    return kept
+  })
 }
 
 /** Returns the pod's address in the Service's primary IP family. */
@@ -69,7 +62,7 @@ function addressOf(service: Service, pod: Pod): EndpointAddress | undefined {
 }
 
 function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
-  const ports = (spec?.ports ?? []).flatMap((port): EndpointPort[] => {
+  return (spec?.ports ?? []).flatMap((port): EndpointPort[] => {
     const number = targetPortOf(pod, port)
     if (number === undefined) return []
     return [
@@ -81,9 +74,4 @@ function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
       },
     ]
   })
-  return ports.sort((a, b) => compare(a.name ?? '', b.name ?? '') || a.port - b.port)
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
 }

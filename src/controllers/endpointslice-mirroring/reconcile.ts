@@ -7,6 +7,7 @@ import type { EndpointAddress, EndpointSubset, Endpoints } from '../../api/types
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { formatIp, parseIp } from '../../api/validation/ip.js'
 import { controllerReference } from '../framework/ownership.js'
+import { repackSubsets } from '../framework/subsets.js'
 
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
 export const serviceNameLabel = 'kubernetes.io/service-name'
@@ -34,7 +35,7 @@ interface Group {
 
 /** `slices` are the existing mirrors of `source`. */
 export function planMirror(source: Endpoints, slices: readonly EndpointSlice[]): MirrorPlan {
-  const { groups, invalid, skipped } = wantedGroups(source.subsets ?? [])
+  const { groups, invalid, skipped } = wantedGroups(repackSubsets(source.subsets ?? []))
   const create: EndpointSlice[] = []
   const update: EndpointSlice[] = []
   const unused = new Set(slices)

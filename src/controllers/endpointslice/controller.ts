@@ -25,10 +25,11 @@ import { pace } from '../framework/pace.js'
 import { matcherOfPairs } from '../framework/selector.js'
 import { lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { endpointSliceDefinition } from './definition.js'
-import { managedBy, managedByLabel, planSlices, type SlicePlan, serviceNameLabel } from './reconcile.js'
+import { lacksNode, managedBy, managedByLabel, type ObservedService, planSlices, type SlicePlan, serviceNameLabel } from './reconcile.js'
 import { assignTopologyHints, wantsTopologyHints } from './topology-hints.js'
 
 const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
+const hintsEnabled = 'Topology Aware Hints has been enabled'
 
 interface State {
   readonly services: Informer<Service>
@@ -102,37 +103,52 @@ function addHandlers({ queue }: ControllerKit, { services, pods, nodes, slices }
 
 async function reconcile(kit: ControllerKit, state: State, key: string): Promise<undefined> {
   const service = state.services.cache.get(key)
-  if (!service || !wantsTopologyHints(service)) state.hintMessages.delete(key)
+  if (!service || !wantsTopologyHints(service)) forgetHints(kit, state, key, service)
   // The garbage collector deletes the slices of a deleted Service.
   if (!service) return void kit.writes.forget(key)
-  const { selector } = service.spec ?? {}
-  if (!selector || Object.keys(selector).length === 0) return undefined
+  const { selector, type } = service.spec ?? {}
+  // As upstream, a Service keeps the slices that it had before it lost its selector or became an ExternalName.
+  if (!selector || Object.keys(selector).length === 0 || type === 'ExternalName') return undefined
   const matches = matcherOfPairs(selector)
   const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
   const isKnown = !service.spec?.trafficDistribution?.startsWith('PreferSame') || isGateOn('PreferSameTrafficDistribution', kit.settings)
-  const plan = planSlices({
+  const observed: ObservedService = {
     service: isKnown ? service : { ...service, spec: { ...service.spec, trafficDistribution: undefined } },
     pods,
     nodeOf: (name) => state.nodes.cache.get(name),
     slices: state.slices.cache.byIndex('service', key),
     endpointsMax: kit.settings.endpointsPerSliceMax,
     assignHints: wantsTopologyHints(service) ? (endpoints, type) => assignHints(kit, state, service, endpoints, type) : undefined,
-  })
+  }
+  const plan = planSlices(observed)
   try {
     await writeSlices(kit, state, key, plan, lastTriggerTime(service, pods))
   } catch (error) {
     if (isNamespaceTerminating(error)) return undefined
-    kit.events.event(
-      service,
-      'Warning',
-      'FailedToUpdateEndpointSlices',
-      `Error updating Endpoint Slices for Service ${key}: ${messageOf(error)}`,
-    )
+    warn(kit, service, [messageOf(error)])
     throw error
   }
+  const skipped = pods.filter((pod) => lacksNode(observed, pod))
+  const reasons = skipped.map(
+    ({ metadata, spec }) => `skipping Pod ${metadata.name} for Service ${key}: Node ${spec?.nodeName ?? ''} Not Found`,
+  )
+  if (reasons.length > 0) warn(kit, service, reasons)
   // The reconcile read each pod and its endpoint.
   await pace(kit, 2 * pods.length)
   return undefined
+}
+
+function warn({ events }: ControllerKit, service: Service, errors: readonly string[]): void {
+  const text = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`
+  events.event(service, 'Warning', 'FailedToUpdateEndpointSlices', `Error updating Endpoint Slices for Service ${keyOf(service)}: ${text}`)
+}
+
+/** Records an event if the Service had topology hints and no longer asks for them. */
+function forgetHints({ events }: ControllerKit, { hintMessages }: State, key: string, service: Service | undefined): void {
+  for (const [type, message] of Object.entries(hintMessages.get(key) ?? {}))
+    if (service && message.startsWith(hintsEnabled))
+      events.event(service, 'Warning', 'TopologyAwareHintsDisabled', `Topology Aware Hints has been disabled, addressType: ${type}`)
+  hintMessages.delete(key)
 }
 
 /** Assigns topology hints, and records an event when the outcome changes. */
@@ -144,7 +160,7 @@ function assignHints(
   type: string,
 ): void {
   const problem = assignTopologyHints(endpoints, nodes.cache.list())
-  const message = `${problem ?? 'Topology Aware Hints has been enabled'}, addressType: ${type}`
+  const message = `${problem ?? hintsEnabled}, addressType: ${type}`
   const recorded = hintMessages.get(keyOf(service))
   if (recorded?.[type] === message) return
   hintMessages.set(keyOf(service), { ...recorded, [type]: message })

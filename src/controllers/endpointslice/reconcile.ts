@@ -3,7 +3,7 @@
  * reconciler.go).
  *
  * Endpoints are grouped by address type and ports, because a named target port can differ between pods. An existing endpoint stays in its
- * slice. New endpoints fill existing slices before new slices are created.
+ * slice. New endpoints go where they cost the fewest writes.
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -90,25 +90,27 @@ export function planSlices(observed: ObservedService): SlicePlan {
 
 /** Returns the address types of the Service's IP families. A headless Service without families gets IPv4. */
 function addressTypesOf({ spec }: Service): AddressType[] {
-  if (spec?.type === 'ExternalName') return []
   const families = spec?.ipFamilies ?? []
   if (families.length > 0) return families as AddressType[]
   return spec?.clusterIP && spec.clusterIP !== 'None' && isIpv6(spec.clusterIP) ? ['IPv6'] : ['IPv4']
 }
 
-function groupByPorts({ service, pods, nodeOf }: ObservedService, type: AddressType): Map<string, PortGroup> {
+/** Reports whether the pod is left out because its node is gone. It looks ready until the pod garbage collector removes it. */
+export function lacksNode({ service, nodeOf }: ObservedService, pod: Pod): boolean {
+  return isEndpointPod(pod, true) && !service.spec?.publishNotReadyAddresses && !nodeOf(pod.spec?.nodeName ?? '')
+}
+
+function groupByPorts(observed: ObservedService, type: AddressType): Map<string, PortGroup> {
+  const { service, pods, nodeOf } = observed
   const groups = new Map<string, PortGroup>()
   for (const pod of pods) {
     const addresses = podIps(pod).filter((ip) => isIpv6(ip) === (type === 'IPv6'))
-    if (!isEndpointPod(pod, true) || addresses.length === 0) continue
-    const node = pod.spec?.nodeName ? nodeOf(pod.spec.nodeName) : undefined
-    // Pods of a deleted node look ready until the pod garbage collector removes them.
-    if (pod.spec?.nodeName && !node && !service.spec?.publishNotReadyAddresses) continue
+    if (!isEndpointPod(pod, true) || addresses.length === 0 || lacksNode(observed, pod)) continue
     const ports = portsOf(service, pod)
     const key = portsKey(ports)
     const group = groups.get(key) ?? { ports, endpoints: new Map<string, Endpoint>() }
     groups.set(key, group)
-    const endpoint = endpointOf(service, pod, addresses, node)
+    const endpoint = endpointOf(service, pod, addresses, nodeOf(pod.spec?.nodeName ?? ''))
     group.endpoints.set(endpointKey(endpoint), endpoint)
   }
   return groups
@@ -190,13 +192,20 @@ function planGroup(
     }),
   }))
   const rest = [...missing.values()]
-  // Fill the fullest slices first, to avoid many half-empty ones.
-  for (const one of [...kept].sort((a, b) => b.endpoints.length - a.endpoints.length))
-    one.endpoints.push(...rest.splice(0, Math.max(0, endpointsMax - one.endpoints.length)))
+  const fullestFirst = [...kept].sort((a, b) => b.endpoints.length - a.endpoints.length)
+  // The slices that change anyway are filled first.
+  if (rest.length > 0)
+    for (const one of fullestFirst.filter(({ slice, endpoints }) => !semanticallyEqual(slice.endpoints, endpoints)))
+      one.endpoints.push(...rest.splice(0, Math.max(0, endpointsMax - one.endpoints.length)))
   const create: EndpointSlice[] = []
   const update: EndpointSlice[] = []
   const remove: EndpointSlice[] = []
-  while (rest.length > 0) create.push(newSlice(service, type, ports, rest.splice(0, endpointsMax)))
+  while (rest.length > 0) {
+    // One new slice is cheaper than updating several, so another slice is used only if it takes all that remain.
+    const roomy = fullestFirst.find((one) => one.endpoints.length + rest.length <= endpointsMax)
+    if (roomy) roomy.endpoints.push(...rest.splice(0))
+    else create.push(newSlice(service, type, ports, rest.splice(0, endpointsMax)))
+  }
   const empty = kept.filter((one) => one.endpoints.length === 0)
   // A Service without endpoints keeps one empty placeholder slice.
   const placeholder = endpoints.size === 0 ? empty[0] : undefined

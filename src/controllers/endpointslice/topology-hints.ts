@@ -44,15 +44,32 @@ export function assignTopologyHints(endpoints: readonly Endpoint[], nodes: reado
   if ([...needed.values()].reduce((sum, count) => sum + count) > ready.length)
     return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${sizes}`
   if (ready.some(({ zone }) => !zone)) return 'One or more endpoints do not have a zone specified'
-  // Every endpoint starts in its own zone. Those beyond a zone's minimum can then serve a zone that is short.
-  const spare: Endpoint[] = []
-  for (const endpoint of ready) {
-    const name = endpoint.zone ?? ''
-    const missing = needed.get(name) ?? 0
-    endpoint.hints = { forZones: [{ name }] }
-    if (missing > 0) needed.set(name, missing - 1)
-    else spare.push(endpoint)
-  }
-  for (const [name, missing] of needed) for (const endpoint of spare.splice(0, missing)) endpoint.hints = { forZones: [{ name }] }
+  for (const endpoint of ready) endpoint.hints = { forZones: [{ name: endpoint.zone ?? '' }] }
+  const zones = [...shares].map(([name, share]): Zone => {
+    const own = ready.filter(({ zone }) => zone === name)
+    return { name, own, surplus: own.length - Math.max(share * ready.length, needed.get(name) ?? 0) }
+  })
+  lendEndpoints(zones)
   return undefined
+}
+
+interface Zone {
+  readonly name: string
+  /** Its endpoints that serve it. */
+  readonly own: Endpoint[]
+  /** How many more endpoints serve it than it should have. */
+  surplus: number
+}
+
+/** Moves hints from the zone with the greatest surplus to the one with the greatest lack, while that brings both closer to their share. */
+function lendEndpoints(zones: Zone[]): void {
+  for (;;) {
+    zones.sort((a, b) => b.surplus - a.surplus || (a.name < b.name ? -1 : 1))
+    const [giver, taker] = [zones[0], zones.at(-1)]
+    if (!giver || !taker || Math.min(giver.surplus, -taker.surplus) < 0.5 || Math.max(giver.surplus, -taker.surplus) < 1) return
+    const lent = giver.own.pop()
+    if (lent) lent.hints = { forZones: [{ name: taker.name }] }
+    giver.surplus--
+    taker.surplus++
+  }
 }
