@@ -106,10 +106,10 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
   return result
 }
 
-/** Returns the pods of all ReplicaSets with the same owner, such as the revisions of one Deployment. */
+/** Returns the pods of all ReplicaSets with the same owner, such as the revisions of one Deployment. Without an owner there are none. */
 function relatedPods<T extends Replicated>({ replicaSets, pods }: Caches<T>, replicaSet: T): Pod[] {
   const owner = controllerOf(replicaSet)
-  const siblings = owner ? replicaSets.cache.byIndex('claim', owner.uid) : [replicaSet]
+  const siblings = owner ? replicaSets.cache.byIndex('claim', owner.uid) : []
   return siblings.flatMap(({ metadata }) => pods.cache.byIndex('claim', metadata.uid ?? ''))
 }
 

@@ -54,6 +54,29 @@ export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], n
     if (isPodActive(pod)) onNode.set(node, (onNode.get(node) ?? 0) + 1)
   }
   const rank = (pod: Pod) => onNode.get(pod.spec?.nodeName ?? '') ?? 0
+  return sortForDeletion(pods, {
+    // Doubled up < not doubled up.
+    preference: (a, b) => costOf(a) - costOf(b) || rank(b) - rank(a),
+    age: (timeA, timeB, a, b) => compareAges(timeA, timeB, a, b, now),
+  })
+}
+
+interface DeletionOrder {
+  /** Decides between pods that are in the same state. */
+  readonly preference: (a: Pod, b: Pod) => number
+  /** Orders two different times of the pods `a` and `b`. */
+  readonly age: (timeA: number, timeB: number, a: Pod, b: Pod) => number
+}
+
+const youngestFirst: DeletionOrder = { preference: () => 0, age: (timeA, timeB) => timeB - timeA }
+
+/** Sorts `pods` least valuable first. The default order is that of Jobs (ActivePods). */
+export function sortForDeletion(pods: readonly Pod[], { preference, age }: DeletionOrder = youngestFirst): Pod[] {
+  function byTime(timeOf: (pod: Pod) => number | undefined, a: Pod, b: Pod): number {
+    const [timeA, timeB] = [timeOf(a), timeOf(b)]
+    if (timeA === timeB) return 0
+    return timeA === undefined ? -1 : timeB === undefined ? 1 : age(timeA, timeB, a, b)
+  }
   return [...pods].sort(
     (a, b) =>
       // Unassigned < assigned.
@@ -61,13 +84,11 @@ export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], n
       // Pending < unknown < running.
       phaseOrdinal(a) - phaseOrdinal(b) ||
       Number(isPodReady(a)) - Number(isPodReady(b)) ||
-      costOf(a) - costOf(b) ||
-      // Doubled up < not doubled up.
-      rank(b) - rank(a) ||
-      (isPodReady(a) && isPodReady(b) ? compareAges(readySince(a), readySince(b), a, b, now) : 0) ||
+      preference(a, b) ||
+      (isPodReady(a) && isPodReady(b) ? byTime(readySince, a, b) : 0) ||
       maxRestarts(b.status?.containerStatuses) - maxRestarts(a.status?.containerStatuses) ||
       maxRestarts(sidecarStatuses(b)) - maxRestarts(sidecarStatuses(a)) ||
-      compareAges(parseTime(a.metadata.creationTimestamp), parseTime(b.metadata.creationTimestamp), a, b, now),
+      byTime(({ metadata }) => parseTime(metadata.creationTimestamp), a, b),
   )
 }
 
@@ -91,9 +112,7 @@ function readySince(pod: Pod): number | undefined {
  * Orders the younger pod first. Ages are compared on a logarithmic scale, and the UID breaks ties, so that pods of similar age are deleted
  * in pseudo-random order (KEP-2185).
  */
-function compareAges(a: number | undefined, b: number | undefined, podA: Pod, podB: Pod, now: number): number {
-  if (a === b) return 0
-  if (a === undefined || b === undefined) return a === undefined ? -1 : 1
+function compareAges(a: number, b: number, podA: Pod, podB: Pod, now: number): number {
   const difference = logarithmicAge(a, now) - logarithmicAge(b, now)
   if (difference !== 0) return difference
   const [uidA, uidB] = [podA.metadata.uid ?? '', podB.metadata.uid ?? '']

@@ -10,6 +10,7 @@ import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { formatTime, parseTime } from '../../client/time.js'
 import { isPodActive, isPodTerminal, isPodTerminating } from '../framework/pods.js'
+import { sortForDeletion } from '../framework/replicas.js'
 import { formatIndexes, parseIndexes } from './intervals.js'
 import { deadlineMs, failedIndexesOf, findCondition, jobCondition, outcomeOf } from './outcome.js'
 import {
@@ -289,16 +290,6 @@ function strayPods(active: readonly Pod[], tally: Tally, failedIndexes: Readonly
     seen.add(index)
     return false
   })
-}
-
-/** Sorts unscheduled before scheduled, not running before running, not ready before ready, and newer before older. */
-function sortForDeletion(pods: readonly Pod[]): Pod[] {
-  const weight = ({ spec, status }: Pod) =>
-    (spec?.nodeName ? 4 : 0) +
-    (status?.phase === 'Running' ? 2 : 0) +
-    (status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ? 1 : 0)
-  const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? ''
-  return [...pods].sort((a, b) => weight(a) - weight(b) || (createdAt(a) > createdAt(b) ? -1 : createdAt(a) < createdAt(b) ? 1 : 0))
 }
 
 function* pendingIndexes(job: Job, tally: Tally, failed: ReadonlySet<number>): Generator<number> {
