@@ -15,6 +15,8 @@ export interface DiscoveredResource extends ResourceType {
 export interface Discovery {
   /** Each resource once, in its group's preferred version and in the server's order. */
   readonly resources: readonly DiscoveredResource[]
+  /** Each resource in every version that is served. */
+  readonly allVersions: readonly DiscoveredResource[]
   /** The group versions that could not be read. Their resources may be missing from `resources`. */
   readonly failures: readonly { readonly groupVersion: string; readonly message: string }[]
 }
@@ -45,12 +47,15 @@ const aggregatedAccept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGrou
 
 export async function discover(client: Client): Promise<Discovery> {
   const resources: DiscoveredResource[] = []
+  const allVersions: DiscoveredResource[] = []
   const failures: { groupVersion: string; message: string }[] = []
   const seen = new Set<string>()
   const add = (group: string, version: string, resource: string, kind: string, namespaced: boolean, verbs: readonly string[]) => {
-    if (resource.includes('/') || seen.has(`${resource}.${group}`)) return
+    if (resource.includes('/')) return
+    const found = { ...resourceType(apiVersionOf({ group, version }), resource, kind, namespaced), verbs }
+    allVersions.push(found)
+    if (!seen.has(`${resource}.${group}`)) resources.push(found)
     seen.add(`${resource}.${group}`)
-    resources.push({ ...resourceType(apiVersionOf({ group, version }), resource, kind, namespaced), verbs })
   }
   const readLegacy = async (group: string, version: string) => {
     const groupVersion = apiVersionOf({ group, version })
@@ -82,5 +87,5 @@ export async function discover(client: Client): Promise<Discovery> {
     for (const version of response.versions ?? []) await readLegacy('', version)
     for (const { name, versions } of response.groups ?? []) for (const { version } of versions) await readLegacy(name, version)
   }
-  return { resources, failures }
+  return { resources, allVersions, failures }
 }

@@ -4,6 +4,8 @@
  * owners from the API server.
  */
 
+import { apiVersionOf } from '../../api/meta/object.js'
+import { ApiError } from '../../api/meta/status.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { asHeartbeat, asTimer, sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -53,12 +55,16 @@ interface Monitor {
   readonly resource: DiscoveredResource
   readonly informer: Informer<ApiObject>
   readonly stop: AbortController
+  /** The UIDs that the monitor of another version knew. They stay in the graph until this one has listed. */
+  readonly inherited: Set<string>
 }
 
 interface State {
   readonly graph: Graph
   readonly monitors: Map<string, Monitor>
   readonly absent: Set<string>
+  /** The served resources by typeKey(). */
+  readonly served: Map<string, DiscoveredResource>
   /** Every monitor has synced, or the sync has timed out. */
   ready: boolean
   /** The keys that were queued before that, with their causes. */
@@ -75,6 +81,7 @@ export const garbageCollectorController: Controller = {
       graph: createGraph(),
       monitors: new Map(),
       absent: new Set(),
+      served: new Map(),
       ready: false,
       early: new Map(),
       triggerDiscovery: () => {},
@@ -89,6 +96,8 @@ export const garbageCollectorController: Controller = {
 }
 
 const nameOf = ({ resource, group }: { resource: string; group: string }) => `${resource}.${group}`
+const typeKey = ({ apiVersion, kind }: Pick<Identity, 'apiVersion' | 'kind'>): string => `${apiVersion} ${kind}`
+const typeKeyOf = (resource: DiscoveredResource): string => typeKey({ apiVersion: apiVersionOf(resource), kind: resource.kind })
 
 /** Runs discovery periodically, and keeps one monitor for each resource that supports list, watch and delete. */
 async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
@@ -104,11 +113,14 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
     try {
       const resync = new AbortController()
       state.triggerDiscovery = () => resync.abort()
-      const { resources, failures } = await discover(kit.client)
+      const { resources, allVersions, failures } = await discover(kit.client)
+      if (failures.length === 0) state.served.clear()
+      for (const resource of allVersions) state.served.set(typeKeyOf(resource), resource)
       const wanted = resources.filter(
         ({ verbs, ...one }) => ['delete', 'list', 'watch'].every((verb) => verbs.includes(verb)) && !ignored.has(nameOf(one)),
       )
-      for (const resource of wanted) if (!state.monitors.has(nameOf(resource))) startMonitor(kit, state, resource)
+      for (const resource of wanted)
+        if (state.monitors.get(nameOf(resource))?.resource.version !== resource.version) startMonitor(kit, state, resource)
       // After a partial discovery failure, a missing resource may still exist.
       if (failures.length === 0)
         for (const name of state.monitors.keys()) if (!wanted.some((one) => nameOf(one) === name)) stopMonitor(kit, state, name)
@@ -142,7 +154,9 @@ async function awaitFirstSync(kit: ControllerKit, state: State): Promise<void> {
   state.early.clear()
 }
 
+/** Replaces the monitor of another version, if there is one. */
 function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredResource): void {
+  const inherited = detachMonitor(state, nameOf(resource))
   const stop = new AbortController()
   const informer = createInformer<ApiObject>(kit.context, kit.client, resource, {
     select: { metadataOnly: true },
@@ -153,7 +167,7 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
   const identified = (object: ApiObject): ApiObject => ({
     ...object,
     kind: resource.kind,
-    apiVersion: resource.group === '' ? resource.version : `${resource.group}/${resource.version}`,
+    apiVersion: apiVersionOf(resource),
   })
   const affectsDiscovery = discoveryResources.has(nameOf(resource))
   const observe = (object: ApiObject) => {
@@ -170,15 +184,27 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
       if (affectsDiscovery) state.triggerDiscovery()
     },
   })
-  state.monitors.set(nameOf(resource), { resource, informer, stop })
+  state.monitors.set(nameOf(resource), { resource, informer, stop, inherited })
   kit.context.spawn(`monitor ${nameOf(resource)}`, () => informer.run())
+  if (inherited.size > 0)
+    void informer.synced().then(() => {
+      for (const { metadata } of informer.cache.list()) inherited.delete(metadata.uid ?? '')
+      for (const uid of inherited) enqueue(kit, state.graph.remove(uid))
+      inherited.clear()
+    })
 }
 
 function stopMonitor(kit: ControllerKit, state: State, name: string): void {
-  const monitor = state.monitors.get(name)
-  monitor?.stop.abort(new Error('the resource is gone'))
-  state.monitors.delete(name)
-  for (const { metadata } of monitor?.informer.cache.list() ?? []) enqueue(kit, state.graph.remove(metadata.uid ?? ''))
+  for (const uid of detachMonitor(state, name)) enqueue(kit, state.graph.remove(uid))
+}
+
+/** Stops the resource's monitor, and returns the UIDs of the objects that it has in the graph. */
+function detachMonitor({ monitors }: State, name: string): Set<string> {
+  const monitor = monitors.get(name)
+  if (!monitor) return new Set()
+  monitor.stop.abort(new Error('the resource is gone'))
+  monitors.delete(name)
+  return new Set([...monitor.inherited, ...monitor.informer.cache.list().map(({ metadata }) => metadata.uid ?? '')])
 }
 
 /** The collector needs only names, owner references, finalizers and deletion timestamps. */
@@ -199,14 +225,9 @@ function recordAbsent(absent: Set<string>, uid: string): void {
   }
 }
 
-/** Returns the resource for a kind, in any version of its group. */
-function resourceOf(
-  { monitors }: State,
-  { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
-): DiscoveredResource | undefined {
-  const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : ''
-  for (const { resource } of monitors.values()) if (resource.kind === kind && resource.group === group) return resource
-  return undefined
+/** As upstream, the version counts: an owner is not looked up in a version other than the one that its reference names. */
+function resourceOf({ served }: State, type: Pick<Identity, 'apiVersion' | 'kind'>): DiscoveredResource | undefined {
+  return served.get(typeKey(type))
 }
 
 /** Gets the object from the API server. Returns undefined if it is gone or has another UID. */
@@ -220,8 +241,11 @@ async function getLatest(
     const found = await client.get(resource, name, { metadataOnly: true, ...(resource.namespaced ? { namespace } : {}) })
     return found.metadata.uid === uid ? found : undefined
   } catch (error) {
-    if (isNotFound(error)) return undefined
-    throw error
+    if (!(error instanceof ApiError) || !isNotFound(error)) throw error
+    // A version that was retired since the last discovery gives 404 too, without naming the object.
+    if (error.status.details?.name || (await discover(client)).allVersions.some((one) => typeKeyOf(one) === typeKeyOf(resource)))
+      return undefined
+    throw tryAgain(`no resource serves ${resource.kind} of ${apiVersionOf(resource)}`)
   }
 }
 
@@ -244,7 +268,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     const isUnresolvable = identity.namespace === '' && resourceOf(state, owner)?.namespaced
     const holder = state.graph.get(owner.uid)
     const isElsewhere = holder && !holder.virtual && ![identity.namespace, ''].includes(holder.identity.namespace)
-    if (isUnresolvable || isElsewhere) reportInvalidNamespace(kit, identity, owner)
+    if (isElsewhere) reportInvalidNamespace(kit, identity, owner)
     // A cluster-scoped object with a namespaced owner is never collected.
     if (isUnresolvable) return undefined
     owners.push([owner, await classifyOwner(kit, state, owner, node.identity.namespace)])

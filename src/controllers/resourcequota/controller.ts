@@ -16,7 +16,7 @@ import type { PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, PodSpec, R
 import { discover } from '../../client/discovery.js'
 import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
-import { type ApiObject, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
+import { type ApiObject, customResourceDefinitions, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { pace } from '../framework/pace.js'
@@ -27,6 +27,9 @@ import { resourceQuotaDefinition } from './definition.js'
 const resyncMs = 300_000
 /** The delay before discovery is retried for a resource that is not served. */
 const unservedRetryMs = 30_000
+/** How long discovery may take to show a change to a CustomResourceDefinition. */
+const discoveryDelayMs = 500
+const countedVerbs = ['create', 'list', 'watch', 'delete']
 /** The cost of listing an object from the API server, in reads of a cached object. */
 const listCost = 5
 
@@ -39,6 +42,8 @@ interface State {
   readonly quotas: Informer<ResourceQuota>
   /** The watched resources, by nameOf(). */
   readonly monitors: Map<string, { readonly resource: ResourceType; readonly stop: AbortController }>
+  /** The resources that must be discovered again. */
+  readonly redefined: Set<string>
 }
 
 const nameOf = ({ resource, group }: GroupResource): string => `${resource}.${group}`
@@ -48,7 +53,7 @@ export const resourceQuotaController: Controller = {
   name: resourceQuotaDefinition.name,
   start(kit) {
     const quotas = kit.watch(resourceQuotas, { indexes: { namespace: byNamespace } })
-    const state: State = { quotas, monitors: new Map() }
+    const state: State = { quotas, monitors: new Map(), redefined: new Set() }
     const enqueue = (quota: ResourceQuota) => kit.queue.add(keyOf(quota))
     quotas.addHandler({
       add: enqueue,
@@ -58,6 +63,14 @@ export const resourceQuotaController: Controller = {
       },
       delete: () => stopIdleMonitors(state),
     })
+    // A definition's name is that of its resource. A change may make the resource appear, or retire the version that is watched.
+    const redefined = ({ metadata: { name } }: ApiObject): void => {
+      const affected = quotas.cache.list().filter((quota) => countsResource(quota, name))
+      if (affected.length > 0) state.redefined.add(name)
+      for (const quota of affected) kit.queue.addAfter(keyOf(quota), discoveryDelayMs)
+    }
+    const definitions = kit.watch(customResourceDefinitions, { select: { metadataOnly: true }, unawaited: true })
+    definitions.addHandler({ add: redefined, update: (_old, definition) => redefined(definition) })
     return (key, kit) => reconcile(kit, state, key)
   },
 }
@@ -76,15 +89,15 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     if (!items) {
       stopMonitor(state, nameOf(resource))
       unserved = true
-      for (const one of names) used[one] = quota.status?.used?.[one] ?? '0'
+      // The last known usage stays. Without one, admission refuses the resource's objects until it is counted.
+      for (const [one, amount] of Object.entries(quota.status?.used ?? {})) if (names.includes(one)) used[one] = amount
       continue
     }
     listed += items.length
     const total = totalOf(kit, quota, resource, items)
     for (const one of names) used[one] = String(total.get(one) ?? Quantity.zero)
   }
-  if (!quota.status?.used || !semanticallyEqual(quota.status, { hard, used }))
-    await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
+  if (!semanticallyEqual(quota.status, { hard, used })) await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
   await pace(kit, listed * listCost)
   return { requeueAfterMs: unserved ? unservedRetryMs : resyncMs, isHeartbeat: !unserved }
 }
@@ -114,10 +127,11 @@ function totalOf(kit: ControllerKit, quota: ResourceQuota, resource: GroupResour
 /** Starts watching the resource if needed, and returns it as discovered. Returns undefined if it is not served. */
 async function monitor(kit: ControllerKit, state: State, wanted: GroupResource): Promise<ResourceType | undefined> {
   const name = nameOf(wanted)
+  if (state.redefined.delete(name)) stopMonitor(state, name)
   const known = state.monitors.get(name)
   if (known) return known.resource
   const { resources } = await discover(kit.client)
-  const resource = resources.find((one) => nameOf(one) === name && one.namespaced && one.verbs.includes('watch'))
+  const resource = resources.find((one) => nameOf(one) === name && one.namespaced && countedVerbs.every((verb) => one.verbs.includes(verb)))
   const meanwhile = state.monitors.get(name)
   if (!resource || meanwhile) return meanwhile?.resource
   const stop = new AbortController()

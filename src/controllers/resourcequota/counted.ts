@@ -7,7 +7,7 @@ export interface GroupResource {
   readonly group: string
 }
 
-const classSuffix = '.storageclass.storage.k8s.io/'
+const ofStorageClass = /[.]storageclass[.]storage[.]k8s[.]io[/](persistentvolumeclaims|requests[.]storage)$/
 const objects: ReadonlySet<string> = new Set([
   'configmaps',
   'persistentvolumeclaims',
@@ -29,6 +29,7 @@ const core = (resource: string): GroupResource => ({ resource, group: '' })
 
 /** Returns undefined for a name that counts nothing, and that status.used therefore omits. */
 export function countedFor(name: string): GroupResource | undefined {
+  if (name === 'count/events' || name === 'count/events.events.k8s.io') return undefined
   if (name.startsWith('count/')) {
     const [resource = '', ...group] = name.slice('count/'.length).split('.')
     return { resource, group: group.join('.') }
@@ -36,8 +37,10 @@ export function countedFor(name: string): GroupResource | undefined {
   if (objects.has(name)) return core(name)
   if (name.endsWith(devicesOfClass)) return deviceClaims
   if (name === 'services.loadbalancers' || name === 'services.nodeports') return core('services')
-  if (name === 'requests.storage' || name.includes(classSuffix)) return core('persistentvolumeclaims')
+  if (name === 'requests.storage' || ofStorageClass.test(name)) return core('persistentvolumeclaims')
   const [, list, resource = ''] = /^(?:(requests|limits)[.])?(.+)$/.exec(name) ?? []
-  const isOfPods = compute.has(resource) || (list !== 'limits' && resource.startsWith('hugepages-')) || list === 'requests'
+  const isExtended =
+    resource.startsWith('deviceclass.resource.kubernetes.io/') || (resource.includes('/') && !resource.includes('kubernetes.io/'))
+  const isOfPods = compute.has(resource) || (list !== 'limits' && resource.startsWith('hugepages-')) || (list === 'requests' && isExtended)
   return isOfPods ? core('pods') : undefined
 }
