@@ -338,7 +338,7 @@ t.test('a terminating namespace is emptied, pods first, and its conditions repor
   harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
   harness.api.put('pods', object('Pod', 'guarded', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
   harness.api.put('pods', object('Pod', 'plain'))
-  harness.api.put('configmaps', object('ConfigMap', 'data'))
+  harness.api.put('configmaps', object('ConfigMap', 'data', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
   harness.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'other' } })
   await harness.run(500)
   t.equal(harness.api.all('pods').length, 2, 'an active namespace is not changed')
@@ -351,15 +351,28 @@ t.test('a terminating namespace is emptied, pods first, and its conditions repor
       ]),
     )
   await harness.until('the conditions are set', () => conditions().NamespaceContentRemaining !== undefined)
+  t.match(
+    conditions(),
+    {
+      NamespaceDeletionDiscoveryFailure: 'False ResourcesDiscovered: All resources successfully discovered',
+      NamespaceContentRemaining: 'False ContentRemoved: All content successfully removed',
+    },
+    'pods are not counted',
+  )
+  await harness.run(5000)
+  t.notOk(harness.api.get('configmaps', 'default/data').metadata.deletionTimestamp, 'other objects wait for the pods')
+  const release = (collection: string, key: string) => {
+    const held = harness.api.get(collection, key)
+    harness.api.put(collection, { ...held, metadata: { ...held.metadata, finalizers: [] } })
+  }
+  release('pods', 'default/guarded')
+  await harness.until('the ConfigMap is counted', () => conditions().NamespaceContentRemaining.startsWith('True'))
   t.match(conditions(), {
-    NamespaceDeletionDiscoveryFailure: 'False ResourcesDiscovered: All resources successfully discovered',
-    NamespaceContentRemaining: 'True SomeResourcesRemain: Some resources are remaining: pods. has 1 resource instances',
+    NamespaceContentRemaining: 'True SomeResourcesRemain: Some resources are remaining: configmaps. has 1 resource instances',
     NamespaceFinalizersRemaining:
       'True SomeFinalizersRemain: Some content in the namespace has finalizers remaining: example.com/guard in 1 resource instances',
   })
-  t.equal(harness.api.all('configmaps').length, 2, 'other objects wait for the pods')
-  const guarded = harness.api.get('pods', 'default/guarded')
-  harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
+  release('configmaps', 'default/data')
   await harness.until('it is gone', () => !harness.api.get('namespaces', 'default'))
   t.strictSame(
     harness.api.all('configmaps').map(({ metadata }: Loose) => metadata.name),
@@ -406,6 +419,10 @@ t.test('every namespace gets a ServiceAccount and the CA, and token Secrets are 
     harness.api.get('secrets', 'one/old-style').metadata.annotations['kubernetes.io/service-account.uid'],
     harness.api.get('serviceaccounts', 'one/default').metadata.uid,
   )
+  const filled = harness.api.get('secrets', 'one/old-style')
+  harness.api.put('secrets', { ...filled, data: { ...filled.data, namespace: btoa('other'), 'ca.crt': '' } })
+  await harness.until('the CA is restored', () => harness.api.get('secrets', 'one/old-style').data['ca.crt'])
+  t.equal(harness.api.get('secrets', 'one/old-style').data.namespace, btoa('other'), "the user's namespace stays")
   harness.api.remove('serviceaccounts', 'one/default')
   await harness.until('the Secret is deleted with its account', () => !harness.api.get('secrets', 'one/old-style'))
   harness.stop()

@@ -5,6 +5,7 @@
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod } from '../../api/types/core-v1.js'
+import type { LabelSelector } from '../../api/types/meta-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
@@ -96,7 +97,7 @@ async function syncBudget(kit: ControllerKit, caches: Caches, budget: PodDisrupt
         budget,
         'Warning',
         'UnmanagedPods',
-        `Pods selected by this PodDisruptionBudget (selector: ${JSON.stringify(budget.spec?.selector)}) were found to be unmanaged. As a result, the status of the PDB cannot be calculated correctly, which may result in undefined behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.`,
+        `Pods selected by this PodDisruptionBudget (selector: ${goSelector(budget.spec?.selector)}) were found to be unmanaged. As a result, the status of the PDB cannot be calculated correctly, which may result in undefined behavior. To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.`,
       )
   }
   const { status, lingering, requeueAfterMs } = computeStatus(budget, pods, expectationOf(budget, total), kit.now())
@@ -134,4 +135,15 @@ async function clearStaleDisruption(kit: ControllerKit, { pods }: Caches, key: s
   const updated = await kit.client.patch(podsResource, name, 'strategic', patch, { namespace, subresource: 'status' })
   kit.writes.wrote(key, pods, updated)
   return undefined
+}
+
+/** Prints a selector as Go's generated String method does. */
+function goSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): string {
+  const labels = Object.keys(matchLabels)
+    .sort()
+    .map((key) => `${key}: ${matchLabels[key]},`)
+  const expressions = matchExpressions.map(
+    ({ key, operator, values = [] }) => `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+  )
+  return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`
 }

@@ -39,7 +39,8 @@ export const ephemeralVolumeController: Controller = {
         } catch (error) {
           // Check the claim's owner once the cache has it.
           if (isAlreadyExists(error)) return { requeueAfterMs: 1000 }
-          kit.events.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${name}: ${messageOf(error)}`)
+          const step = present ? '' : `create PVC ${claim.metadata.name}: `
+          kit.events.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${name}: ${step}${messageOf(error)}`)
           throw error
         }
       }

@@ -11,9 +11,11 @@ import { messageOf } from '../../base/errors.js'
 import { dueTo, versionOf } from '../../client/causes.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
-import { keyOf, namespaces as namespacesResource } from '../../client/resources.js'
+import { keyOf, namespaces as namespacesResource, pods as podsResource } from '../../client/resources.js'
 import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
+import { parseTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
+import { isPodTerminal } from '../framework/pods.js'
 import { namespaceDefinition } from './definition.js'
 import { type DeletionResult, deletionConditions } from './reconcile.js'
 
@@ -31,7 +33,6 @@ export const namespaceController: Controller = {
   },
 }
 
-/** What a controller sees that has the bug 'namespace-not-emptied'. */
 async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, key: string): Promise<ReconcileResult | undefined> {
   const namespace = namespaces.cache.get(key)
   if (!namespace) {
@@ -41,7 +42,7 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
   if (!namespace.metadata.deletionTimestamp || !namespace.spec?.finalizers?.includes(finalizer)) return undefined
   const deleting = (reason: string): ControllerKit =>
     dueTo(kit, versionOf(namespacesResource, namespace), ['metadata.deletionTimestamp'], reason)
-  const result = await deleteContent(deleting('its namespace was being deleted'), key)
+  const result = await deleteContent(deleting('its namespace was being deleted'), namespace)
   const current = namespace.status?.conditions ?? []
   const conditions = deletionConditions(current, result, kit.now())
   let latest = namespace
@@ -52,13 +53,16 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     })
     kit.writes.wrote(key, namespaces, latest)
   }
-  if (conditions.some(({ type, status }) => type.startsWith('Namespace') && status === 'True')) return { requeueAfterMs: retryMs }
+  if (result.hasPods || result.remaining.size + result.deletionErrors.length + result.failures.length > 0)
+    return { requeueAfterMs: retryMs }
   await finalize(deleting('its content was gone'), namespaces, latest)
   return undefined
 }
 
 /** Deletes the namespace's content once, and counts what remains. */
-async function deleteContent({ client }: ControllerKit, namespace: string): Promise<DeletionResult> {
+async function deleteContent(kit: ControllerKit, terminating: Namespace): Promise<DeletionResult & { hasPods: boolean }> {
+  const { client } = kit
+  const namespace = terminating.metadata.name
   const { resources, failures } = await discover(client)
   const remaining = new Map<string, number>()
   const finalizers = new Map<string, number>()
@@ -76,6 +80,11 @@ async function deleteContent({ client }: ControllerKit, namespace: string): Prom
       const { items } = pending.length === 0 ? before : await client.list(resource, { namespace, metadataOnly: true })
       if (items.length > 0) remaining.set(`${resource.resource}.${resource.group}`, items.length)
       for (const name of items.flatMap(({ metadata }) => metadata.finalizers ?? [])) finalizers.set(name, (finalizers.get(name) ?? 0) + 1)
+      const isHeld = items.length === 0 || items.some(({ metadata }) => metadata.finalizers?.length)
+      if (!isHeld && !(isPods(resource) && (await isInGracePeriod(kit, terminating)))) {
+        const gvr = `${resource.group}/${resource.version}, Resource=${resource.resource}`
+        deletionErrors.push(`unexpected items still remain in namespace: ${namespace} for gvr: ${gvr}`)
+      }
     } catch (error) {
       // The resource was removed after discovery, or does not support the verb, so it has no objects to delete.
       if (error instanceof ApiError && (error.status.code === 404 || error.status.code === 405)) return
@@ -84,13 +93,21 @@ async function deleteContent({ client }: ControllerKit, namespace: string): Prom
     }
   }
   for (const pods of content.filter(isPods)) await deleteResource(pods)
-  if (remaining.size === 0 && deletionErrors.length === 0)
-    for (const resource of content) if (!isPods(resource)) await deleteResource(resource)
-  return { failures, deletionErrors, remaining, finalizers }
+  // As upstream, the conditions do not count the remaining pods.
+  if (remaining.size > 0) return { failures, deletionErrors, remaining: new Map(), finalizers: new Map(), hasPods: true }
+  for (const resource of content) if (!isPods(resource)) await deleteResource(resource)
+  return { failures, deletionErrors, remaining, finalizers, hasPods: false }
+}
+
+/** Reports whether the longest grace period of the namespace's running pods, counted from its deletion, has yet to end. */
+async function isInGracePeriod({ client, now }: ControllerKit, { metadata }: Namespace): Promise<boolean> {
+  const { items } = await client.list(podsResource, { namespace: metadata.name })
+  const elapsedMs = now() - (parseTime(metadata.deletionTimestamp) ?? 0)
+  return items.some((pod) => !isPodTerminal(pod) && Number(pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000 > elapsedMs)
 }
 
 async function finalize({ client, writes }: ControllerKit, namespaces: Informer<Namespace>, namespace: Namespace): Promise<void> {
-  const finalizers = (namespace.spec?.finalizers ?? []).filter((one) => one !== finalizer)
+  const finalizers = [...new Set(namespace.spec?.finalizers)].filter((one) => one !== finalizer).sort()
   try {
     writes.wrote(
       keyOf(namespace),

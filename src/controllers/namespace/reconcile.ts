@@ -9,7 +9,7 @@ import { formatTime } from '../../client/time.js'
 export interface DeletionResult {
   readonly failures: Discovery['failures']
   readonly deletionErrors: readonly string[]
-  /** The number of remaining objects by resource, such as 'deployments.apps'. A core resource is 'pods.', as upstream prints it. */
+  /** The number of remaining objects by resource, such as 'deployments.apps'. A core resource is 'secrets.', as upstream prints it. */
   readonly remaining: ReadonlyMap<string, number>
   /** The number of remaining objects by finalizer. */
   readonly finalizers: ReadonlyMap<string, number>
@@ -26,7 +26,10 @@ const rules: readonly Rule[] = [
     type: 'NamespaceDeletionDiscoveryFailure',
     ok: ['ResourcesDiscovered', 'All resources successfully discovered'],
     problemOf: ({ failures }) => {
-      const list = failures.map(({ groupVersion, message }) => `${groupVersion}: ${message}`).join(', ')
+      const list = failures
+        .map(({ groupVersion, message }) => `${groupVersion}: ${message}`)
+        .sort()
+        .join(', ')
       return failures.length > 0
         ? [
             'DiscoveryFailed',
@@ -43,9 +46,12 @@ const rules: readonly Rule[] = [
   {
     type: 'NamespaceDeletionContentFailure',
     ok: ['ContentDeleted', 'All content successfully deleted, may be waiting on finalization'],
-    problemOf: ({ deletionErrors, remaining }) =>
+    problemOf: ({ deletionErrors }) =>
       deletionErrors.length > 0
-        ? ['ContentDeletionFailed', `Failed to delete all resource types, ${remaining.size} remaining: ${deletionErrors.join(', ')}`]
+        ? [
+            'ContentDeletionFailed',
+            `Failed to delete all resource types, ${deletionErrors.length} remaining: ${deletionErrors.toSorted().join(', ')}`,
+          ]
         : undefined,
   },
   {

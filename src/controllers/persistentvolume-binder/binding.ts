@@ -3,6 +3,7 @@
  * if it is already done.
  */
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeStatus } from '../../api/types/core-v1.js'
 import { boundByControllerAnnotation, isVolumeOfClaim } from '../../api/volumes/matching.js'
 import type { Informer } from '../../client/informer.js'
@@ -72,17 +73,23 @@ export async function setClaimPhase(
 ): Promise<boolean> {
   const { accessModes: _modes, capacity, currentVolumeAttributesClassName, ...rest } = claim.status ?? {}
   const isNew = claim.status?.phase !== phase
-  const attributes = isNew ? volume?.spec?.volumeAttributesClassName : currentVolumeAttributesClassName
+  const attributes = claim.status?.phase === 'Pending' ? volume?.spec?.volumeAttributesClassName : currentVolumeAttributesClassName
   const fromVolume = volume && {
     accessModes: volume.spec?.accessModes,
     // Keep the capacity of an already bound claim, because its file system can be smaller than the volume.
-    capacity: isNew ? volume.spec?.capacity : capacity,
+    capacity: isNew ? usableCapacity(volume) : capacity,
     ...(attributes ? { currentVolumeAttributesClassName: attributes } : {}),
   }
   const status = { ...rest, phase, ...fromVolume }
   if (semanticallyEqual(status, claim.status)) return false
   kit.writes.wrote(key, claims, await kit.client.updateStatus(persistentVolumeClaims, { ...claim, status }))
   return isNew
+}
+
+/** A volume that was expanded while no pod used it has an annotation with the size of its file system. */
+function usableCapacity({ metadata, spec }: PersistentVolume): Record<string, string> | undefined {
+  const storage = metadata.annotations?.['volume.alpha.kubernetes.io/pre-resize-capacity']
+  return storage !== undefined && Quantity.tryParse(storage) ? { storage } : spec?.capacity
 }
 
 export async function setVolumePhase(

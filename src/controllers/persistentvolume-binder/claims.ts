@@ -1,19 +1,24 @@
 /** Reconciles a PersistentVolumeClaim (pkg/controller/volume/persistentvolume syncUnboundClaim, syncBoundClaim). */
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
+import { claimNames } from '../../api/volumes/claim-users.js'
 import { classOfClaim, findVolume, isVolumeOfClaim, selectedNodeAnnotation, volumeMismatchReason } from '../../api/volumes/matching.js'
 import type { Informer } from '../../client/informer.js'
 import { persistentVolumeClaims, pods } from '../../client/resources.js'
+import { isPodTerminal } from '../framework/pods.js'
 import { type Binder, bind, bindCompletedAnnotation, setClaimPhase } from './binding.js'
 import { provision } from './provision.js'
 
 export interface ClaimBinder extends Binder {
   readonly classes: Informer<StorageClass>
+  /** The claims that wait for their first consumer, by queue key, with their UID and the message of their last event. */
+  readonly waiting: Map<string, string>
 }
 
 const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
 
-export async function syncClaim(binder: ClaimBinder, key: string, claim: PersistentVolumeClaim): Promise<void> {
+/** `announced` is the claim's entry in `waiting` from its last reconcile. */
+export async function syncClaim(binder: ClaimBinder, key: string, claim: PersistentVolumeClaim, announced?: string): Promise<void> {
   if (claim.metadata.annotations?.[bindCompletedAnnotation]) return syncBound(binder, key, claim)
   const { volumeName } = claim.spec ?? {}
   if (volumeName) return syncPrebound(binder, key, claim, binder.volumes.cache.get(volumeName))
@@ -23,7 +28,7 @@ export async function syncClaim(binder: ClaimBinder, key: string, claim: Persist
   if (volume) return bind(binder, key, volume, claim)
   if (await assignDefaultClass(binder, key, claim)) return
   const hasNode = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
-  if (waits && !hasNode) await recordWaitEvent(binder, claim)
+  if (waits && !hasNode) binder.waiting.set(key, await recordWaitEvent(binder, claim, announced))
   else if (classOfClaim(claim) !== '') await provision(binder, claim, storageClass)
   else recordEvent(binder, claim, 'Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
   await setClaimPhase(binder, key, claim, 'Pending')
@@ -71,22 +76,17 @@ async function assignDefaultClass({ kit, classes, claims }: ClaimBinder, key: st
   return true
 }
 
-async function recordWaitEvent(binder: ClaimBinder, claim: PersistentVolumeClaim): Promise<void> {
-  const { namespace = '', name } = claim.metadata
+async function recordWaitEvent(binder: ClaimBinder, claim: PersistentVolumeClaim, announced: string | undefined): Promise<string> {
+  const { namespace = '', name, uid } = claim.metadata
   const { items } = await binder.kit.client.list(pods, { namespace, fieldSelector: 'spec.nodeName=' })
-  const names = items
-    .filter(({ spec }) => spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name))
-    .map(({ metadata }) => metadata.name)
-  if (names.length === 0)
-    recordEvent(binder, claim, 'Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
-  else
-    recordEvent(
-      binder,
-      claim,
-      'Normal',
-      'WaitForPodScheduled',
-      `waiting for pod${names.length > 1 ? 's' : ''} ${names.join(',')} to be scheduled`,
-    )
+  const names = items.filter((pod) => !isPodTerminal(pod) && claimNames(pod).includes(name)).map(({ metadata }) => metadata.name)
+  const [reason, message] =
+    names.length === 0
+      ? ['WaitForFirstConsumer', 'waiting for first consumer to be created before binding']
+      : ['WaitForPodScheduled', `waiting for pod${names.length > 1 ? 's' : ''} ${names.join(',')} to be scheduled`]
+  const entry = `${uid} ${message}`
+  if (entry !== announced) recordEvent(binder, claim, 'Normal', reason, message)
+  return entry
 }
 
 function recordEvent({ kit }: Binder, claim: PersistentVolumeClaim, type: 'Normal' | 'Warning', reason: string, message: string): void {

@@ -3,12 +3,16 @@
  * applies the reclaim policy to released volumes (volumes.ts). It has one worker, so it cannot give a volume to two claims.
  */
 
-import { persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.js'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
+import { keyOf, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import type { ClaimBinder } from './claims.js'
 import { syncClaim } from './claims.js'
 import { persistentVolumeBinderDefinition } from './definition.js'
 import { syncVolume } from './volumes.js'
+
+/** How often a claim that waits for its first consumer looks for unscheduled pods (--pvclaimbinder-sync-period). */
+const consumerCheckMs = 15_000
 
 export const persistentVolumeBinderController: Controller = {
   name: persistentVolumeBinderDefinition.name,
@@ -20,38 +24,49 @@ export const persistentVolumeBinderController: Controller = {
       claims: kit.watch(persistentVolumeClaims),
       volumes: kit.watch(persistentVolumes, { indexes: { claim: ({ spec }) => (spec?.claimRef?.uid ? [spec.claimRef.uid] : []) } }),
       classes: kit.watch(storageClasses),
+      waiting: new Map(),
     }
     const { claims, volumes, classes } = binder
     const enqueueWaiting = () => {
       for (const { metadata, status } of claims.cache.list())
         if (status?.phase !== 'Bound') kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`)
     }
+    const enqueueVolumesOf = ({ metadata }: PersistentVolumeClaim): void => {
+      for (const volume of volumes.cache.byIndex('claim', metadata.uid ?? '')) kit.queue.add(`volume ${volume.metadata.name}`)
+    }
+    const enqueueClaimOf = ({ spec }: PersistentVolume): void => {
+      if (spec?.claimRef) kit.queue.add(`claim ${spec.claimRef.namespace}/${spec.claimRef.name}`)
+    }
     claims.addHandler({
       add: ({ metadata }) => kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`),
-      update: (_old, { metadata }) => kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`),
-      delete: ({ metadata }) => {
-        for (const volume of volumes.cache.byIndex('claim', metadata.uid ?? '')) kit.queue.add(`volume ${volume.metadata.name}`)
+      update(old, claim) {
+        kit.queue.add(`claim ${keyOf(claim)}`)
+        // Another volume that was reserved for the claim is now free.
+        if (old.spec?.volumeName !== claim.spec?.volumeName) enqueueVolumesOf(claim)
       },
+      delete: enqueueVolumesOf,
     })
     volumes.addHandler({
       add: ({ metadata }) => kit.queue.add(`volume ${metadata.name}`),
       update: (old, volume) => {
+        // A bound claim takes its volume back, or is lost.
+        if (old.spec?.claimRef?.uid !== volume.spec?.claimRef?.uid) enqueueClaimOf(old)
         kit.queue.add(`volume ${volume.metadata.name}`)
         if (volume.status?.phase === 'Available' && old.metadata.resourceVersion !== volume.metadata.resourceVersion) enqueueWaiting()
       },
-      delete: ({ spec }) => {
-        if (spec?.claimRef) kit.queue.add(`claim ${spec.claimRef.namespace}/${spec.claimRef.name}`)
-      },
+      delete: enqueueClaimOf,
     })
     classes.addHandler({ add: enqueueWaiting, update: enqueueWaiting })
     return async (key, kit) => {
       const [kind, name = ''] = key.split(' ')
       const claim = kind === 'claim' ? claims.cache.get(name) : undefined
       const volume = kind === 'volume' ? volumes.cache.get(name) : undefined
-      if (claim) await syncClaim({ ...binder, kit }, key, claim)
+      const announced = binder.waiting.get(key)
+      binder.waiting.delete(key)
+      if (claim) await syncClaim({ ...binder, kit }, key, claim, announced)
       else if (volume) await syncVolume({ ...binder, kit }, key, volume)
       else kit.writes.forget(key)
-      return undefined
+      return binder.waiting.has(key) ? { requeueAfterMs: consumerCheckMs, isHeartbeat: true } : undefined
     }
   },
 }

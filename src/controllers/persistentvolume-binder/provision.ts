@@ -24,13 +24,13 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
   const { volumeDirectory, nodeLocalVolumes } = kit.settings
   if (provisioner.startsWith('kubernetes.io/') && (provisioner !== hostPathProvisioner || !volumeDirectory))
     return fail(`no volume plugin matched name: ${provisioner}`)
+  if (provisioner === hostPathProvisioner && claim.spec?.dataSource)
+    return fail(`plugin "${provisioner}" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource`)
   const annotated = await setProvisioner(binder, claim, provisioner)
   if (provisioner !== hostPathProvisioner) {
     const message = `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`
     return kit.events.event(annotated, 'Normal', 'ExternalProvisioning', message)
   }
-  if (annotated.spec?.dataSource)
-    return fail(`plugin "${provisioner}" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource`)
   if (storageClass.mountOptions?.length) {
     const options = `[${storageClass.mountOptions.join(' ')}]`
     return fail(

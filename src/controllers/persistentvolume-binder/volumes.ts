@@ -61,7 +61,7 @@ async function claimOf({ kit, claims }: Binder, key: string, volume: PersistentV
 async function release(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
   const released = volume.status?.phase === 'Failed' ? volume : await setVolumePhase(binder, key, volume, 'Released')
   const { persistentVolumeReclaimPolicy: policy = 'Retain' } = volume.spec ?? {}
-  if (policy === 'Retain') return
+  if (policy === 'Retain' || volume.metadata.annotations?.['pv.kubernetes.io/migrated-to']) return
   const provisioner = volume.metadata.annotations?.[provisionedByAnnotation]
   // An external provisioner deletes its own volumes.
   if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
@@ -69,7 +69,12 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   const { volumeDirectory = '' } = binder.kit.settings
   const path = volume.spec?.hostPath?.path ?? ''
   if (volumeDirectory === '' || path !== `${volumeDirectory}/${volume.metadata.name}`) {
-    const message = `error getting deleter volume plugin for volume "${volume.metadata.name}": no deletable volume plugin matched`
+    // Upstream removes a directory under /tmp in the controller manager's own file system, which is seldom the node's. Troupe removes only
+    // directories that it made, so only the object goes.
+    if (!provisioner && /[/]tmp[/]./.test(path)) return deleteVolume(binder, key, released)
+    const message = volume.spec?.hostPath
+      ? `host_path deleter only supports /tmp/.+ but received provided ${path}`
+      : `error getting deleter volume plugin for volume "${volume.metadata.name}": no deletable volume plugin matched`
     return fail(binder, key, released, 'VolumeFailedDelete', message)
   }
   try {
@@ -81,7 +86,6 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   await deleteVolume(binder, key, released)
 }
 
-/** Deletes a PersistentVolume whose directory has been removed. */
 async function deleteVolume({ kit, volumes }: Binder, key: string, volume: PersistentVolume): Promise<void> {
   if (!volume.metadata.deletionTimestamp) await deleteDependent(kit, key, volumes, volume)
   // The deletion triggers another reconcile, which takes this branch.

@@ -73,7 +73,7 @@ export const serviceAccountTokenController: Controller = {
       }
       rootCa ??= await findCa(kit, namespace)
       if (rootCa === undefined) return { requeueAfterMs: caRetryMs }
-      const data = { 'ca.crt': btoa(rootCa), namespace: btoa(namespace), token: secret.data?.token ?? '' }
+      const data = { 'ca.crt': btoa(rootCa), namespace: secret.data?.namespace || btoa(namespace), token: secret.data?.token ?? '' }
       const filled = data.token !== '' && secret.data?.['ca.crt'] === data['ca.crt'] && secret.data.namespace === data.namespace
       if (filled && accountUid) return undefined
       if (data.token === '') data.token = btoa(await requestToken(kit, secret, name))

@@ -119,7 +119,7 @@ export const controllerMutants = {
     patches: [
       {
         file: 'src/controllers/namespace/controller.ts',
-        find: 'await $empty($kit, key)',
+        find: 'await deleteContent($kit, $namespace)',
         replace: '{ failures: [], deletionErrors: [], remaining: new Map(), finalizers: new Map() }',
       },
     ],
