@@ -29,6 +29,8 @@ import { parseWriteOptions, type WriteOptions } from '../resource/write-options.
 import { serve } from '../watch-cache/stored-item.js'
 
 const scaleGvk = { group: 'autoscaling', version: 'v1', kind: 'Scale' }
+/** Stands for the replicas of a custom resource that has none, because a Scale cannot tell 0 from absent. Upstream uses the same value. */
+const unsetReplicas = -(2 ** 31)
 
 export async function scale(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   switch (target.verb) {
@@ -73,7 +75,9 @@ async function write(scope: RequestScope, call: ApiCall, target: ResourceTarget,
     },
     make: (old) => {
       if (!old) throw new ApiError(500, 'InternalError', 'a Scale needs an object')
-      const wanted = make(scaleOf(kind, old))
+      const current = scaleOf(kind, old)
+      const isUnset = customScaleOf(kind) && !('replicas' in (current.spec as object))
+      const wanted = make(isUnset ? { ...current, spec: { replicas: unsetReplicas } } : current)
       validateScale(target, wanted, old)
       return scaled(kind, old, wanted)
     },
@@ -143,7 +147,7 @@ function validateScale({ kind, name }: ResourceTarget, wanted: KubeObject, old: 
 function scaled(kind: Kind, old: KubeObject, wanted: KubeObject): KubeObject {
   const object = cloneJson(old)
   const replicas = (wanted.spec as { replicas?: number } | undefined)?.replicas
-  if (replicas === undefined && customScaleOf(kind)) throw badRequest(`the spec replicas field "${specPathOf(kind)}" cannot be empty`)
+  if (replicas === unsetReplicas && customScaleOf(kind)) throw badRequest(`the spec replicas field "${specPathOf(kind)}" cannot be empty`)
   setAt(object, stepsOf(specPathOf(kind)), replicas ?? 0)
   const managedFields = parentManagedFields({
     parent: old.metadata.managedFields,
