@@ -69,7 +69,7 @@ async function run(servers: Both, steps: readonly Step[]): Promise<Failure | und
       // Timestamps count seconds. Within one second, a write that only renews a timestamp would pass for no write.
       if (i > 0) await setTimeout(1050 - (Date.now() % 1000))
       const [theirs, ours] = await Promise.all([upstream.run(step), troupe.run(step)])
-      const lines = await outcomeDifferences(theirs, ours, () => upstream.run(step))
+      const lines = await outcomeDifferences(theirs, ours, () => upstream.run(step, true))
       if (lines.length === 0) continue
       failure = { steps: steps.slice(0, i + 1), lines }
       if (!knownReasonOf(textOf(failure)) || !isDeepStrictEqual(theirs.stored, ours.stored)) break

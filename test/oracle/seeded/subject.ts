@@ -40,7 +40,8 @@ export class Subject {
     this.#address = `10.${200 + (serial >> 16)}.${(serial >> 8) & 255}.${serial & 255}`
   }
 
-  async run(step: Step): Promise<Outcome> {
+  /** A repeated step keeps its number, so that the two servers' timestamps still compare. */
+  async run(step: Step, isRepeated = false): Promise<Outcome> {
     const { sample } = step
     if (this.#live && this.#live.apiVersion !== sample.object.apiVersion) this.#live = await this.#read(sample)
     const before = this.#live
@@ -51,7 +52,7 @@ export class Subject {
       body?.status?.[name]?.sort((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)))
     const response = { status, body: body ?? { message: text }, warnings: headers['warning']?.toString() }
     if (step.query['dryRun']) return this.#normalize(response)
-    this.#writes++
+    if (!isRepeated) this.#writes++
     // An object that does not settle is compared as it is.
     if (hasOwnController(sample)) await until('settled', async () => isSettled(await this.#read(sample)), 15_000).catch(() => {})
     this.#live = await this.#read(sample)
