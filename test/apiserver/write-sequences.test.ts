@@ -6,7 +6,8 @@ import type { Loose } from '../support/resource-harness.js'
 import { createResourceHarness, patchHeaders } from '../support/resource-harness.js'
 
 const harness = await createResourceHarness()
-t.teardown(() => harness.stop())
+const older = await createResourceHarness({ gates: { kubernetesVersion: '1.34' } })
+t.teardown(() => Promise.all([harness.stop(), older.stop()]))
 const samples = samplesOf('1.36')
 let count = 0
 
@@ -135,6 +136,8 @@ t.test("errors have upstream's text", async (t) => {
     ['definition', { 'spec.versions.0.schema.openAPIV3Schema.not': {} }, 'Invalid value: {"ID":"","Schema":"","Ref":null,'],
   ] as const)
     t.match((await subject(title).create(changes)).message, text)
+  const runtimeClass = await subject('runtime-class', 'escaped', older).create({ 'scheduling.tolerations.0.effect': '<' })
+  t.match(runtimeClass.message, 'scheduling.tolerations.tolerations[0].effect: Invalid value: "\\u003c"')
 })
 
 t.test('duplicate owners are removed before admission in a create or an update, and after it in a patch', async (t) => {
@@ -174,8 +177,6 @@ t.test('an apply prunes the same fields when managers use several versions', asy
   await v2.apply()
   t.equal((await v1.apply()).spec.minReplicas, 1)
   // Only 1.34 turns an emptied map into null.
-  const older = await createResourceHarness({ gates: { kubernetesVersion: '1.34' } })
-  t.teardown(() => older.stop())
   const [definition, typed, free] = ['definition', 'widget', 'widget-schemaless'].map((title) => subject(title, 'pruned', older))
   await definition.apply()
   await free.apply()
@@ -223,6 +224,32 @@ t.test('a patch sorts the keys of the free-form objects that it changes', async 
   await create({ data: { c: { z: 1, y: 2 } } })
   t.match((await patch('merge', { data: { a: { z: 1, y: 2 } } })).message, '{"a":{"y":2,"z":1},"c":{"z":1,"y":2}}: field is immutable')
   t.match((await patch('json', [{ op: 'add', path: '/data/a', value: 1 }])).message, '{"a":1,"c":{"z":1,"y":2}}: field is immutable')
+})
+
+t.test('a custom resource scales to zero', async (t) => {
+  await subject('definition').apply()
+  const { create, patch, path } = subject('widget')
+  await create()
+  const scale = (spec: object) => ({ apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: path.split('/').at(-1) }, spec })
+  for (const toZero of [() => patch('merge', { spec: { replicas: 0 } }, '/scale'), () => harness.ask('PUT', `${path}/scale`, scale({}))]) {
+    await patch('merge', { spec: { replicas: 2 } })
+    await toZero()
+    t.equal((await harness.ask('GET', path)).body.spec.replicas, 0)
+  }
+  const bare = subject('widget')
+  await bare.create({ spec: undefined })
+  t.equal((await bare.patch('merge', {}, '/scale')).message, 'the spec replicas field ".spec.replicas" cannot be empty')
+  t.equal((await bare.patch('merge', { spec: { replicas: 0 } }, '/scale')).kind, 'Scale')
+})
+
+t.test("in 1.34, a failed validation rule shows the value's type", async (t) => {
+  for (const [server, text] of [
+    [older, 'spec: Invalid value: "object": not three'],
+    [harness, 'spec: Invalid value: not three'],
+  ] as const) {
+    await subject('definition', '', server).apply()
+    t.match((await subject('widget', 'three', server).create({ 'spec.replicas': 3 })).message, text)
+  }
 })
 
 t.test('a custom resource with a null apiVersion cannot be decoded', async (t) => {

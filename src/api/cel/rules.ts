@@ -2,6 +2,7 @@
  * Compiles the x-kubernetes-validations rules of a schema and validates custom resources against them (apiextensions-apiserver's
  * pkg/apiserver/schema/cel). definition-rules.ts validates the rules themselves.
  */
+import { type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import type { ValidationRule } from '../types/apiextensions-v1.js'
 import { Correlation } from '../validation/apiextensions/correlation.js'
 import { findField } from '../validation/apiextensions/field-json-path.js'
@@ -69,12 +70,12 @@ function compileTo(kind: 'bool' | 'string', text: string, environment: Environme
 export type RuleValidator = (object: unknown, old: unknown, warn?: (text: string) => void) => FieldError[]
 
 /** Returns a validator for all rules in a schema, or undefined if it has none. The rules are compiled on first use. */
-export function ruleValidator(schema: Schema): RuleValidator | undefined {
+export function ruleValidator(schema: Schema, release?: KubernetesVersion): RuleValidator | undefined {
   if (!hasRules(schema)) return undefined
   let node: RuleNode | undefined
   return (object, old, warn = () => {}) => {
     node ??= new RuleNode(schema, true, declare(schema, true))
-    const state: ValidationState = { errors: [], budget: budgetMax, warn }
+    const state: ValidationState = { errors: [], budget: budgetMax, warn, printsType: minorOf(release) < 35 }
     const correlation = old === undefined ? undefined : new Correlation(object, old, schema)
     node.validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
     // Upstream prints the root object's path as `<nil>`.
@@ -94,6 +95,8 @@ interface ValidationState {
   /** The remaining cost budget. A negative value stops validation. */
   budget: number
   readonly warn: (text: string) => void
+  /** A violation shows the schema's type in place of the value, as in Kubernetes 1.34. */
+  readonly printsType: boolean
 }
 
 /** A value, its old value, and the correlation that reports whether it changed. */
@@ -200,7 +203,8 @@ class RuleNode {
     }
     const detail = evaluated?.text ?? (rule.message ? rule.message.trim() : `failed rule: ${ruleText(rule)}`)
     const isScalar = this.#schema.type !== 'object' && this.#schema.type !== 'array'
-    add(errorOf(rule.reason, at, isScalar ? value : undefined, detail))
+    const shown = state.printsType ? (this.#schema.type ?? '') : isScalar ? value : undefined
+    add(errorOf(rule.reason, at, shown, detail))
   }
 }
 

@@ -7,7 +7,9 @@ import { escapeHtml } from './go-text.js'
 /** Escapes the error's value if its field has a named string type, or is a resource name. */
 export function withNamedStringEscaped(error: FieldError, schema: ObjectSchema): FieldError {
   let type = typeOf(schema)
-  for (const step of error.field.match(/\[[^\]]*\]|[^.[]+/g) ?? []) {
+  // In older releases, the path for a RuntimeClass repeats the name.
+  const path = error.field.replace('tolerations.tolerations', 'tolerations')
+  for (const step of path.match(/\[[^\]]*\]|[^.[]+/g) ?? []) {
     if (type.type !== 'list') type = childType(type, step)
     // Some of upstream's paths leave out the index.
     else type = step.startsWith('[') ? type.items : childType(type.items, step)

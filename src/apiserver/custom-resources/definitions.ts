@@ -124,7 +124,10 @@ class RegisteredKinds {
     this.#show(name, shown)
     this.#forms.set(name, form)
     if (!isServed(definition)) return
-    const all = customKinds(definition, { schemas: registry.schemas, rulesOf: ruleValidator })
+    const all = customKinds(definition, {
+      schemas: registry.schemas,
+      rulesOf: (schema) => ruleValidator(schema, registry.kubernetesVersion),
+    })
     const mine = all.filter(({ kind }) => registry.findResource({ ...kind, resource: kind.plural }) === undefined)
     for (const { kind, served } of mine) if (served) registry.add(kind, compareVersions)
     this.#kinds.set(
