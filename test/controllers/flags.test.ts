@@ -49,9 +49,10 @@ t.test('an EndpointSlice has at most the configured number of endpoints', async 
   const labels = { app: 'web' }
   const spec = { selector: labels, ports: [{ port: 80 }], clusterIP: '10.0.0.1' }
   harness.api.put('services', { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace }, spec })
+  harness.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' } })
   for (const n of [1, 2, 3]) {
     const metadata = { name: `p${n}`, namespace, labels }
-    const made = harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [] } })
+    const made = harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [], nodeName: 'n1' } })
     const ready: Loose = readyPod(made, harness.clock.now())
     writePod(harness.api, { ...ready, status: { ...ready.status, podIPs: [{ ip: `10.1.0.${n}` }] } })
   }
