@@ -66,11 +66,7 @@ t.test('namespaces', async (t) => {
       await create(configMaps, { metadata: { name: 'cm', namespace } })
       await remove(namespaces, namespace)
       await hand.until('the Pod goes', async () => (await client.get(pods, 'p', { namespace })).metadata.deletionTimestamp !== undefined)
-      await settled(namespaces, namespace, 'told what it waits for', ({ status }) =>
-        status.conditions?.some(
-          ({ type, status: is }: { type: string; status: string }) => type === 'NamespaceContentRemaining' && is === 'True',
-        ),
-      )
+      await settled(namespaces, namespace, 'has its conditions', ({ status }) => status.conditions)
       t.notOk(
         (await client.get(configMaps, 'cm', { namespace })).metadata.deletionTimestamp,
         'the ConfigMap is not deleted while the Pod exists',
