@@ -208,6 +208,8 @@ const tests: Readonly<Record<string, (t: Test, pods: RealPods) => Promise<void>>
     void t.equal((await ended(pods, 'printf OK > /dev/termination-log; echo DONE', fallback)).message, 'OK'),
   "Container Runtime, TerminationMessage, from container's log output of failing container": async (t, pods) =>
     void t.match(await ended(pods, 'printf DONE; exit 1', fallback), { message: 'DONE', exitCode: 1, reason: 'Error' }),
+  'a long termination message keeps its last 4 KiB': async (t, pods) =>
+    void t.match((await ended(pods, 'seq 2000 > /dev/termination-log')).message, /^[\d\n]{4091}2000\n$/),
   'Container Runtime, TerminationMessagePath, non-root user and non-default path': async (t, pods) => {
     const own = { terminationMessagePath: '/dev/termination-custom-log', securityContext: isRoot ? { runAsUser: 1000 } : {} }
     t.equal((await ended(pods, 'printf DONE > /dev/termination-custom-log', own)).message, 'DONE')

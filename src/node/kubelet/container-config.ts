@@ -68,13 +68,21 @@ export async function containerConfig(state: PodState, container: Container, par
     stdin: container.stdin ?? false,
     stdinOnce: container.stdinOnce ?? false,
     tty: container.tty ?? false,
-    terminationMessagePath: container.terminationMessagePath || '/dev/termination-log',
-    terminationMessagePolicy: container.terminationMessagePolicy === 'FallbackToLogsOnError' ? 'FallbackToLogsOnError' : 'File',
+    ...messageSourceOf(container),
     ...(container.lifecycle?.stopSignal ? { stopSignal: container.lifecycle.stopSignal } : {}),
     ...runtimeResources(withPodLimits(container.resources, state.allocated)),
     security,
     runsToCompletion: runsToCompletion(pod, container),
     labels: containerLabels(pod, container.name),
+  }
+}
+
+export function messageSourceOf(
+  container: Partial<Container>,
+): Pick<ContainerConfig, 'terminationMessagePath' | 'terminationMessagePolicy'> {
+  return {
+    terminationMessagePath: container.terminationMessagePath || '/dev/termination-log',
+    terminationMessagePolicy: container.terminationMessagePolicy === 'FallbackToLogsOnError' ? 'FallbackToLogsOnError' : 'File',
   }
 }
 

@@ -2,7 +2,15 @@
  * The per-container part of the pod state machine: how a ContainerRecord changes when the container starts, fails, is probed or exits.
  * pod-lifecycle.ts derives the consequences for the pod.
  */
-import { type ContainerRecord, containerSpec, type PodAction, type PodEvent, type PodState, type Termination } from './pod-state.js'
+import {
+  type ContainerRecord,
+  containerSpec,
+  formatPod,
+  type PodAction,
+  type PodEvent,
+  type PodState,
+  type Termination,
+} from './pod-state.js'
 
 export const backoff = {
   /** The back-off for container restarts and image pulls starts at 10 s, doubles up to 300 s, and resets after 10 min of running. */
@@ -12,6 +20,9 @@ export const backoff = {
   /** The retry interval for volumes, sandboxes and container configuration errors. */
   syncMs: 2_000,
 } as const
+
+/** After five quick retries, the interval is upstream's. Otherwise the failures would use up the pod's rate limit for events. */
+export const retryDelayMs = (failures: number): number => (failures <= 5 ? backoff.syncMs : backoff.firstMs)
 
 /** How long the status shows ErrImagePull before it changes to ImagePullBackOff. */
 const pullErrorShownMs = 1_000
@@ -33,32 +44,45 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
     case 'container-created':
       record.id = event.id
       record.imageId = event.imageId
+      record.runImage = event.image ?? record.image
       return
     case 'container-started':
       if (record.phase !== 'starting' || record.id !== event.id) return
+      // Upstream does not report the run until its hook has returned.
+      record.shown = event.hook ? (record.shown ?? { ...record }) : undefined
       record.phase = 'running'
-      record.shown = undefined
       record.waiting = undefined
+      record.startFailure = undefined
       record.startedAt = now
       record.pullBackoffMs = 0
+      record.failedStarts = 0
       record.everStarted = true
       record.hookPending = event.hook
       return updateReadiness(state, record)
     case 'container-failed':
-      if (record.phase === 'starting') failedToStart(record, event, now, state.ending ? [] : actions)
+      if (record.phase === 'starting') failedToStart(state, record, event, now, state.ending ? [] : actions)
       return
     case 'container-exited':
       // Ignore a repeated report of the previous run, which the runtime lists until the next run exists.
-      return record.last?.containerId === event.id ? undefined : markExited(record, event.exit)
+      if (record.last?.containerId === event.id) return
+      if (record.restartAnyway && !record.exit && !state.ending) checkBackoff(state, record, now, actions)
+      return markExited(record, event.exit)
     case 'hook-done':
-      if (record.id !== event.id) return
+      if (record.id !== event.id || !record.hookPending) return
       record.hookPending = false
+      record.shown = undefined
       return updateReadiness(state, record)
     case 'hook-failed':
       if (record.id !== event.id || record.phase !== 'running') return
-      record.hookPending = false
-      actions.push({ type: 'event', level: 'Warning', reason: 'FailedPostStartHook', message: event.message, container: record.name })
-      return killContainer(state, record, actions, { message: 'FailedPostStartHook', restart: true, graceMs: graceOf(state) })
+      record.startFailure = { reason: 'PostStartHookError', message: event.message }
+      actions.push({
+        type: 'event',
+        level: 'Warning',
+        reason: 'FailedPostStartHook',
+        message: 'PostStartHook failed',
+        container: record.name,
+      })
+      return killContainer(state, record, actions, { message: 'FailedPostStartHook', restart: false, graceMs: graceOf(state) })
     case 'probe':
       return applyProbe(state, record, event, actions)
   }
@@ -71,14 +95,43 @@ export function killContainer(
   { message, restart, graceMs }: { message: string; restart: boolean; graceMs: number },
 ): void {
   record.phase = 'stopping'
-  record.restartAnyway = restart && restartPolicyOf(state, record) !== 'Never'
+  record.restartAnyway = restart
   // A terminating pod stays ready until it is gone, because its Service may still need it (KEP-1669).
   if (restart) record.ready = false
   actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message, container: record.name })
   // If a probe failure and pod termination both stop the container in one step, the later action wins.
   const earlier = actions.findIndex((action) => action.type === 'stop-container' && action.name === record.name)
   if (earlier >= 0) actions.splice(earlier, 1)
-  actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs, runPreStop: true })
+  actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs, runPreStop: true, isUrgent: state.discarded })
+}
+
+/** Kills a running container for a failed probe or a new image. `cause` completes the event's message. */
+export function replaceContainer(
+  state: PodState,
+  record: ContainerRecord,
+  actions: PodAction[],
+  { cause, restart, graceMs }: { cause: string; restart: boolean; graceMs: number },
+): void {
+  const message =
+    record.role === 'sidecar'
+      ? `Init container ${record.name} ${cause}`
+      : `Container ${record.name} ${cause}${restart ? ', will be restarted' : ''}`
+  killContainer(state, record, actions, { message, restart, graceMs })
+}
+
+/**
+ * Upstream restarts a container in the sync that killed it, and so measures the back-off from the end of the run before. Within the
+ * back-off, that restart is dropped and the restart policy decides.
+ */
+function checkBackoff(state: PodState, record: ContainerRecord, now: number, actions: PodAction[]): void {
+  if (!record.last || now - record.last.finishedAt >= record.backoffMs) return
+  record.restartAnyway = false
+  actions.push(backoffEvent(state, record))
+}
+
+export function backoffEvent({ pod }: PodState, { name }: ContainerRecord): PodAction {
+  const message = `Back-off restarting failed container ${name} in pod ${formatPod(pod)}`
+  return { type: 'event', level: 'Warning', reason: 'BackOff', message, container: name }
 }
 
 export function markExited(record: ContainerRecord, exit: Termination): void {
@@ -89,17 +142,29 @@ export function markExited(record: ContainerRecord, exit: Termination): void {
   record.waiting = undefined
   record.started = false
   record.ready = false
+  if (record.hookPending) record.shown = undefined
   record.hookPending = false
 }
 
 type FailedEvent = Extract<PodEvent, { type: 'container-failed' }>
 
-function failedToStart(record: ContainerRecord, event: FailedEvent, now: number, actions: PodAction[]): void {
+function failedToStart(state: PodState, record: ContainerRecord, event: FailedEvent, now: number, actions: PodAction[]): void {
+  const { last, shown } = record
+  reportStartFailure(record, event, now, actions)
+  // The restart that follows a kill is attempted once. After that, the restart policy decides.
+  if (event.exit || !last || !shown || willRestart(state, { ...record, exit: last })) return
+  record.restartCount--
+  record.last = shown.last
+  markExited(record, last)
+}
+
+function reportStartFailure(record: ContainerRecord, event: FailedEvent, now: number, actions: PodAction[]): void {
   const failed = (message: string) => actions.push({ type: 'event', level: 'Warning', reason: 'Failed', message, container: record.name })
   record.shown = undefined
   if (event.exit) {
     failed(`Error: ${event.message}`)
     markExited(record, event.exit)
+    record.startFailure = { reason: event.reason, message: event.message }
     return
   }
   record.phase = 'waiting'
@@ -112,7 +177,7 @@ function failedToStart(record: ContainerRecord, event: FailedEvent, now: number,
     failed('Error: ErrImagePull')
     return
   }
-  record.retryAt = now + backoff.syncMs
+  record.retryAt = now + retryDelayMs(++record.failedStarts)
   if (event.reason !== 'InvalidImageName' && event.reason !== 'ErrImageNeverPull') return void failed(`Error: ${event.message}`)
   const reason = event.reason === 'InvalidImageName' ? 'InspectFailed' : event.reason
   actions.push({ type: 'event', level: 'Warning', reason, message: event.message, container: record.name })
@@ -131,14 +196,14 @@ function applyProbe(state: PodState, record: ContainerRecord, event: Extract<Pod
     record.started = true
     return updateReadiness(state, record)
   }
-  const spec = containerSpec(state.pod, record.name)
-  const probe = event.probe === 'startup' ? spec?.startupProbe : spec?.livenessProbe
-  const graceMs = probe?.terminationGracePeriodSeconds === undefined ? graceOf(state) : Number(probe.terminationGracePeriodSeconds) * 1000
-  killContainer(state, record, actions, {
-    message: `Container ${record.name} failed ${event.probe} probe, will be restarted`,
-    restart: true,
-    graceMs,
-  })
+  const restart = record.role === 'sidecar' || restartPolicyOf(state, record) !== 'Never'
+  const isAlive = (other: ContainerRecord) => other.role === 'main' && (other.phase !== 'exited' || willRestart(state, other))
+  // With nothing left to run, upstream stops the pod instead, with the pod's grace period.
+  if (!restart && state.containers.every((other) => other === record || !isAlive(other)))
+    return killContainer(state, record, actions, { message: `Stopping container ${record.name}`, restart, graceMs: graceOf(state) })
+  const seconds = containerSpec(state.pod, record.name)?.[`${event.probe}Probe`]?.terminationGracePeriodSeconds
+  const graceMs = seconds === undefined ? graceOf(state) : Number(seconds) * 1000
+  replaceContainer(state, record, actions, { cause: `failed ${event.probe} probe`, restart, graceMs })
 }
 
 /** A container without probes is started and ready once it runs and its postStart hook has finished. */

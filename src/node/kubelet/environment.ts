@@ -78,6 +78,7 @@ async function referenceValue(source: EnvVarSource, container: Container, source
   if (fieldRef) return fieldValue(fieldRef.fieldPath, sources)
   if (resourceFieldRef) {
     const of = resourceFieldRef.containerName ? findContainer(sources.pod, resourceFieldRef.containerName) : container
+    if (!of) throw new ConfigError(`container ${resourceFieldRef.containerName} not found`)
     return resourceValue(resourceFieldRef.resource, resourceFieldRef.divisor, of, sources.allocatable)
   }
   if (configMapKeyRef) {

@@ -1,6 +1,7 @@
 /** Makes a pod's images available according to their pull policies, and records upstream's events (pkg/kubelet/images). */
 import type { Container, Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { secrets } from '../../client/resources.js'
 import { credentialsFor } from '../../images/credentials.js'
 import { parseImage } from '../runtime/images.js'
@@ -20,16 +21,18 @@ export async function ensureImage(
   if (!name)
     throw new CodedError(
       'InvalidImageName',
-      `Failed to apply default image tag "${image}": couldn't parse image name "${image}": invalid reference format`,
+      `Failed to apply default image tag "${image}": couldn't parse image name "${image}": invalid reference format${capitalsProblem(image)}`,
     )
+  const configs = await dockerConfigs(parts, pod)
   const policy = imagePullPolicy ?? (name.tag === 'latest' ? 'Always' : 'IfNotPresent')
   const present = policy === 'Always' ? undefined : await runtime.pullImage(image, command, { policy: 'Never' }).catch(ignoreAbsent)
   if (present) {
-    record('Pulled', `Container image "${image}" already present on machine and can be accessed by the pod`)
+    const access = minorOf(parts.config.kubernetesVersion) >= 35 ? ' and can be accessed by the pod' : ''
+    record('Pulled', `Container image "${image}" already present on machine${access}`)
     return present
   }
   if (policy === 'Never') throw new CodedError('ErrImageNeverPull', `Container image "${image}" is not present with pull policy of Never`)
-  const credentials = credentialsFor(image, await dockerConfigs(parts, pod))
+  const credentials = credentialsFor(image, configs)
   record('Pulling', `Pulling image "${image}"`)
   const before = context.clock.monotonic()
   const pulled = await runtime.pullImage(image, command, { policy: 'Always', credentials })
@@ -37,6 +40,14 @@ export async function ensureImage(
   const took = ms < 1000 ? `${ms}ms` : `${ms / 1000}s`
   record('Pulled', `Successfully pulled image "${image}" in ${took} (${took} including waiting). Image size: ${pulled.sizeBytes} bytes.`)
   return pulled
+}
+
+/** The end of the error for an invalid name whose repository has capitals. */
+function capitalsProblem(image: string): string {
+  const [, registry, path = ''] = /^(?:([^/]*[.:A-Z][^/]*|localhost)\/)?([^:]*)/.exec(image) ?? []
+  if (path === path.toLowerCase()) return ''
+  const isOfficial = (registry ?? 'docker.io') === 'docker.io' && !path.includes('/')
+  return `: repository name (${isOfficial ? 'library/' : ''}${path}) must be lowercase`
 }
 
 function ignoreAbsent(error: unknown): undefined {

@@ -78,6 +78,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     // A container that was created but not started is removed and created again, so its removal must not count as an exit.
     if (newest.state.type !== 'created') record.id = newest.id
     record.imageId = newest.imageId
+    record.runImage = newest.image
     record.user = newest.user
     record.everStarted = newest.state.type !== 'created'
     record.lastRestartAt = newest.createdAt

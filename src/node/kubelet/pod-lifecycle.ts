@@ -19,7 +19,19 @@
  *
  * Upstream: pkg/kubelet/kuberuntime computePodActions, pkg/kubelet/pod_workers.go.
  */
-import { applyToContainer, backoff, graceOf, killContainer, markExited, ruleAction, willRestart } from './container-lifecycle.js'
+import { semanticallyEqual } from '../../api/meta/equality.js'
+import {
+  applyToContainer,
+  backoff,
+  backoffEvent,
+  graceOf,
+  killContainer,
+  markExited,
+  replaceContainer,
+  retryDelayMs,
+  ruleAction,
+  willRestart,
+} from './container-lifecycle.js'
 import { checkInvariants } from './pod-invariants.js'
 import {
   type ContainerRecord,
@@ -46,7 +58,7 @@ export function advance(state: PodState, event: PodEvent, now: number): PodActio
 function apply(state: PodState, event: PodEvent, now: number, actions: PodAction[]): void {
   switch (event.type) {
     case 'spec':
-      return applySpec(state, event.pod, now, actions)
+      return applySpec(state, event.pod, now)
     case 'gone':
       return terminateGone(state, now, state.ending?.type === 'deleted' ? state.ending.graceMs : goneGraceMs)
     case 'discarded':
@@ -55,7 +67,7 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
     case 'rejected':
       state.rejected = { reason: event.reason, message: event.message }
       state.terminal = { phase: 'Failed', reason: event.reason, message: event.message }
-      actions.push({ type: 'event', level: 'Warning', reason: event.reason, message: event.message })
+      actions.push({ type: 'event', level: 'Warning', reason: event.reason, message: event.message.replace(/^Pod was rejected: /, '') })
       return
     case 'fail':
       if (event.disruption) state.disrupted = true
@@ -63,15 +75,16 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
         type: 'failed',
         reason: event.reason,
         message: event.message,
-        graceMs: event.graceMs ?? graceOf(state),
+        graceMs: event.graceMs ?? podGraceOf(state),
       })
     case 'volumes-ready':
       state.volumes = 'ready'
       return
     case 'volumes-failed':
       state.volumes = 'failed'
-      state.volumesRetryAt = now + backoff.syncMs
-      return void actions.push({ type: 'event', level: 'Warning', reason: event.reason ?? 'FailedMount', message: event.message })
+      state.volumesRetryAt = now + retryDelayMs(++state.volumeFailures)
+      for (const failure of event.failures) actions.push({ type: 'event', level: 'Warning', ...failure })
+      return
     case 'sandbox-ready':
       state.sandbox = 'ready'
       state.sandboxId = event.id
@@ -88,7 +101,9 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return void actions.push({ type: 'event', level: 'Warning', reason, message: `Failed to ${what}: ${event.message}` })
     }
     case 'sandbox-lost':
-      return applySandboxLoss(state, now, actions)
+      if (!event.hasSurvivors) return applySandboxLoss(state, now, actions)
+      state.isSandboxDead = state.sandbox === 'ready'
+      return
     case 'cleaned':
       state.cleanup = 'done'
       if (state.sandbox !== 'none') state.sandbox = 'stopped'
@@ -104,35 +119,51 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
   }
 }
 
-function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: PodAction[]): void {
+function applySpec(state: PodState, pod: PodState['pod'], now: number): void {
+  // Upstream gives a rejected pod a full status when the pod is next changed.
+  if (state.rejected && isChanged(state.pod, pod)) {
+    state.rejected = undefined
+    state.containers = recordsOf(pod, [])
+  }
   state.pod = pod
-  state.containers = recordsOf(pod, state.containers)
+  if (!state.terminal) state.containers = recordsOf(pod, state.containers)
   if (pod.metadata.deletionTimestamp) {
     // Even a force-deleted pod gets its stop signal and one second of grace (pod_workers.go, calculateEffectiveGracePeriod).
     const graceMs = Math.max(1, Number(pod.metadata.deletionGracePeriodSeconds ?? 30)) * 1000
     beginTermination(state, now, { type: 'deleted', reason: '', message: '', graceMs })
     return
   }
-  for (const record of state.containers) {
+  for (const record of state.terminal ? [] : state.containers) {
     const image = containerSpec(pod, record.name)?.image ?? record.image
     if (image === record.image) continue
-    const before = { ...record }
     record.image = image
     record.pullBackoffMs = 0
     record.pullBackoffShownAt = 0
     record.backoffMs = 0
-    if (record.phase === 'running') {
-      killContainer(state, record, actions, {
-        message: `Container ${record.name} definition changed, will be restarted`,
-        restart: true,
-        graceMs: graceOf(state),
-      })
-      // The new run follows immediately, so the status keeps showing the old one and the pod's readiness does not flap.
-      if (record.restartAnyway) record.shown = before
-    } else if (record.phase === 'waiting') record.retryAt = now
+    if (record.phase === 'waiting') record.retryAt = now
   }
   detectResize(state)
 }
+
+const isChanged = ({ metadata: a }: PodState['pod'], { metadata: b }: PodState['pod']): boolean =>
+  !semanticallyEqual(
+    [a.generation, a.deletionTimestamp, a.labels, a.annotations],
+    [b.generation, b.deletionTimestamp, b.labels, b.annotations],
+  )
+
+/** Restarts the containers whose image has changed. A regular init container finishes with its old one, and a sidecar must start first. */
+function replaceOutdated(state: PodState, actions: PodAction[]): void {
+  for (const record of state.containers) {
+    if (record.phase !== 'running' || record.runImage === record.image) continue
+    if (record.role !== 'main' && !(record.role === 'sidecar' && record.started)) continue
+    // The new run follows immediately, so the status keeps showing the old one and the pod's readiness does not flap.
+    record.shown ??= { ...record }
+    replaceContainer(state, record, actions, { cause: 'definition changed', restart: true, graceMs: graceOf(state) })
+  }
+}
+
+/** A terminating pod has at least one second, so its preStop hooks always start. */
+const podGraceOf = (state: PodState): number => Math.max(1000, graceOf(state))
 
 function terminateGone(state: PodState, now: number, graceMs: number): void {
   state.gone = true
@@ -183,15 +214,28 @@ function applySandboxLoss(state: PodState, now: number, actions: PodAction[]): v
     })
   state.sandbox = 'none'
   state.sandboxId = undefined
+  state.isSandboxDead = false
   if (state.terminal || state.ending) return
-  actions.push({
-    type: 'event',
-    level: 'Normal',
-    reason: 'SandboxChanged',
-    message: 'Pod sandbox changed, it will be killed and re-created.',
-  })
+  if (state.pod.spec?.restartPolicy !== 'Never')
+    actions.push({
+      type: 'event',
+      level: 'Normal',
+      reason: 'SandboxChanged',
+      message: 'Pod sandbox changed, it will be killed and re-created.',
+    })
   state.sandboxAttempt++
   repeatInitContainers(state)
+}
+
+/** Stops the containers that have outlived their sandbox. Returns true while any still runs. */
+function leaveDeadSandbox(state: PodState, now: number, actions: PodAction[]): boolean {
+  const stopped = state.containers.filter(({ phase }) => phase === 'running')
+  const isStopping = stopInOrder(state, actions, graceOf(state))
+  // Without init containers, upstream starts them again in the same sync, whatever their exit codes.
+  if (!state.pod.spec?.initContainers?.length && state.pod.spec?.restartPolicy !== 'Never')
+    for (const record of stopped) record.restartAnyway = true
+  if (!isStopping) applySandboxLoss(state, now, actions)
+  return isStopping
 }
 
 /** Resets the init containers, which must run again in a new sandbox. */
@@ -204,6 +248,9 @@ export function repeatInitContainers(state: PodState): void {
       record.phase = 'waiting'
       record.exit = undefined
       record.restartCount++
+      // Upstream removes the old runs, but has already counted the first container's restart.
+      if (state.forgetsInit)
+        record.forgotten = { runs: record === state.containers[0] ? 0 : record.restartCount, id: record.last.containerId }
     }
 }
 
@@ -225,12 +272,14 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
         type: 'failed',
         reason: 'DeadlineExceeded',
         message: 'Pod was active on the node longer than the specified deadline',
-        graceMs: graceOf(state),
+        graceMs: podGraceOf(state),
       })
     } else actions.push({ type: 'wake', at })
   }
   if (state.ending) return terminate(state, now, actions)
   if (state.terminal) return finish(state, actions)
+  if (state.isSandboxDead && leaveDeadSandbox(state, now, actions)) return
+  replaceOutdated(state, actions)
   syncResize(state, now, actions)
   if (!ensureVolumesAndSandbox(state, now, actions)) return
   if (!isComplete(state)) {
@@ -240,7 +289,7 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
     return startContainers(state, now, actions)
   }
   // The main containers are done. Stop the remaining ones, with sidecars in reverse start order.
-  if (stopInOrder(state, actions, graceOf(state))) return
+  if (stopInOrder(state, actions, podGraceOf(state))) return
   const succeeded = state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
   state.terminal = { phase: succeeded ? 'Succeeded' : 'Failed', reason: '', message: '' }
   finish(state, actions)
@@ -283,7 +332,7 @@ function restartAll(state: PodState, now: number, actions: PodAction[]): boolean
     if (record.phase !== 'running') continue
     record.phase = 'stopping'
     record.ready = false
-    actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs: 0, runPreStop: false })
+    actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs: 0, runPreStop: false, isUrgent: true })
   }
   if (records.some(({ phase }) => phase === 'starting' || phase === 'stopping')) return true
   const why = { reason: 'RestartingAllContainers', message: 'The container is removed because RestartAllContainers in place' }
@@ -300,11 +349,13 @@ function restartAll(state: PodState, now: number, actions: PodAction[]): boolean
 /** Schedules the restart of an exited container, with crash loop back-off. */
 function queueRestart(state: PodState, record: ContainerRecord, exit: Termination, now: number, actions: PodAction[]): void {
   if (exit.finishedAt - record.lastRestartAt > backoff.forgetMs) record.backoffMs = 0
+  const { restartAnyway, last } = record
   record.phase = 'waiting'
   record.last = exit
   record.exit = undefined
   record.restartAnyway = false
-  record.retryAt = Math.min(exit.finishedAt, now) + record.backoffMs
+  record.retryAt = Math.min(exit.finishedAt, now) + (restartAnyway ? 0 : record.backoffMs)
+  record.waiting ??= record.startFailure
   record.restartCount++
   if (record.retryAt > now) {
     record.shown = undefined
@@ -312,14 +363,10 @@ function queueRestart(state: PodState, record: ContainerRecord, exit: Terminatio
       reason: 'CrashLoopBackOff',
       message: `back-off ${formatDelay(record.backoffMs)} restarting failed container=${record.name} pod=${formatPod(state.pod)}`,
     }
-    actions.push({
-      type: 'event',
-      level: 'Warning',
-      reason: 'BackOff',
-      message: `Back-off restarting failed container ${record.name} in pod ${formatPod(state.pod)}`,
-      container: record.name,
-    })
+    actions.push(backoffEvent(state, record))
   }
+  // With no earlier run to measure from, the restart after a kill does not begin a back-off.
+  if (restartAnyway && !last) return
   record.backoffMs = Math.min(record.backoffMs * 2 || backoff.firstMs, state.maxRestartDelayMs ?? backoff.maxMs)
 }
 
@@ -382,7 +429,9 @@ function terminate(state: PodState, now: number, actions: PodAction[]): void {
   if (stopInOrder(state, actions, Math.max(0, ending.graceMs - (now - ending.since)))) return
   if (!state.terminal) {
     const succeeded =
-      ending.type === 'deleted' && !ending.reason && state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
+      ending.type === 'deleted' &&
+      !ending.reason &&
+      state.containers.every(({ role, exit, last }) => role !== 'main' || (exit ?? last)?.code === 0)
     state.terminal = { phase: succeeded ? 'Succeeded' : 'Failed', reason: ending.reason, message: ending.message }
   }
   finish(state, actions)

@@ -51,6 +51,10 @@ export function createPodProbes(
         const probing = runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
         if (!record.ready) parts.context.activity?.during({ kind: 'container', what }, probing, parts.context.signal)
         const result = await probing
+        if (result.isError) {
+          warn('Unhealthy', `errored and resulted in unknown state: ${result.message}`)
+          return result
+        }
         const labels = { container: name, probe_type: titles[kind], result: result.ok ? 'successful' : 'failed' }
         const key = Object.values(labels).join()
         counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 })
@@ -58,7 +62,7 @@ export function createPodProbes(
         return result
       },
       onResult(healthy) {
-        if (healthy && parts.prober.alwaysSucceeds) loop.cancel()
+        if (healthy && parts.prober.isConstant) loop.cancel()
         if (kind === 'readiness' ? record.ready === healthy : kind === 'liveness' && healthy) return
         dispatch({ type: 'probe', name, id, probe: kind, healthy })
       },

@@ -2,7 +2,7 @@
 import { parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResumedContainer, RuntimeState } from '../runtime/runtime.js'
-import { containerLabels } from './container-config.js'
+import { containerLabels, messageSourceOf } from './container-config.js'
 import type { KubeletParts } from './parts.js'
 import { logPath } from './pod-actions.js'
 import { idOf } from './pod-adoption.js'
@@ -19,12 +19,21 @@ function runningContainers(parts: KubeletParts, pod: Pod): ResumedContainer[] {
   const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {}
   const running = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].filter(({ state }) => state?.running)
   return running.map(({ name, containerID, restartCount: attempt = 0, state }) => {
-    const { image = '', command = [], args = [] } = containerSpec(pod, name) ?? {}
+    const { image = '', command = [], args = [], ...spec } = containerSpec(pod, name) ?? {}
     const labels = containerLabels(pod, name)
     return {
       id: idOf(containerID),
       startedAt: parseTime(state?.running?.startedAt ?? '') ?? 0,
-      config: { name, attempt, image, command, args, labels, logPath: logPath(parts, newPodState(pod, 0), name, attempt) },
+      config: {
+        name,
+        attempt,
+        image,
+        command,
+        args,
+        labels,
+        ...messageSourceOf(spec),
+        logPath: logPath(parts, newPodState(pod, 0), name, attempt),
+      },
     }
   })
 }

@@ -35,12 +35,16 @@ export interface ContainerRecord {
   /** The container id of the current or last run. */
   id?: string
   imageId?: string
+  /** The image of that run, which `image` may since have replaced. */
+  runImage?: string
   user?: ContainerUser | undefined
   startedAt?: number
   exit?: Termination | undefined
   last?: Termination | undefined
   /** The number of the current run, or of the next one while the container waits. */
   restartCount: number
+  /** The runs in earlier sandboxes that the status does not show: how many, and the id of the last. */
+  forgotten?: { readonly runs: number; readonly id: string }
   /** Whether it has started at least once in this sandbox. */
   everStarted: boolean
   /** The startup probe has passed and the postStart hook has finished. */
@@ -50,7 +54,9 @@ export interface ContainerRecord {
   hookPending: boolean
   /** Restart it regardless of its exit code, because the kubelet killed it for a failed probe or a changed image. */
   restartAnyway: boolean
-  /** During a restart for a new image: the previous record, which the status shows until the new run has started or failed. */
+  /** Why the last run failed to start. The status shows it during a restart without back-off. */
+  startFailure?: ContainerRecord['waiting']
+  /** The record that the status shows instead: the previous run's during a restart for a new image, or the one before a postStart hook. */
   shown?: ContainerRecord | undefined
   /** `allocated` is the resources that the node has admitted, and `actual` those that the running container has (resize.ts). */
   allocated?: ResourceRequirements | undefined
@@ -60,12 +66,14 @@ export interface ContainerRecord {
   resizing?: boolean
   resizeError?: string | undefined
   resizeRetryAt?: number
-  /** The image it was last started with. */
+  /** The image for its next run. */
   image: string
   /** The crash loop back-off before the next restart. 0 restarts at once. */
   backoffMs: number
   lastRestartAt: number
   retryAt: number
+  /** Attempts to start it that have failed since it last ran, other than pulls. */
+  failedStarts: number
   pullBackoffMs: number
   /** When ErrImagePull changes to ImagePullBackOff, or 0 if that is not pending. */
   pullBackoffShownAt: number
@@ -93,8 +101,11 @@ export interface PodState {
   startedAt: number
   volumes: 'none' | 'pending' | 'ready' | 'failed'
   volumesRetryAt: number
+  volumeFailures: number
   sandbox: 'none' | 'pending' | 'ready' | 'stopped'
   sandboxId?: string | undefined
+  /** The sandbox has died, and is replaced once its containers have been stopped. */
+  isSandboxDead?: boolean
   sandboxAttempt: number
   sandboxRetryAt: number
   ip?: string | undefined
@@ -109,6 +120,8 @@ export interface PodState {
   /** A RestartAllContainers rule has matched, and containers are being stopped. */
   restartingAll?: boolean
   maxRestartDelayMs?: number | undefined
+  /** Without the gate of RestartAllContainers, the status forgets that init containers have run, once they must run again. */
+  forgetsInit?: boolean
   /** Whether the runtime supports recursive read-only mounts. */
   recursiveReadOnly?: boolean
   /** The runtime's name in container ids, as in containerd://<id>. Default 'troupe'. */
@@ -117,7 +130,7 @@ export interface PodState {
   disrupted?: boolean
   /** All init containers are done. This is reset only by a new sandbox or by RestartAllContainers. */
   initialized: boolean
-  rejected?: { readonly reason: string; readonly message: string }
+  rejected?: { readonly reason: string; readonly message: string } | undefined
   ending?: Ending
   /** Set once the pod has reached a terminal phase. No container starts after that. */
   terminal?: { readonly phase: 'Succeeded' | 'Failed'; readonly reason: string; readonly message: string }
@@ -143,14 +156,20 @@ export type PodEvent =
   /** The kubelet fails the pod, for example to evict it. */
   | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }
   | { readonly type: 'volumes-ready' }
-  | { readonly type: 'volumes-failed'; readonly message: string; readonly reason?: string | undefined }
+  | { readonly type: 'volumes-failed'; readonly failures: readonly { readonly reason: string; readonly message: string }[] }
   | { readonly type: 'sandbox-ready'; readonly id: string; readonly ip: string }
   | { readonly type: 'sandbox-failed'; readonly message: string }
   /** No sandbox was created, because the pod's ResourceClaims could not be prepared. */
   | { readonly type: 'devices-refused'; readonly message: string }
-  /** The runtime no longer has the sandbox or its containers. */
-  | { readonly type: 'sandbox-lost' }
-  | { readonly type: 'container-created'; readonly name: string; readonly id: string; readonly imageId: string }
+  /** The sandbox has died. Its containers are gone too, unless `hasSurvivors`. */
+  | { readonly type: 'sandbox-lost'; readonly hasSurvivors?: boolean }
+  | {
+      readonly type: 'container-created'
+      readonly name: string
+      readonly id: string
+      readonly image?: string | undefined
+      readonly imageId: string
+    }
   | { readonly type: 'container-started'; readonly name: string; readonly id: string; readonly hook: boolean }
   | {
       readonly type: 'container-failed'
@@ -188,7 +207,15 @@ export type PodAction =
   | { readonly type: 'set-up-volumes' }
   | { readonly type: 'run-sandbox'; readonly attempt: number }
   | { readonly type: 'start-container'; readonly name: string; readonly attempt: number }
-  | { readonly type: 'stop-container'; readonly name: string; readonly id: string; readonly graceMs: number; readonly runPreStop: boolean }
+  | {
+      readonly type: 'stop-container'
+      readonly name: string
+      readonly id: string
+      readonly graceMs: number
+      readonly runPreStop: boolean
+      /** A grace period below the minimum is not extended. */
+      readonly isUrgent?: boolean
+    }
   | { readonly type: 'admit-resize'; readonly generation: number }
   | {
       readonly type: 'resize-container'
@@ -219,6 +246,7 @@ export function newPodState(pod: Pod, now: number): PodState {
     startedAt: now,
     volumes: 'none',
     volumesRetryAt: 0,
+    volumeFailures: 0,
     sandbox: 'none',
     sandboxAttempt: 0,
     sandboxRetryAt: 0,
@@ -253,6 +281,7 @@ export function recordsOf(pod: Pod, known: readonly ContainerRecord[]): Containe
         backoffMs: 0,
         lastRestartAt: 0,
         retryAt: 0,
+        failedStarts: 0,
         pullBackoffMs: 0,
         pullBackoffShownAt: 0,
       }

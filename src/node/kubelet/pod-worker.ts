@@ -4,6 +4,7 @@
  * pod's status to the API.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { unreachable } from '../../base/assert.js'
 import { asTimer, sleep, type Timer } from '../../base/clock.js'
@@ -136,8 +137,12 @@ export class PodWorker {
   reconcile(found: RuntimeState): void {
     const { state } = this
     const own = found.containers.filter(({ podUid }) => podUid === this.uid)
-    if (state.sandbox === 'ready' && !found.sandboxes.some(({ id, ready }) => id === state.sandboxId && ready))
-      return this.dispatch({ type: 'sandbox-lost' })
+    if (state.sandbox === 'ready' && !found.sandboxes.some(({ id, ready }) => id === state.sandboxId && ready)) {
+      // A stop that was begun for a dead sandbox ends with the container's own exit.
+      const hasSurvivors = own.some((container) => container.state.type === 'running' || state.isSandboxDead)
+      this.dispatch({ type: 'sandbox-lost', hasSurvivors })
+      if (!hasSurvivors) return
+    }
     for (const container of own) this.observe(container)
   }
 
@@ -160,7 +165,7 @@ export class PodWorker {
     const { simulation } = this.#parts.runtime
     const record = this.state.containers.find((one) => one.id === id)
     if (!simulation || (record?.phase !== 'running' && record?.phase !== 'stopping')) return false
-    if (change.type === 'exit') return simulation.exit(id, change.code, change.reason)
+    if (change.type === 'exit') return simulation.exit(id, change)
     if (change.type === 'log') return simulation.writeLog(id, change.text)
     if (record.started) this.#probes.setReady(record, change.ready)
     return record.started
@@ -311,15 +316,19 @@ export class PodWorker {
 
   #volumesFailed(message: string, error: unknown): PodEvent {
     if (error instanceof AttachLimitError) this.dispatch({ type: 'fail', reason: 'VolumeAttachmentLimitExceeded', message })
-    // Operators and hooks often create the Secrets of their other pods, which they cannot do when they are simulated.
+    const causes: unknown[] = error instanceof AggregateError ? error.errors : [error]
+    const failures = causes.map((cause) => ({
+      reason: cause instanceof VolumeError ? cause.reason : 'FailedMount',
+      message: messageOf(cause) + this.#adviceFor(messageOf(cause)),
+    }))
+    return { type: 'volumes-failed', failures }
+  }
+
+  /** Operators and hooks often create the Secrets of their other pods, which they cannot do when they are simulated. */
+  #adviceFor(message: string): string {
     const secret = this.#parts.config.runtime === 'sim' && /secret "(.+)" not found/.exec(message)?.[1]
     const create = `kubectl -n ${this.state.pod.metadata.namespace} create secret generic ${secret}`
-    const reason = error instanceof VolumeError ? error.reason : undefined
-    return {
-      type: 'volumes-failed',
-      reason,
-      message: secret ? `${message}. If a simulated program would create it, run: ${create}` : message,
-    }
+    return secret ? `. If a simulated program would create it, run: ${create}` : ''
   }
 
   async #runSandbox(attempt: number): Promise<PodEvent> {
@@ -379,6 +388,7 @@ export class PodWorker {
 function initialState({ parts, pod, found, info }: PodWorkerOptions): PodState {
   const state = newPodState(pod, parts.context.clock.now())
   state.maxRestartDelayMs = parts.config.maxRestartDelayMs
+  state.forgetsInit = !isGateOn('RestartAllContainersOnContainerExits', parts.config)
   state.recursiveReadOnly = hasFeature(info, 'recursiveReadOnlyMounts')
   if (parts.config.runtime === 'cri') state.runtimeScheme = info.name
   adopt(state, found, parts.addresses)

@@ -16,6 +16,8 @@ export interface ProbeResult {
   readonly message: string
   /** The result counts neither as a success nor as a failure. */
   readonly isUnknown?: boolean
+  /** The probe could not be run at all. Such a result is also unknown. */
+  readonly isError?: boolean
 }
 
 export interface HttpRequest {
@@ -25,12 +27,14 @@ export interface HttpRequest {
   readonly path: string
   readonly headers: readonly { readonly name: string; readonly value: string }[]
   readonly timeoutMs: number
+  /** A lifecycle hook's request, which succeeds with any status. */
+  readonly isHook?: boolean
 }
 
 /** Performs network probes. Its methods never reject. */
 export interface Prober {
-  /** Simulated probes never fail, so they need not be repeated. */
-  readonly alwaysSucceeds?: boolean
+  /** A simulated probe that has succeeded once need not be repeated. */
+  readonly isConstant?: boolean
   /** Succeeds for status 200 to 399. Certificates are not verified, and redirects to other hosts are not followed. */
   http(request: HttpRequest): Promise<ProbeResult>
   tcp(target: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<ProbeResult>
@@ -50,8 +54,14 @@ export interface ProbePorts {
   readonly config?: Gates
 }
 
-/** Runs a probe once. */
-export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<ProbeResult> {
+const errored = (error: unknown): ProbeResult => ({ ok: false, message: messageOf(error), isUnknown: true, isError: true })
+
+/** Runs a probe once. Never rejects. */
+export function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<ProbeResult> {
+  return attemptProbe(probe, target, ports).catch(errored)
+}
+
+async function attemptProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<ProbeResult> {
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   if (probe.exec) {
     const literals = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]))
@@ -73,22 +83,21 @@ export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePo
   return { ok: true, message: '' }
 }
 
-/** Runs a postStart or preStop handler. The caller implements `sleep` handlers, which need the clock. */
+/** Runs a postStart or preStop handler. Never rejects. The caller implements `sleep` handlers, which need the clock. */
 export async function runHandler(
   handler: LifecycleHandler,
   target: ProbeTarget,
   ports: ProbePorts,
   timeoutMs: number,
 ): Promise<ProbeResult> {
-  if (handler.exec) return runExec(handler.exec.command ?? [], timeoutMs, target, ports)
-  if (handler.httpGet) return ports.prober.http(httpRequest(handler.httpGet, target, timeoutMs || 30_000))
-  if (handler.tcpSocket)
-    return ports.prober.tcp({
-      host: handler.tcpSocket.host || target.podIp,
-      port: resolvePort(handler.tcpSocket.port, target.container),
-      timeoutMs: timeoutMs || 30_000,
-    })
-  return { ok: true, message: '' }
+  try {
+    if (handler.exec) return await runExec(handler.exec.command ?? [], timeoutMs, target, ports)
+    if (handler.httpGet) return await ports.prober.http({ ...httpRequest(handler.httpGet, target, timeoutMs || 30_000), isHook: true })
+    // The API accepts a tcpSocket handler for compatibility, but no kubelet runs it.
+    return handler.tcpSocket ? errored('Cannot run handler: invalid handler: tcpSocket') : { ok: true, message: '' }
+  } catch (error) {
+    return errored(error)
+  }
 }
 
 async function runExec(
@@ -97,17 +106,13 @@ async function runExec(
   target: ProbeTarget,
   { runtime, config = {} }: ProbePorts,
 ): Promise<ProbeResult> {
-  try {
-    const { code, stdout, stderr, timedOut } = await runtime.execSync(target.containerId, command, timeoutMs)
-    const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr)
-    if (timedOut) {
-      const message = `command timed out: ${JSON.stringify(command.join(' '))} timed out after ${timeoutMs / 1000}s`
-      return { ok: false, message, ...(isGateOn('ExecProbeTimeout', config) ? {} : { isUnknown: true }) }
-    }
-    return { ok: code === 0, message: text.slice(0, 10 * 1024) }
-  } catch (error) {
-    return { ok: false, message: messageOf(error) }
+  const { code, stdout, stderr, timedOut } = await runtime.execSync(target.containerId, command, timeoutMs)
+  const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr)
+  if (timedOut) {
+    const message = `command timed out: ${JSON.stringify(command.join(' '))} timed out after ${timeoutMs / 1000}s`
+    return { ok: false, message, ...(isGateOn('ExecProbeTimeout', config) ? {} : { isUnknown: true }) }
   }
+  return { ok: code === 0, message: text.slice(0, 10 * 1024) }
 }
 
 function httpRequest(get: NonNullable<Probe['httpGet']>, { container, podIp }: ProbeTarget, timeoutMs: number): HttpRequest {
@@ -122,10 +127,12 @@ function httpRequest(get: NonNullable<Probe['httpGet']>, { container, podIp }: P
   }
 }
 
-/** Resolves a port number or container port name. Returns 0 for an unknown name. */
+/** Resolves a port number or container port name. Throws upstream's error for an unknown name. */
 function resolvePort(port: number | string, container: Container): number {
   if (typeof port === 'number') return port
-  return container.ports?.find(({ name }) => name === port)?.containerPort ?? (/^\d+$/.test(port) ? Number(port) : 0)
+  const declared = container.ports?.find(({ name }) => name === port)?.containerPort
+  if (declared === undefined && !/^\d+$/.test(port)) throw new Error(`strconv.Atoi: parsing "${port}": invalid syntax`)
+  return declared ?? Number(port)
 }
 
 const earlyRetryMs = 1_000
@@ -159,7 +166,9 @@ export function startProbeLoop(options: {
     const { ok, message, isUnknown } = await options.run()
     if (cancelled) return
     const isHealthy = ok && successes + 1 >= (probe.successThreshold ?? 1)
-    timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick(), isHealthy ? asHeartbeat : asTimer(options.what))
+    // A liveness probe without a result will change nothing.
+    const isIdle = isHealthy || (isUnknown && !options.eager)
+    timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick(), isIdle ? asHeartbeat : asTimer(options.what))
     if (isUnknown || (isEarly && !ok)) return
     if (ok) {
       failures = 0

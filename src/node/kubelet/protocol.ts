@@ -1,5 +1,6 @@
 /** The messages that a kubelet handles: the kubelet API and fault injection. */
 import type { KubeletApiProtocol } from '../../kubelet-api/protocol.js'
+import type { ScriptedExit } from '../runtime/runtime.js'
 
 export type { KubeletResponse as NodeAnswer } from '../../kubelet-api/protocol.js'
 
@@ -32,7 +33,7 @@ export interface ResetReport {
 }
 
 export type ContainerChange =
-  | { readonly type: 'exit'; readonly code: number; readonly reason: string }
+  | ({ readonly type: 'exit' } & ScriptedExit)
   | { readonly type: 'log'; readonly text: string }
   | { readonly type: 'ready'; readonly ready: boolean }
 

@@ -51,8 +51,8 @@ async function stopContainers(parts: KubeletParts, { state, setup }: FrozenPod, 
   const deadline = clock.monotonic() + Math.min(graceOf(state), graceMsMax)
   const stop = async ({ name, id = '' }: ContainerRecord): Promise<void> => {
     const graceMs = Math.max(0, deadline - clock.monotonic())
-    await stopContainer(parts, state, setup, { type: 'stop-container', name, id, graceMs, runPreStop: true }).catch((error: unknown) =>
-      log.debug('container not stopped', { pod: state.pod.metadata.name, container: name, error: messageOf(error) }),
+    await stopContainer(parts, state, setup, { type: 'stop-container', name, id, graceMs, runPreStop: true, isUrgent: true }).catch(
+      (error: unknown) => log.debug('container not stopped', { pod: state.pod.metadata.name, container: name, error: messageOf(error) }),
     )
   }
   const running = state.containers.filter(isRunning)

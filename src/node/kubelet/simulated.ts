@@ -1,6 +1,6 @@
 /**
- * Kubelet ports for simulated nodes: volumes without files, and probes that always succeed. They are used with runtime/simulated.ts under
- * `--runtime sim` and in the simulator.
+ * Kubelet ports for simulated nodes: volumes without files, and network probes that always succeed. They are used with
+ * runtime/simulated.ts under `--runtime sim` and in the simulator.
  */
 import type { Prober } from './probes.js'
 import type { Volumes } from './volumes.js'
@@ -19,5 +19,5 @@ export function createSimulatedVolumes(): Volumes {
 
 export function createSimulatedProber(): Prober {
   const succeed = async () => ({ ok: true, message: '' })
-  return { alwaysSucceeds: true, http: succeed, tcp: succeed, grpc: succeed }
+  return { isConstant: true, http: succeed, tcp: succeed, grpc: succeed }
 }

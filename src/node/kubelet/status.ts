@@ -7,10 +7,15 @@
 import { formatTime } from '../../api/meta/time.js'
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/types/core-v1.js'
 import { qualifiedImage } from '../runtime/images.js'
+import { willRestart } from './container-lifecycle.js'
 import { podTotals } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodState, type Termination } from './pod-state.js'
 import { allocatedPod, observedGenerationOf, resizeConditions } from './resize.js'
 
+/** The termination messages of a pod's containers share this size equally. */
+const messageBytesMax = 12 * 1024
+
+const byName = (a: ContainerStatus, b: ContainerStatus): number => (a.name < b.name ? -1 : 1)
 const containerIdOf = ({ runtimeScheme = 'troupe' }: PodState, id: string): string => `${runtimeScheme}://${id}`
 
 /** Returns the pod's status at `now`. Unchanged conditions keep their transition time from `previous`. */
@@ -21,22 +26,30 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   const reason = state.terminal?.reason || (state.ending?.type === 'failed' ? state.ending.reason : '')
   const message = state.terminal?.message || (state.ending?.type === 'failed' ? state.ending.message : '')
   const ip = state.ip
-  const status: PodStatus = {
-    observedGeneration: observedGenerationOf(state, previous.observedGeneration),
+  // Upstream stops syncing a pod that has ended, so later changes of its spec are not observed.
+  const hasEnded = state.terminal && previous.phase === phase && previous.hostIP && previous.observedGeneration !== undefined
+  const observedGeneration = hasEnded ? previous.observedGeneration : observedGenerationOf(state, previous.observedGeneration)
+  const outcome: PodStatus = {
+    observedGeneration,
     phase,
-    conditions: conditionsOf(state, phase, now, previous),
     startTime: previous.startTime ?? formatTime(state.startedAt),
-    hostIP: hostIp,
-    hostIPs: [{ ip: hostIp }],
-    ...(ip ? { podIP: ip, podIPs: [{ ip }] } : {}),
     ...(reason ? { reason } : {}),
     ...(message ? { message } : {}),
     qosClass: previous.qosClass ?? qosClassOf(pod),
   }
+  // A rejected pod that an earlier kubelet had admitted has conditions to withdraw.
+  if (state.rejected && !previous.hostIP) return outcome
+  const status: PodStatus = {
+    ...outcome,
+    conditions: conditionsOf(state, outcome, now, previous),
+    hostIP: hostIp,
+    hostIPs: [{ ip: hostIp }],
+    ...(ip ? { podIP: ip, podIPs: [{ ip }] } : {}),
+  }
   if (state.rejected) return status
   const statuses = (...roles: string[]) =>
     state.containers.filter(({ role }) => roles.includes(role)).map((record) => containerStatus(state, record))
-  const [init, main, ephemeral] = [statuses('init', 'sidecar'), statuses('main'), statuses('ephemeral')]
+  const [init, main, ephemeral] = [statuses('init', 'sidecar'), statuses('main').sort(byName), statuses('ephemeral').sort(byName)]
   return {
     ...status,
     ...resourcesOf(state),
@@ -55,7 +68,7 @@ function resourcesOf(state: PodState): Pick<PodStatus, 'allocatedResources' | 'r
 
 function phaseOf(state: PodState): string {
   if (state.terminal) return state.cleanup === 'none' && state.ending ? 'Running' : state.terminal.phase
-  return state.containers.every((record) => record.role !== 'main' || !isWaiting(record) || record.last) ? 'Running' : 'Pending'
+  return state.containers.every((record) => record.role !== 'main' || hasRun(record)) ? 'Running' : 'Pending'
 }
 
 const isWaiting = ({ phase }: ContainerRecord): boolean => phase === 'waiting' || phase === 'starting'
@@ -65,20 +78,26 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
   const mounts = spec?.volumeMounts ?? []
   const { limits, requests } = record.actual ?? {}
   const active = state.terminal === undefined || record.phase === 'running' || record.phase === 'stopping'
+  const current = stateOf(state, record)
+  // A restart counts once it has happened, not during the back-off before it.
+  const restarts = record.restartCount - (isWaiting(record) && record.last ? 1 : 0)
+  const isOnlyRun = restarts === 0 && current.terminated?.containerID !== undefined
   return {
     name: record.name,
-    state: stateOf(state, record),
-    lastState: record.last ? { terminated: terminatedState(state, record.last) } : {},
+    state: current,
+    lastState:
+      record.last && !isOnlyRun && record.last.containerId !== record.forgotten?.id
+        ? { terminated: terminatedState(state, record.last) }
+        : {},
     ready:
       record.role === 'init'
         ? record.exit?.code === 0
-        : record.ready && active && (record.phase === 'running' || record.phase === 'stopping'),
-    // A restart counts once it has happened, not during the back-off before it.
-    restartCount: isWaiting(record) && record.last ? Math.max(0, record.restartCount - 1) : record.restartCount,
-    image: record.id ? qualifiedImage(record.image) : record.image,
+        : record.role !== 'ephemeral' && record.ready && active && (record.phase === 'running' || record.phase === 'stopping'),
+    restartCount: Math.max(0, restarts - (record.forgotten?.runs ?? 0)),
+    image: record.id ? qualifiedImage(record.runImage ?? record.image) : record.image,
     imageID: record.imageId ?? '',
     ...(record.id ? { containerID: containerIdOf(state, record.id) } : {}),
-    started: record.started && (record.phase === 'running' || record.phase === 'stopping'),
+    ...(record.role === 'ephemeral' ? {} : { started: record.started && (record.phase === 'running' || record.phase === 'stopping') }),
     ...(record.allocated?.requests && record.id ? { allocatedResources: record.allocated.requests } : {}),
     ...(record.id ? { resources: { ...(limits ? { limits } : {}), ...(requests ? { requests } : {}) } } : {}),
     ...(record.user ? { user: { linux: { ...record.user, supplementalGroups: [...record.user.supplementalGroups] } } } : {}),
@@ -99,8 +118,9 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
 function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   if (record.phase === 'running' || record.phase === 'stopping') return { running: { startedAt: formatTime(record.startedAt ?? 0) } }
   if (record.exit) return { terminated: terminatedState(state, record.exit) }
-  if (state.terminal && record.last) return { terminated: terminatedState(state, record.last) }
-  if (state.terminal && state.initialized)
+  // Upstream forgets a pending restart when the pod is deleted, but not when the kubelet fails the pod.
+  if (state.terminal && record.last && !state.terminal.reason) return { terminated: terminatedState(state, record.last) }
+  if (state.terminal && wasDue(state, record))
     return {
       terminated: {
         exitCode: 137,
@@ -108,7 +128,9 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
         message: 'The container could not be located when the pod was terminated',
       },
     }
-  if (record.waiting)
+  // Upstream never shows why a sidecar that exited with 0 is waiting.
+  if (record.role === 'sidecar' && record.last?.code === 0) return { terminated: terminatedState(state, record.last) }
+  if (record.waiting && !(state.terminal && !state.terminal.reason))
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
   // While the next run is starting, show the previous run's termination.
   if (record.last && record.phase === 'starting') return { terminated: terminatedState(state, record.last) }
@@ -116,21 +138,33 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } }
 }
 
+/** Whether the pod had come as far as this container when it ended. The first init container is always due. */
+function wasDue({ containers, initialized }: PodState, record: ContainerRecord): boolean {
+  if (record.role === 'ephemeral') return false
+  if (record.role === 'main') return initialized
+  const index = containers.indexOf(record)
+  return index === 0 || containers.slice(index).some(({ role, exit, last }) => (role === 'init' || role === 'sidecar') && (exit ?? last))
+}
+
+function truncated(text: string, bytesMax: number): string {
+  const bytes = new TextEncoder().encode(text)
+  return bytes.length > bytesMax ? new TextDecoder().decode(bytes.subarray(0, bytesMax)) : text
+}
+
 function terminatedState(state: PodState, { code, signal, reason, message, startedAt, finishedAt, containerId }: Termination) {
   return {
     exitCode: code,
     ...(signal === undefined ? {} : { signal }),
     reason,
-    ...(message ? { message } : {}),
+    ...(message ? { message: truncated(message, Math.floor(messageBytesMax / state.containers.length)) } : {}),
     ...(finishedAt ? { startedAt: formatTime(startedAt), finishedAt: formatTime(finishedAt) } : {}),
     ...(containerId ? { containerID: containerIdOf(state, containerId) } : {}),
   }
 }
 
 /** The conditions the kubelet owns; the rest, such as readiness gates, are left alone. */
-function conditionsOf(state: PodState, phase: string, now: number, previous: PodStatus): PodCondition[] {
+function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodStatus, now: number, previous: PodStatus): PodCondition[] {
   const { pod } = state
-  const observedGeneration = observedGenerationOf(state, previous.observedGeneration)
   const make = (type: string, status: boolean, reason = '', message = ''): PodCondition => {
     const known = previous.conditions?.find((condition) => condition.type === type)
     const same = known?.status === (status ? 'True' : 'False')
@@ -143,7 +177,7 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
       ...(message ? { message } : {}),
     }
   }
-  const terminalReason = phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' ? 'PodFailed' : ''
+  const terminalReason = phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' && !wasDeletedPending(state) ? 'PodFailed' : ''
   const containersReady = readiness(state, phase, terminalReason)
   const ready = containersReady.status ? gates(pod) : containersReady
   const incomplete = state.containers
@@ -152,7 +186,7 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
   const initialized: { status: boolean; reason?: string; message?: string } =
     phase === 'Succeeded'
       ? { status: true, reason: 'PodCompleted' }
-      : state.initialized || !incomplete.length || phase === 'Running'
+      : staysInitialized(state) || !incomplete.length || phase === 'Running'
         ? { status: true }
         : { status: false, reason: 'ContainersNotInitialized', message: `containers with incomplete status: [${incomplete.join(' ')}]` }
   return [
@@ -168,6 +202,19 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
     ...(state.disrupted ? [make('DisruptionTarget', true, 'TerminationByKubelet', state.ending?.message)] : []),
     ...(terminalReason ? [] : resizeConditions(state).map(({ type, reason, message }) => make(type, true, reason, message))),
   ]
+}
+
+const hasRun = (record: ContainerRecord): boolean => !isWaiting(record) || record.last !== undefined
+
+/** Upstream fails such a pod only after it has computed the conditions. */
+function wasDeletedPending(state: PodState): boolean {
+  const { ending, terminal, containers } = state
+  const initFailed = containers.some((record) => record.role === 'init' && record.exit?.code && !willRestart(state, record))
+  return ending?.type === 'deleted' && !terminal?.reason && !initFailed && containers.some((one) => one.role === 'main' && !hasRun(one))
+}
+
+function staysInitialized({ initialized, forgetsInit, containers }: PodState): boolean {
+  return initialized && (!forgetsInit || containers.some((record) => record.role === 'main' && hasRun(record)))
 }
 
 function canRestartAll({ spec }: Pod): boolean {

@@ -12,7 +12,7 @@ import { bytesOfBase64 } from '../../base/bytes.js'
 import type { MemoryOptions, NodePath } from '../runtime/runtime.js'
 import { ConfigError, fieldValue, resourceValue } from './environment.js'
 import type { PodCredentials } from './pod-certificates.js'
-import { podLimits } from './pod-resources.js'
+import { podLimits, podRequests } from './pod-resources.js'
 import { containerSpec } from './pod-state.js'
 import { trustAnchors } from './trust-bundles.js'
 
@@ -140,12 +140,19 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   if (volume.projected) return { type: 'files', ...fsGroup, files: await projectedFiles(volume, sources) }
   if (volume.csi) return { type: 'csi' }
   if (volume.image) return { type: 'image', image: volume.image.reference ?? '', pullPolicy: volume.image.pullPolicy }
-  if (volume.emptyDir?.medium && volume.emptyDir.medium !== 'Memory')
-    return { type: 'unsupported', message: `emptyDir.medium "${volume.emptyDir.medium}" is not supported` }
+  if (volume.emptyDir?.medium && volume.emptyDir.medium !== 'Memory') return hugePagesContent(volume.emptyDir.medium, sources.pod)
   if (volume.emptyDir || Object.keys(volume).every((key) => key === 'name'))
     return { type: 'empty', ...(volume.emptyDir?.medium === 'Memory' ? { memory: memoryOf(volume.emptyDir, sources) } : {}) }
   const kind = Object.keys(volume).find((key) => key !== 'name') ?? ''
   return { type: 'unsupported', message: `this node has no driver for volumes of type ${kind}` }
+}
+
+/** Throws for a medium that no node could provide. */
+function hugePagesContent(medium: string, pod: Pod): VolumeContent {
+  if (!/^HugePages(-|$)/.test(medium)) throw new ConfigError(`unknown storage medium "${medium}"`)
+  if (!Object.keys(podRequests(pod)).some((name) => name.startsWith('hugepages-')))
+    throw new ConfigError(`medium ${medium}: hugePages storage requested, but there is no resource request for huge pages`)
+  return { type: 'unsupported', message: `emptyDir.medium "${medium}" is not supported` }
 }
 
 /**
@@ -203,7 +210,9 @@ function keyedFiles(data: ReadonlyMap<string, Uint8Array>, { items, optional }: 
     const bytes = data.get(item.key)
     if (bytes) return [{ path: item.path, bytes, mode: item.mode ?? mode }]
     if (optional) return []
-    throw new ConfigError(`${what} references non-existent ${what === 'secret' ? 'secret' : 'config'} key: ${item.key}`)
+    throw new ConfigError(
+      `${what === 'secret' ? 'references non-existent secret' : 'configmap references non-existent config'} key: ${item.key}`,
+    )
   })
 }
 

@@ -341,7 +341,7 @@ export interface RuntimeState {
 export type RuntimeEvent =
   /** A container changed state: started or exited. */
   | { readonly type: 'container'; readonly container: Container }
-  /** The runtime has become reachable, or its network readiness has changed. The kubelet must list() again. */
+  /** The runtime has become reachable, its network readiness has changed, or a sandbox has died. The kubelet must list() again. */
   | { readonly type: 'up' }
   /** The runtime is unreachable, and its containers may be gone. */
   | { readonly type: 'down'; readonly reason: string }
@@ -438,7 +438,7 @@ export interface Runtime {
   now?(): number
   /** Present where containers are simulated: does what their programs would. Each method returns false unless the container is running. */
   readonly simulation?: {
-    exit(id: string, code: number, reason: string): boolean
+    exit(id: string, exit: ScriptedExit): boolean
     writeLog(id: string, text: string): boolean
     /** Adds a sandbox whose containers are already running, and lists them. Their scripts begin again. */
     resume(sandbox: SandboxConfig, containers: readonly ResumedContainer[]): RuntimeState
@@ -541,5 +541,16 @@ export type StreamingRequest =
 export interface ResumedContainer {
   readonly id: string
   readonly startedAt: number
-  readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'command' | 'args' | 'logPath' | 'labels'>
+  readonly config: Pick<
+    ContainerConfig,
+    'name' | 'attempt' | 'image' | 'command' | 'args' | 'logPath' | 'labels' | 'terminationMessagePath' | 'terminationMessagePolicy'
+  >
+}
+
+/** How a test ends a simulated container. */
+export interface ScriptedExit {
+  readonly code: number
+  readonly reason: string
+  /** The content of its termination message file. */
+  readonly message?: string | undefined
 }

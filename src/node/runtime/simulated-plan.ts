@@ -2,13 +2,14 @@
  * Plans a simulated container: how long it takes to start, how long it runs, and its exit code. The first rule that applies wins:
  *
  * 1. The pod's annotations troupe.dev/run-seconds and troupe.dev/exit-code. troupe.dev/start-seconds sets the start-up time.
- * 2. A command that planCommand() understands.
+ * 2. A command that planCommand() understands (simulated-commands.ts).
  * 3. Init containers and the containers of Jobs succeed shortly after they start, as under kwok.
  * 4. Every other container runs until it is stopped.
  */
 import type { Random } from '../../base/random.js'
 import { findImage } from './images.js'
 import type { ContainerConfig } from './runtime.js'
+import { planCommand, standardOutput } from './simulated-commands.js'
 
 export interface ContainerPlan {
   readonly startMs: number
@@ -17,6 +18,9 @@ export interface ContainerPlan {
   readonly code: number
   /** How long it takes to exit after the stop signal. */
   readonly stopMs: number
+  /** What it has printed, and its termination message file, when it exits after `runMs`. */
+  readonly output: string
+  readonly message: string
 }
 
 /** The range of each default duration, in milliseconds. */
@@ -28,10 +32,8 @@ export const realTimeDurations: Durations = { ...usualDurations, pull: [1, 10], 
 /** Fixed, so that one run resembles the next. A watcher still has time to react to a running or terminating container. */
 export const briefDurations: Durations = { pull: [1, 1], sandbox: [5, 5], start: [20, 20], work: [150, 150], stop: [100, 100] }
 
-const secondsPerUnit = new Map(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))
-
 export function planContainer(
-  config: Pick<ContainerConfig, 'image' | 'command' | 'args' | 'labels' | 'runsToCompletion'>,
+  config: Pick<ContainerConfig, 'image' | 'command' | 'args' | 'labels' | 'runsToCompletion' | 'terminationMessagePath'>,
   random: Random,
   durations: Durations = usualDurations,
 ): ContainerPlan {
@@ -49,6 +51,8 @@ export function planContainer(
     runMs: run !== undefined ? run * 1000 : hasPlan ? random.between(10, 100) : simple.runMs,
     code: code ?? simple.code,
     stopMs: random.between(...durations.stop),
+    output: hasPlan ? '' : (simple.written.get(standardOutput) ?? ''),
+    message: (hasPlan ? undefined : simple.written.get(config.terminationMessagePath)) ?? '',
   }
 }
 
@@ -58,49 +62,4 @@ function idlesForever(image: string, argv: readonly string[]): boolean {
   const script = argv.join(' ')
   const idles = /^(\/?agnhost |\/)?pause$|\bsleep inf|\btail -f \/dev\/null|\bwhile (true|:)\s*[;\n]/.test(script)
   return idles && !/\b(break|exit|return)\b/.test(script)
-}
-
-/**
- * Interprets `true`, `false`, `exit N` and `sleep N`, alone or in sequence under `sh -c`. From the first unknown command on, the
- * script takes `unknownMs` and succeeds; by default it never ends.
- */
-export function planCommand(argv: readonly string[], unknownMs?: number): { runMs: number | undefined; code: number } {
-  let runMs = 1
-  const unknown = () => ({ runMs: unknownMs === undefined ? undefined : runMs + unknownMs, code: 0 })
-  for (const [command = '', argument = '0'] of commandsOf(argv)) {
-    // A program in another directory, such as /app/echo, is the image's own.
-    switch (command.replace(/^(\/usr)?\/bin\//, '')) {
-      case ':':
-      case 'true':
-      case 'echo':
-      case 'date':
-      case 'hostname':
-      case 'printf':
-        continue
-      case 'false':
-        return { runMs, code: 1 }
-      case 'exit':
-        return { runMs, code: Number(argument) || 0 }
-      case 'sleep': {
-        const unit = secondsPerUnit.get(argument.slice(-1))
-        const seconds = unit ? Number(argument.slice(0, -1)) * unit : Number(argument)
-        if (Number.isNaN(seconds)) return unknown()
-        runMs += seconds * 1000
-        continue
-      }
-      default:
-        return unknown()
-    }
-  }
-  return { runMs, code: 0 }
-}
-
-/** The words of each command. Only a shell's script is split: elsewhere, spaces and semicolons belong to the argument. */
-function commandsOf(argv: readonly string[]): (readonly string[])[] {
-  if (!/^((\/usr)?\/bin\/)?(ba|da)?sh$/.test(argv[0] ?? '') || !/^-\w*c$/.test(argv[1] ?? '')) return [argv]
-  const script = (argv[2] ?? '').replace(/"(?:[^"\\]|\\.)*"|'[^']*'/gs, (text) => text.slice(1, -1).replace(/[\s;&]/g, '_'))
-  return script
-    .split(/[;\n]|&&/)
-    .map((step) => step.trim().split(/\s+/))
-    .filter(([command]) => command)
 }

@@ -2,7 +2,8 @@
  * The `sim` runtime. Its containers follow a scripted plan (simulated-plan.ts) in virtual or real time, and use no process, file or socket.
  * It serves clusters with thousands of nodes, and the simulator, where the seed decides how long each operation takes.
  *
- * A pod's troupe.dev/ annotations arrive as container labels (kubelet/container-config.ts). Probes always succeed (createSimulatedProber()).
+ * A pod's troupe.dev/ annotations arrive as container labels (kubelet/container-config.ts). Network probes succeed
+ * (createSimulatedProber()).
  */
 import { asHeartbeat, type Clock, sleep, type Timer } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
@@ -13,6 +14,7 @@ import type {
   Container,
   ContainerConfig,
   ContainerState,
+  ExecResult,
   PulledImage,
   ResumedContainer,
   Runtime,
@@ -20,14 +22,17 @@ import type {
   RuntimeInfo,
   RuntimeState,
   SandboxConfig,
+  ScriptedExit,
   Session,
 } from './runtime.js'
+import { planExec, standardOutput } from './simulated-commands.js'
 import { type ContainerPlan, type Durations, planContainer, usualDurations } from './simulated-plan.js'
 import { SimulatedWaits } from './simulated-waits.js'
 
 /** The kubelet's default containerLogMaxSize. Simulated logs are not rotated. */
 const logCharsMax = 10 * 2 ** 20
 const logChunkBytes = 64 * 1024
+const messageAnnotation = 'troupe.dev/termination-message'
 
 interface Sandbox {
   readonly id: string
@@ -40,7 +45,7 @@ interface Sandbox {
 interface Run {
   readonly id: string
   readonly sandbox: Sandbox
-  readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'logPath' | 'labels'>
+  readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'logPath' | 'labels' | 'terminationMessagePolicy'>
   readonly createdAt: number
   readonly plan: ContainerPlan
   state: ContainerState
@@ -80,7 +85,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
   const { sandboxes, runs, listeners } = node.machine
   return {
     simulation: {
-      exit: (id, code, reason) => node.exit(id, code, reason),
+      exit: (id, exit) => node.exit(id, exit),
       writeLog: (id, text) => node.writeLog(id, text),
       resume: (sandbox, containers) => node.resume(sandbox, containers),
       skipWaits: (podUid) => node.skipWaits(podUid),
@@ -92,7 +97,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       listeners.add(listener)
       return { cancel: () => void listeners.delete(listener) }
     },
-    pullImage: (image, command) => node.pullImage(image, command),
+    pullImage: (image, command, pull) => node.pullImage(image, command, pull?.policy === 'Never'),
     runSandbox: (config) => node.runSandbox(config),
     mountMemory: async () => true,
     stopSandbox: (id) => node.stopSandbox(id),
@@ -102,10 +107,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
     updateContainer: async () => {},
     stopContainer: (id, graceMs) => node.stopContainer(id, graceMs),
     removeContainer: (id) => node.removeContainer(id),
-    async execSync(id) {
-      if (node.find(id).state.type !== 'running') throw new CodedError('NotFound', `container "${id}" is not running`)
-      return { code: 0, stdout: new Uint8Array(0), stderr: new Uint8Array(0), timedOut: false }
-    },
+    execSync: async (id, command, timeoutMs) => execResult(node.find(id), command, timeoutMs),
     exec: async (id) => silentSession(node.find(id)),
     attach: async (id) => silentSession(node.find(id)),
     dial: async (): Promise<Connection> => {
@@ -160,11 +162,14 @@ class SimulatedNode {
     return run
   }
 
-  async pullImage(image: string, command: readonly string[]): Promise<PulledImage> {
+  async pullImage(image: string, command: readonly string[], isLookup: boolean): Promise<PulledImage> {
     const name = parseImage(image)?.repository
     const isUnknown = !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
     if (isUnknown || image.includes('troupe-missing-image'))
-      throw new CodedError('ImagePull', `failed to pull and unpack image "${qualifiedImage(image)}": not found`)
+      throw new CodedError(
+        isLookup ? 'ErrImageNeverPull' : 'ImagePull',
+        `failed to pull and unpack image "${qualifiedImage(image)}": not found`,
+      )
     await this.#pause(this.#random.between(...this.#durations.pull), `pulling image ${image}`)
     return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }
   }
@@ -191,10 +196,11 @@ class SimulatedNode {
   async createContainer(sandboxId: string, config: ContainerConfig): Promise<string> {
     const sandbox = this.machine.sandboxes.get(sandboxId)
     if (!sandbox?.ready) throw new CodedError('NotFound', `sandbox "${sandboxId}" is not running`)
+    const { name, attempt, image, logPath, labels, terminationMessagePolicy } = config
     const run: Run = {
       id: this.#newId(),
       sandbox,
-      config: { name: config.name, attempt: config.attempt, image: config.image, logPath: config.logPath, labels: config.labels },
+      config: { name, attempt, image, logPath, labels, terminationMessagePolicy },
       createdAt: this.#clock.now(),
       plan: planContainer(config, this.#random, this.#durations),
       state: { type: 'created' },
@@ -236,24 +242,36 @@ class SimulatedNode {
     this.machine.logs.delete(run.config.logPath)
     this.writeLog(run.id, `${run.config.name} of ${run.sandbox.config.name} started`)
     this.#emit(run)
-    if (run.plan.runMs !== undefined) run.timer = this.#after(run.plan.runMs, 'the exit', run, () => this.#exit(run, run.plan.code))
+    if (run.plan.runMs !== undefined) run.timer = this.#after(run.plan.runMs, 'the exit', run, () => this.#finish(run))
   }
 
-  exit(id: string, code: number, reason: string): boolean {
+  #finish(run: Run): void {
+    const { code, output, message } = run.plan
+    if (output) this.#append(run, output)
+    this.#exit(run, { code, message: run.config.labels[messageAnnotation] ?? message })
+  }
+
+  exit(id: string, exit: ScriptedExit): boolean {
     const run = this.machine.runs.get(id)
     if (run?.state.type !== 'running') return false
-    this.#exit(run, code, undefined, reason)
+    this.#exit(run, exit)
     return true
   }
 
   writeLog(id: string, text: string): boolean {
     const run = this.machine.runs.get(id)
     if (run?.state.type !== 'running') return false
+    if (!this.#append(run, text)) throw new CodedError('OutputTooLarge', "a simulated container's log holds at most 10 MiB")
+    return true
+  }
+
+  /** Returns false if the log is full. */
+  #append(run: Run, text: string): boolean {
     const { logs } = this.machine
     const time = `${new Date(this.#clock.now()).toISOString().slice(0, -1)}000000Z`
     const lines = text.replace(/\n$/, '').split('\n')
     const log = (logs.get(run.config.logPath) ?? '') + lines.map((line) => `${time} stdout F ${line}\n`).join('')
-    if (log.length > logCharsMax) throw new CodedError('OutputTooLarge', "a simulated container's log holds at most 10 MiB")
+    if (log.length > logCharsMax) return false
     logs.set(run.config.logPath, log)
     return true
   }
@@ -294,12 +312,14 @@ class SimulatedNode {
     const isGraceful = run.plan.stopMs <= graceMs
     run.timer?.cancel()
     run.timer = this.#after(isGraceful ? run.plan.stopMs : graceMs, 'the stop', run, () =>
-      isGraceful ? this.#exit(run, 0) : this.#exit(run, 137, 9),
+      this.#exit(run, isGraceful ? { code: 0 } : { code: 137, signal: 9 }),
     )
     await exited
   }
 
-  #exit(run: Run, code: number, signal?: number, reason = code === 0 ? 'Completed' : 'Error'): void {
+  #exit(run: Run, exit: Partial<ScriptedExit> & { readonly code: number; readonly signal?: number }): void {
+    const { code, signal, reason = code === 0 ? 'Completed' : 'Error', message = run.config.labels[messageAnnotation] ?? '' } = exit
+    const fallsBack = run.config.terminationMessagePolicy === 'FallbackToLogsOnError' && code !== 0
     if (run.state.type !== 'running') return
     run.timer?.cancel()
     run.state = {
@@ -309,7 +329,7 @@ class SimulatedNode {
       code,
       ...(signal === undefined ? {} : { signal }),
       reason,
-      message: '',
+      message: lastBytes(message, 4096) || (fallsBack ? logTail(this.machine.logs.get(run.config.logPath) ?? '') : ''),
     }
     this.#emit(run)
     for (const resolve of run.waiting.splice(0)) resolve()
@@ -341,6 +361,19 @@ function startOfTail(log: string, lines: number): number {
   let at = log.length
   for (let left = lines; left > 0 && at > 0; left--) at = log.lastIndexOf('\n', at - 2) + 1
   return at
+}
+
+const lastBytes = (text: string, count: number): string => text && new TextDecoder().decode(new TextEncoder().encode(text).subarray(-count))
+
+/** The last 80 lines and 2 KiB of a log, without its line prefixes. */
+const logTail = (log: string): string => lastBytes(log.slice(startOfTail(log, 80)).replace(/(^|\n)\S+ stdout F /g, '$1'), 2048)
+
+/** It takes no time, even if the command sleeps. */
+function execResult({ id, state }: Run, command: readonly string[], timeoutMs: number): ExecResult {
+  if (state.type !== 'running') throw new CodedError('NotFound', `container "${id}" is not running`)
+  const { code, runMs = 0, written } = planExec(command)
+  const stdout = new TextEncoder().encode(written.get(standardOutput))
+  return { code, stdout, stderr: new Uint8Array(0), timedOut: timeoutMs > 0 && runMs > timeoutMs }
 }
 
 /** Only well-known official images are certain to run as root. The user of any other image is unknown, which satisfies runAsNonRoot. */

@@ -18,7 +18,7 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
   const { api, clock, random } = harness
   const base = createSimulatedRuntime({ clock, random, node: 'n1' })
   const runtime = { ...base, info: async () => ({ ...(await base.info()), ...info }) }
-  const prober = { ...createSimulatedProber(), alwaysSucceeds: false }
+  const prober = { ...createSimulatedProber(), isConstant: false }
   await kubeletActor.init(
     harness.actor('kubelet-n1').context,
     { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24', ...config },

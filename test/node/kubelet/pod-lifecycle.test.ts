@@ -84,7 +84,7 @@ t.test('a pod gets volumes, a sandbox and containers, in that order', async (t) 
 t.test('failed volume and sandbox setup is retried', async (t) => {
   const pod = drive({ containers: [container('a')] })
   pod.step({ type: 'spec', pod: pod.state.pod })
-  t.same(wakes(pod.step({ type: 'volumes-failed', message: 'no' })), [backoff.syncMs])
+  t.same(wakes(pod.step({ type: 'volumes-failed', failures: [{ reason: 'FailedMount', message: 'no' }] })), [backoff.syncMs])
   pod.at(backoff.syncMs)
   t.same(names(pod.step({ type: 'timer' })), ['set-up-volumes'])
   pod.step({ type: 'volumes-ready' })
@@ -227,6 +227,7 @@ t.test("a discarded pod gets the reset's grace period, even if a longer one has 
       id: 'a-1',
       graceMs: 0,
       runPreStop: true,
+      isUrgent: true,
     })
   }
 })
@@ -302,6 +303,167 @@ t.test('a lost sandbox is recreated and init containers run again, unless restar
     phase: 'Failed',
     containerStatuses: [{ state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } } }],
   })
+})
+
+const messages = (actions: readonly PodAction[]) => actions.flatMap((action) => (action.type === 'event' ? action.message : []))
+const failProbe = (pod: ReturnType<typeof drive>, name: string) =>
+  pod.step({ type: 'probe', name, id: pod.state.containers.find((each) => each.name === name).id, probe: 'liveness', healthy: false })
+const setImages = (pod: ReturnType<typeof drive>, list: string, image: string) => {
+  const { spec } = pod.state.pod
+  return pod.step({ type: 'spec', pod: { ...pod.state.pod, spec: { ...spec, [list]: spec[list].map((each) => ({ ...each, image })) } } })
+}
+const sidecar = (name: string) => container(name, { restartPolicy: 'Always' })
+
+t.test('containers that outlive their sandbox are stopped gracefully, and start again in a new one', async (t) => {
+  const pod = drive({ restartPolicy: 'OnFailure', containers: [container('m')] })
+  pod.prepare()
+  pod.run('m')
+  t.match(pod.step({ type: 'sandbox-lost', hasSurvivors: true }), [{ message: 'Stopping container m' }, { graceMs: 30_000 }])
+  t.same(names(pod.exit('m', 0)), ['run-sandbox'])
+  t.same(names(pod.step({ type: 'sandbox-ready', id: 'box2', ip: '127.244.1.10' })), ['start-container m'])
+})
+
+t.test('after a failed probe, the back-off counts from the end of the run before', async (t) => {
+  const pod = drive({ restartPolicy: 'OnFailure', containers: [container('a')] })
+  pod.prepare()
+  const killAt = (ms: number) => {
+    pod.run('a')
+    pod.at(ms)
+    failProbe(pod, 'a')
+    return pod.exit('a', 0)
+  }
+  for (const ms of [1_000, 2_000, 13_000]) t.same(names(killAt(ms)), ['start-container a'], `killed at ${ms}`)
+  t.match(messages(killAt(14_000)), [/^Back-off restarting/])
+  t.equal(pod.status().phase, 'Succeeded', 'within the back-off, the restart policy decides')
+})
+
+t.test('the event for a failed probe says what follows', async (t) => {
+  const pod = drive({ restartPolicy: 'Never', initContainers: [sidecar('s')], containers: [container('a'), container('b')] })
+  pod.prepare()
+  for (const name of ['s', 'a', 'b']) pod.run(name)
+  t.same(messages(failProbe(pod, 's')), ['Init container s failed liveness probe'])
+  t.same(messages(failProbe(pod, 'a')), ['Container a failed liveness probe'])
+  pod.exit('a', 1)
+  t.same(messages(failProbe(pod, 'b')), ['Stopping container b'])
+})
+
+t.test('a run is reported once its postStart hook has returned, and a failed hook forces no restart', async (t) => {
+  const pod = drive({ restartPolicy: 'OnFailure', containers: [container('a')] })
+  pod.prepare()
+  pod.run('a', true)
+  t.match(pod.status(), { phase: 'Pending', containerStatuses: [{ state: { waiting: { reason: 'ContainerCreating' } } }] })
+  t.same(messages(pod.step({ type: 'hook-failed', name: 'a', id: 'a-1', message: 'secret' })), [
+    'PostStartHook failed',
+    'FailedPostStartHook',
+  ])
+  t.same(names(pod.exit('a', 0)), ['clean-up'])
+})
+
+t.test('a new image restarts a container once under Never, and leaves a running init container alone', async (t) => {
+  const pod = drive({ restartPolicy: 'Never', initContainers: [container('i')], containers: [container('a')] })
+  pod.prepare()
+  pod.run('i')
+  t.same(names(setImages(pod, 'initContainers', 'alpine')), [])
+  pod.exit('i', 0)
+  pod.run('a')
+  setImages(pod, 'containers', 'absent')
+  t.same(names(pod.exit('a', 0)), ['start-container a'])
+  pod.step({ type: 'container-failed', name: 'a', reason: 'ErrImagePull', message: 'not found' })
+  t.match(pod.status(), { phase: 'Succeeded', containerStatuses: [{ restartCount: 0, image: 'docker.io/library/busybox:latest' }] })
+})
+
+t.test("a sidecar's new image waits for its startup probe, and a failed pull does not hide its exit with 0", async (t) => {
+  const pod = drive({ initContainers: [{ ...sidecar('s'), startupProbe: {} }], containers: [container('a')] })
+  pod.prepare()
+  pod.run('s')
+  t.same(names(setImages(pod, 'initContainers', 'absent')), [])
+  t.same(names(pod.step({ type: 'probe', name: 's', id: 's-1', probe: 'startup', healthy: true })), ['stop-container s'])
+  pod.exit('s', 0)
+  pod.step({ type: 'container-failed', name: 's', reason: 'ErrImagePull', message: 'not found' })
+  t.match(pod.status().initContainerStatuses, [{ state: { terminated: { exitCode: 0 } } }])
+  t.strictSame(pod.status().initContainerStatuses[0].lastState, {}, 'its only run is shown once')
+})
+
+t.test('an older kubelet forgets the init containers of an earlier sandbox', async (t) => {
+  for (const forgetsInit of [false, true]) {
+    const pod = drive({ initContainers: [container('i'), container('j')], containers: [container('a')] })
+    pod.state.forgetsInit = forgetsInit
+    for (let sandbox = 0; sandbox < 2; sandbox++) {
+      pod.step({ type: 'sandbox-lost' })
+      pod.prepare()
+      for (const name of ['i', 'j']) {
+        pod.run(name)
+        pod.exit(name, 0)
+      }
+      pod.run('a')
+    }
+    const shown = pod.status().initContainerStatuses.map(({ restartCount, lastState }) => `${restartCount} ${Object.keys(lastState)}`)
+    t.same(shown, forgetsInit ? ['1 ', '0 '] : ['1 terminated', '1 terminated'])
+  }
+})
+
+t.test('a pod that is deleted before it has started fails, but keeps its pending conditions', async (t) => {
+  const pod = drive({ initContainers: [container('i'), container('j')], containers: [container('a')] })
+  pod.prepare()
+  pod.step({ type: 'container-failed', name: 'i', reason: 'CreateContainerConfigError', message: 'no secret' })
+  pod.remove()
+  const waiting = { state: { waiting: { reason: 'PodInitializing' } } }
+  const unknown = { state: { terminated: { reason: 'ContainerStatusUnknown' } } }
+  t.match(pod.status(), { phase: 'Failed', initContainerStatuses: [unknown, waiting], containerStatuses: [waiting] })
+  t.equal(conditionOf(pod.status(), 'Ready').reason, 'ContainersNotReady')
+})
+
+t.test('a container in back-off ends as its last run on deletion, and as unknown on a deadline', async (t) => {
+  const [deleted, late] = [0, 1].map(() => {
+    const pod = drive({ activeDeadlineSeconds: 5, containers: [container('a')] })
+    pod.prepare()
+    for (let run = 0; run < 2; run++) {
+      pod.run('a')
+      pod.exit('a', 0)
+    }
+    return pod
+  })
+  deleted.remove()
+  t.match(deleted.status(), { phase: 'Succeeded', containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] })
+  late.at(5_000)
+  late.step({ type: 'timer' })
+  t.match(late.status(), { phase: 'Failed', containerStatuses: [{ state: { terminated: { reason: 'ContainerStatusUnknown' } } }] })
+})
+
+t.test('statuses are sorted by name, share 12 KiB of messages, and show no readiness for ephemeral containers', async (t) => {
+  const pod = drive({
+    restartPolicy: 'Never',
+    containers: ['c', 'a', 'b'].map((name) => container(name)),
+    ephemeralContainers: [container('e')],
+  })
+  pod.prepare()
+  for (const name of ['a', 'e']) pod.run(name)
+  const exit = { code: 1, reason: 'Error', message: 'x'.repeat(4096), startedAt: 1, finishedAt: 1, containerId: 'a-1' }
+  pod.step({ type: 'container-exited', id: 'a-1', exit })
+  const { containerStatuses, ephemeralContainerStatuses } = pod.status()
+  t.equal(containerStatuses.map(({ name }) => name).join(), 'a,b,c')
+  t.equal(containerStatuses[0].state.terminated.message.length, 3072)
+  t.strictSame([ephemeralContainerStatuses[0].ready, ephemeralContainerStatuses[0].started], [false, undefined])
+})
+
+t.test('a rejected pod has no conditions, and a finished one observes no later spec', async (t) => {
+  const rejected = drive({ containers: [container('a')] })
+  t.same(messages(rejected.step({ type: 'rejected', reason: 'OutOfcpu', message: 'Pod was rejected: full' })), ['full'])
+  t.same(Object.keys(rejected.status()).sort(), ['message', 'observedGeneration', 'phase', 'qosClass', 'reason', 'startTime'])
+  rejected.remove()
+  t.equal(conditionOf(rejected.status(), 'Ready').reason, 'PodFailed', 'until it is changed')
+  const pod = drive({ restartPolicy: 'Never', containers: [container('a')] })
+  pod.prepare()
+  pod.run('a')
+  pod.exit('a', 0)
+  const { metadata, spec } = pod.state.pod
+  const changed = {
+    metadata: { ...metadata, generation: 2 },
+    spec: { ...spec, ephemeralContainers: [container('e')] },
+    status: pod.status(),
+  }
+  pod.step({ type: 'spec', pod: { ...pod.state.pod, ...changed } })
+  t.strictSame(pod.status(), changed.status)
 })
 
 t.test('a changed image restarts its container, whatever the exit code', async (t) => {
@@ -483,7 +645,9 @@ function runRandomPod(random: Random): boolean {
     for (const action of actions) {
       if (action.type === 'forget') return true
       if (action.type === 'set-up-volumes')
-        pending.push(random.chance(0.8) ? { type: 'volumes-ready' } : { type: 'volumes-failed', message: '' })
+        pending.push(
+          random.chance(0.8) ? { type: 'volumes-ready' } : { type: 'volumes-failed', failures: [{ reason: 'FailedMount', message: '' }] },
+        )
       else if (action.type === 'run-sandbox')
         pending.push(
           random.chance(0.8) ? { type: 'sandbox-ready', id: `box${++ids}`, ip: '127.244.1.10' } : { type: 'sandbox-failed', message: '' },

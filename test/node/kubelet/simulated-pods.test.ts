@@ -5,7 +5,7 @@ import { type KubeletPorts, kubeletActor } from '../../../src/node/kubelet/actor
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
-import { planCommand } from '../../../src/node/runtime/simulated-plan.js'
+import { planCommand } from '../../../src/node/runtime/simulated-commands.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
 import { nodeTransport } from '../support/kubelet-harness.js'
@@ -89,6 +89,68 @@ t.test('the kubelet restores a status that another writer has changed', async (t
     await harness.until('it is ready again', () => readiness.at(-1) === 'True' && readiness.includes('False'))
     t.same(readiness.slice(-2), ['False', 'True'])
   })
+})
+
+/** Runs a pod with one container for a minute. Returns its statuses and the messages of its events. */
+async function outcomeOf(fields: Loose, { spec = {}, annotations = {}, config = {} }: Loose = {}) {
+  let outcome: Loose
+  await simulate(5, async (harness, start) => {
+    await start(config)
+    harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'present', namespace: 'default' } })
+    harness.api.put('pods', pod('a', { containers: [{ name: 'c', image: 'nginx', ...fields }], ...spec }, annotations))
+    await harness.run(60_000)
+    const [{ status }] = harness.api.all('pods') as Loose[]
+    const events = harness.api.all('events').filter(({ involvedObject }: Loose) => involvedObject.kind === 'Pod') as Loose[]
+    outcome = { ...status.containerStatuses[0], events, messages: events.map(({ message }) => message) }
+  })
+  return outcome
+}
+const sh = (script: string) => ({ command: ['sh', '-c', script] })
+
+t.test('a probe with an unknown port name is reported, and has no result', async (t) => {
+  const error = 'probe errored and resulted in unknown state: strconv.Atoi: parsing "health": invalid syntax'
+  const live = await outcomeOf({ livenessProbe: { httpGet: { port: 'health' } } })
+  t.match(live, { ready: true, restartCount: 0 })
+  t.equal(live.messages.at(-1), `Liveness ${error}`)
+  t.match(await outcomeOf({ readinessProbe: { tcpSocket: { port: 'health' } } }), { started: true, ready: false })
+  t.match(await outcomeOf({ startupProbe: { httpGet: { port: 'health' } } }), { started: false, restartCount: 0 })
+})
+
+t.test('a probe or hook fails if its manifest says so', async (t) => {
+  for (const postStart of [{ httpGet: { port: 'admin' } }, { tcpSocket: { port: 80 } }, { exec: { command: ['false'] } }]) {
+    const { messages, ready } = await outcomeOf({ lifecycle: { postStart } })
+    t.same([ready, messages.includes('PostStartHook failed')], [false, true], JSON.stringify(postStart))
+  }
+  const probed = (script: string) => outcomeOf({ readinessProbe: { exec: sh(script) } })
+  t.equal((await probed('echo no; exit 1')).messages.at(-1), 'Readiness probe failed: no\n')
+  t.match((await probed('sleep 2')).messages.at(-1), 'timed out after 1s')
+  for (const script of ['test -e /up && exit 0; exit 1', 'false || true', 'false; true', 'echo a | grep b && exit 1', 'sleep 9 &'])
+    t.equal((await probed(script)).ready, true, script)
+})
+
+t.test('an invalid image, variable or medium is reported as upstream does', async (t) => {
+  t.match((await outcomeOf({ image: 'Nginx' })).state.waiting.message, /format: repository name \(library\/Nginx\) must be lowercase$/)
+  t.equal((await outcomeOf({ image: 'troupe-missing-image', imagePullPolicy: 'Never' })).state.waiting.reason, 'ErrImageNeverPull')
+  const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { containerName: 'other', resource: 'limits.cpu' } } }]
+  const unresolved = await outcomeOf({ env })
+  t.equal(unresolved.state.waiting.message, 'container other not found')
+  t.ok(unresolved.events.at(-1).count < 15, 'the retries leave room for later events')
+  const volumes = [{ name: 'v', emptyDir: { medium: 'Tape' } }]
+  t.match((await outcomeOf({}, { spec: { volumes } })).messages, [/unknown storage medium "Tape"$/])
+  const secret = { secretName: 'present', items: [{ key: 'other', path: 'file' }] }
+  t.match((await outcomeOf({}, { spec: { volumes: [{ name: 'v', secret }] } })).messages, [/ : references non-existent secret key: other$/])
+  t.match((await outcomeOf({}, { spec: { imagePullSecrets: [{ name: 'absent' }] } })).messages[0], 'image pull secrets (absent)')
+})
+
+t.test('a termination message comes from the annotation, the command or the log', async (t) => {
+  const messageOf = async (fields: Loose, annotations = {}) =>
+    (await outcomeOf(fields, { annotations, spec: { restartPolicy: 'Never' } })).state.terminated.message
+  const fallback = { terminationMessagePolicy: 'FallbackToLogsOnError' }
+  t.equal(await messageOf({}, { 'troupe.dev/exit-code': '1', 'troupe.dev/termination-message': 'given' }), 'given')
+  t.equal(await messageOf(sh(`echo "a;  b">/dev/termination-log && printf 'c' >> /dev/termination-log`)), 'a;  b\nc')
+  t.equal(await messageOf({ ...sh('echo -n own >/end; echo other >/dev/termination-log'), terminationMessagePath: '/end' }), 'own')
+  t.equal(await messageOf({ ...sh('echo full >&2; echo $UNKNOWN; exit 1'), ...fallback }), 'c of a started\nfull\n')
+  t.equal(await messageOf({ ...sh('echo fine'), ...fallback }), undefined)
 })
 
 t.test('a force-deleted pod is stopped without status writes', async (t) => {
@@ -195,13 +257,13 @@ t.test('a kubelet that crashes at any moment loses no pod and starts no containe
 })
 
 t.test('planCommand derives the run time and exit code from the command', async (t) => {
-  t.same(planCommand(['sleep', '5']), { runMs: 5001, code: 0 })
-  t.same(planCommand(['sh', '-c', 'echo x; sleep 2 && exit 3']), { runMs: 2001, code: 3 })
-  t.same(planCommand(['false']), { runMs: 1, code: 1 })
-  t.same(planCommand(['nginx', '-g', 'daemon off;']), { runMs: undefined, code: 0 })
-  t.same(planCommand([]), { runMs: undefined, code: 0 })
-  t.same(planCommand(['/usr/bin/bash', '-ec', 'echo "a; exit 1"; /bin/sleep "2"\n']), { runMs: 2001, code: 0 })
+  t.hasStrict(planCommand(['sleep', '5']), { runMs: 5001, code: 0 })
+  t.hasStrict(planCommand(['sh', '-c', 'echo x; sleep 2 && exit 3']), { runMs: 2001, code: 3 })
+  t.hasStrict(planCommand(['false']), { runMs: 1, code: 1 })
+  t.hasStrict(planCommand(['nginx', '-g', 'daemon off;']), { runMs: undefined, code: 0 })
+  t.hasStrict(planCommand([]), { runMs: undefined, code: 0 })
+  t.hasStrict(planCommand(['/usr/bin/bash', '-ec', 'echo "a; exit 1"; /bin/sleep "2"\n']), { runMs: 2001, code: 0 })
   const servers = [['--events-addr=http://events.example./'], ['--flag=/etc/hostname'], ['/app/echo'], ['/data/'], [''], ['echo server']]
   for (const argv of servers) t.equal(planCommand(argv).runMs, undefined, JSON.stringify(argv))
-  t.same(planCommand(['echo', 'a;', 'exit', '1']), { runMs: 1, code: 0 }, 'arguments are not a script')
+  t.hasStrict(planCommand(['echo', 'a;', 'exit', '1']), { runMs: 1, code: 0 }, 'arguments are not a script')
 })

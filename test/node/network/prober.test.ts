@@ -9,6 +9,7 @@ const server = createServer(({ url }, response) => {
   if (url in locations) response.writeHead(302, { location: locations[url] }).end('moved')
   else if (url === '/cut') response.write('half', () => response.destroy())
   else if (url === '/endless') response.write('x'.repeat(20_000))
+  else if (url === '/error') response.writeHead(500).end()
   else if (url !== '/silent') response.end(url)
 }).listen(0, '127.0.0.1')
 await once(server, 'listening')
@@ -20,6 +21,8 @@ for (const [path, ok, message, more] of [
   ['/a b', true, '/a%20b'],
   ['/away', true, 'Probe terminated redirects, Response body: moved'],
   ['/endless', true, /^x{10240}$/],
+  ['/error', false, 'statuscode: 500'],
+  ['/error', true, 'statuscode: 500', { isHook: true }],
   ['/loop', false, 'stopped after 10 redirects'],
   ['/invalid', false, 'Invalid URL'],
   ['/cut', false, 'reset by peer'],
@@ -27,3 +30,8 @@ for (const [path, ok, message, more] of [
   ['/header', false, 'Invalid character', { headers: [{ name: 'a', value: '\n' }] }],
 ])
   t.test(path, async (t) => t.match(await createProber().http({ ...target, path, ...more }), { ok, message }))
+
+t.test('a gRPC probe waits for its port until the timeout', async (t) => {
+  const refuse = () => Promise.reject(new Error('refused'))
+  t.match(await createProber(refuse).grpc({ ...target, service: '', timeoutMs: 50 }), { ok: false, message: /^timeout: failed to connect/ })
+})

@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defaultKubernetesVersion } from '../../../base/kubernetes-version.js'
 import { put } from '../../../base/records.js'
 import { relayedSocket } from '../../../kernel/drivers/relayed-socket.js'
@@ -13,11 +14,16 @@ import type { HttpRequest, ProbeResult, Prober } from '../probes.js'
 const redirectsMax = 10
 const bodyBytesMax = 10 * 1024
 
-type Connect = (address: Address) => Promise<Socket>
+/** gRPC's first connection back-off. */
+const grpcRetryMs = 1_000
+
+/** With `retryMs`, it tries until the check's deadline. */
+type Connect = (address: Address, retryMs?: number) => Promise<Socket>
 
 /** Creates a Prober that connects through `dial`. It never rejects: every error is a failed check. */
 export function createProber(dial: Dial = dialHost, kubernetesVersion = defaultKubernetesVersion): Prober {
   const userAgent = `kube-probe/${kubernetesVersion}`
+  const hookAgent = `kube-lifecycle/${kubernetesVersion}`
   /** Runs a check under its deadline, then closes its connections. */
   async function attempt(
     { host, port, timeoutMs }: Address & { readonly timeoutMs: number },
@@ -25,8 +31,12 @@ export function createProber(dial: Dial = dialHost, kubernetesVersion = defaultK
     check: (connect: Connect) => Promise<ProbeResult>,
   ): Promise<ProbeResult> {
     const finished = new AbortController()
-    const connect: Connect = async (address) => {
-      const socket = await dial(address, finished.signal)
+    const connect: Connect = async (address, retryMs) => {
+      const socket = await dial(address, finished.signal).catch(async (error: unknown) => {
+        if (!retryMs) throw error
+        await sleep(retryMs, undefined, { signal: finished.signal })
+        return connect(address, retryMs)
+      })
       if (finished.signal.aborted) socket.destroy()
       finished.signal.addEventListener('abort', () => socket.destroy())
       return socket
@@ -48,7 +58,7 @@ export function createProber(dial: Dial = dialHost, kubernetesVersion = defaultK
     http(target) {
       const errorPrefix = `Get "${urlOf(target)}": `
       const timeout = `${errorPrefix}context deadline exceeded (Client.Timeout exceeded while awaiting headers)`
-      return attempt(target, { timeout, errorPrefix }, (connect) => checkHttp(connect, target, userAgent))
+      return attempt(target, { timeout, errorPrefix }, (connect) => checkHttp(connect, target, target.isHook ? hookAgent : userAgent))
     },
     tcp: (target) =>
       attempt(target, { timeout: `dial tcp ${target.host}:${target.port}: i/o timeout`, errorPrefix: '' }, async (connect) => {
@@ -69,7 +79,7 @@ async function checkHttp(connect: Connect, first: HttpRequest, userAgent: string
   for (let redirects = 0; redirects < redirectsMax; redirects++) {
     const response = await get(connect, target, userAgent)
     const { statusCode: status = 0, headers } = response
-    if (status < 200 || status >= 400) return { ok: false, message: `HTTP probe failed with statuscode: ${status}` }
+    if (status < 200 || status >= 400) return { ok: first.isHook === true, message: `HTTP probe failed with statuscode: ${status}` }
     if (status < 300) return { ok: true, message: String(await readTruncated(response)) }
     const to = headers.location ? new URL(headers.location, urlOf(target)) : undefined
     if (to?.hostname !== target.host)
@@ -120,7 +130,7 @@ async function checkGrpc(
   userAgent: string,
 ): Promise<ProbeResult> {
   const http2 = await import('node:http2')
-  const socket = await connect({ host, port })
+  const socket = await connect({ host, port }, grpcRetryMs)
   const session = http2.connect(`http://${host}:${port}`, { createConnection: () => relayedSocket(socket) }).on('error', () => {})
   try {
     const stream = session.request({

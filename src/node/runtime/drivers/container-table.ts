@@ -5,7 +5,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { EventEmitter } from 'node:events'
-import { chmodSync, closeSync, openSync, readSync, writeFileSync } from 'node:fs'
+import { chmodSync, closeSync, fstatSync, openSync, readSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
@@ -283,7 +283,7 @@ function terminationMessage(config: ContainerConfig, file: string, log: LogFile,
   let message = ''
   try {
     const [fd, buffer] = [openSync(file, 'r'), Buffer.alloc(4096)]
-    message = buffer.toString('utf8', 0, readSync(fd, buffer))
+    message = buffer.toString('utf8', 0, readSync(fd, buffer, 0, buffer.length, Math.max(0, fstatSync(fd).size - buffer.length)))
     closeSync(fd)
   } catch {}
   return message || (config.terminationMessagePolicy === 'FallbackToLogsOnError' && code !== 0 ? log.tail() : '')

@@ -1,7 +1,7 @@
 /** A gRPC client for the unix sockets of container runtimes and CSI drivers. */
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js'
 import protobuf from 'protobufjs/light.js'
-import { CodedError } from '../../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import type { Call, MessageTable, Received, Sent, ServiceTable } from '../message-table.js'
 
 /** Upstream's kubelet uses this for both CRI and CSI. */
@@ -54,6 +54,9 @@ function codedError({ code, details }: ServiceError): CodedError {
   const name = (status[code] ?? 'UNKNOWN').toLowerCase().replace(/(?:^|_)(.)/g, (_, first: string) => first.toUpperCase())
   return new CodedError(name, details)
 }
+
+/** A failed call in the words of Go's gRPC client, which upstream's events quote. */
+export const rpcErrorText = (error: unknown): string => `rpc error: code = ${codeOf(error)} desc = ${messageOf(error)}`
 
 /** It connects on first use, and again whenever the server restarts. */
 export class GrpcChannel {

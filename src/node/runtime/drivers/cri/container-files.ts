@@ -1,6 +1,6 @@
 /** The files that CRI leaves to the kubelet: subPaths, volume ownership, /etc/hosts, termination messages and log rotation. */
 import { createReadStream, existsSync, statSync } from 'node:fs'
-import { mkdir, rename } from 'node:fs/promises'
+import { mkdir, rename, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
 import { defaultLogLimits, type LogLimits } from '../../log-limits.js'
@@ -32,9 +32,12 @@ export async function prepareMounts(directory: string, config: ContainerConfig, 
   return [...new Map(mounts.map((mount) => [mount.containerPath, mount])).values()]
 }
 
-/** The first 4 KiB of the message file, or else the last 80 lines and 2 KiB of `fallbackLog`. */
+/** The last 4 KiB of the message file, or else the last 80 lines and 2 KiB of `fallbackLog`. */
 export async function readTerminationMessage(directory: string, fallbackLog: string | undefined): Promise<string> {
-  const message = await text(createReadStream(messageFileOf({ directory }), { end: 4095 })).catch(() => '')
+  const file = messageFileOf({ directory })
+  const message = await stat(file)
+    .then(({ size }) => (size > 0 ? text(createReadStream(file, { start: Math.max(0, size - 4096), end: size - 1 })) : ''))
+    .catch(() => '')
   if (message || !fallbackLog) return message
   const lines = await buffer(
     readLogFile(fallbackLog, { follow: false, tailLines: 80, finished: () => true, signal: new AbortController().signal }),

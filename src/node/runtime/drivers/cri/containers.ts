@@ -57,6 +57,10 @@ export class CriContainers {
     return this.#entries.get(id)?.state.type === 'running'
   }
 
+  runsIn(sandbox: string): boolean {
+    return [...this.#entries.values()].some(({ sandboxId, state }) => sandboxId === sandbox && state.type === 'running')
+  }
+
   /** Reads one container's state and reports a change. Undefined if it does not exist. */
   async refresh(id: string): Promise<Entry | undefined> {
     const status = (await this.#cri.call('ContainerStatus', { id }).catch(ignoreNotFound))?.status

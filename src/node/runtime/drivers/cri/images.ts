@@ -1,6 +1,7 @@
 /** Images are pulled and stored by the runtime, with its own registry configuration. */
 import { CodedError, codeOf, messageOf } from '../../../../base/errors.js'
 import type { PulledImage, PullOptions } from '../../runtime.js'
+import { rpcErrorText } from '../grpc.js'
 import type { CriConnection } from './connection.js'
 
 const pullTimeoutMs = 3_600_000
@@ -25,7 +26,7 @@ async function download(cri: CriConnection, image: string, credentials: PullOpti
       return (await cri.images('PullImage', { image: { image, userSpecifiedImage: image }, auth }, pullTimeoutMs)).id
     } catch (error) {
       if (codeOf(error) === 'RuntimeDown') throw error
-      failures.add(messageOf(error))
+      failures.add(codeOf(error) === 'Unknown' ? messageOf(error) : rpcErrorText(error))
     }
   }
   throw new CodedError('ImagePull', [...failures].join('; '))

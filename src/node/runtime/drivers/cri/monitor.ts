@@ -6,11 +6,20 @@ import { type CriConnection, retryMs } from './connection.js'
 import type { CriContainers } from './containers.js'
 import { readStatus } from './info.js'
 import { taskExits } from './messages.js'
+import type { CriSandboxes } from './sandboxes.js'
 
 const pollMs = 1_000
+/** The CRI status of a sandbox has changed this long after its exit event. */
+const sandboxExitMs = 200
+
+interface Tables {
+  readonly containers: CriContainers
+  readonly sandboxes: CriSandboxes
+}
 
 /** Runs until the connection is closed. */
-export async function monitor(cri: CriConnection, containers: CriContainers, emit: (event: RuntimeEvent) => void): Promise<void> {
+export async function monitor(cri: CriConnection, tables: Tables, emit: (event: RuntimeEvent) => void): Promise<void> {
+  const { containers } = tables
   let health: 'down' | 'no network' | 'ready' | undefined
   let following: Promise<void> | undefined
   while (!cri.closed) {
@@ -19,7 +28,7 @@ export async function monitor(cri: CriConnection, containers: CriContainers, emi
       const [{ networkProblem }] = await Promise.all([readStatus(cri), containers.list()])
       health = networkProblem ? 'no network' : 'ready'
       if (health !== before) emit({ type: 'up' })
-      following ??= followExits(cri, containers)
+      following ??= followExits(cri, tables, emit)
         .catch(() => {})
         .then(() => (following = undefined))
       await containers.rotateLogs()
@@ -31,7 +40,7 @@ export async function monitor(cri: CriConnection, containers: CriContainers, emi
   }
 }
 
-async function followExits(cri: CriConnection, containers: CriContainers): Promise<void> {
+async function followExits(cri: CriConnection, { containers, sandboxes }: Tables, emit: (event: RuntimeEvent) => void): Promise<void> {
   // The CRI status changes a little after the event.
   const confirm = async (id: string) => {
     for (let pauseMs = 10; pauseMs < pollMs && containers.isRunning(id); pauseMs *= 2)
@@ -39,6 +48,8 @@ async function followExits(cri: CriConnection, containers: CriContainers): Promi
   }
   for await (const { event } of cri.channel.stream(taskExits, { filters: ['namespace==k8s.io,topic=="/tasks/exit"'] })) {
     const exit = event?.value
-    if (exit && exit.processId === exit.containerId) confirm(exit.containerId).catch(() => {})
+    if (!exit || exit.processId !== exit.containerId) continue
+    if (sandboxes.isInUse(exit.containerId)) void sleep(sandboxExitMs).then(() => emit({ type: 'up' }))
+    else confirm(exit.containerId).catch(() => {})
   }
 }

@@ -35,10 +35,10 @@ export function connectCriRuntime(options: CriOptions): Runtime {
   const writtenBytes = async (id: string) => (await cri.call('ContainerStats', { id })).stats?.writableLayer?.usedBytes?.value ?? 0
   return {
     info,
-    list: async () => ({ sandboxes: await sandboxes.list(), containers: await containers.list() }),
+    list: async () => ({ sandboxes: await sandboxes.list((id) => containers.runsIn(id)), containers: await containers.list() }),
     watch(listener) {
       listeners.add(listener)
-      if (!isMonitored) void monitor(cri, containers, emit)
+      if (!isMonitored) void monitor(cri, { containers, sandboxes }, emit)
       isMonitored = true
       return { cancel: () => void listeners.delete(listener) }
     },

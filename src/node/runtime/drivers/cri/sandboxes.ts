@@ -27,12 +27,20 @@ export class CriSandboxes {
     this.#cri = cri
   }
 
-  /** Also stops the sandboxes whose pause container has died. The runtime would keep their containers and addresses. */
-  async list(): Promise<Sandbox[]> {
+  /** Whether this node has the sandbox, and has not stopped it. */
+  isInUse(id: string): boolean {
+    return this.#entries.has(id) && !this.#entries.get(id)?.stopped
+  }
+
+  /**
+   * Also stops the sandboxes whose pause container has died, because the runtime would keep their addresses. While `hasContainers`, that
+   * waits for the kubelet to stop those gracefully.
+   */
+  async list(hasContainers: (id: string) => boolean): Promise<Sandbox[]> {
     const read = async (id: string, ready: boolean): Promise<Sandbox> => {
       const { config, createdAt, stopped } = await this.get(id)
       // After a failure, the next list tries again.
-      if (!ready && !stopped) await this.stop(id).catch(() => {})
+      if (!ready && !stopped && !hasContainers(id)) await this.stop(id).catch(() => {})
       return { id, config, createdAt, ready }
     }
     const found = await Promise.all((await this.#find({})).map(({ id, state }) => read(id, state === sandboxReady).catch(ignoreNotFound)))

@@ -1,7 +1,7 @@
 /** Commands in containers. Interactive sessions and port-forward are served by the runtime's own streaming server. */
 import { CodedError, codeOf } from '../../../../base/errors.js'
 import type { ExecResult, StreamingRequest } from '../../runtime.js'
-import { requestTimeoutMs } from '../grpc.js'
+import { requestTimeoutMs, rpcErrorText } from '../grpc.js'
 import type { CriConnection } from './connection.js'
 
 /** Waits while the runtime is down, so that its restart fails no probe. CRI's timeouts are whole seconds. */
@@ -11,7 +11,7 @@ export async function execSync(cri: CriConnection, id: string, command: readonly
     const result = await cri.persist(() => cri.call('ExecSync', { id, command, timeout: Math.ceil(timeoutMs / 1000) }, deadlineMs))
     return { ...result, timedOut: false }
   } catch (error) {
-    if (codeOf(error) !== 'DeadlineExceeded') throw error
+    if (codeOf(error) !== 'DeadlineExceeded') throw new CodedError(codeOf(error) ?? 'Unknown', rpcErrorText(error))
     return { code: 137, stdout: new Uint8Array(), stderr: new Uint8Array(), timedOut: true }
   }
 }
