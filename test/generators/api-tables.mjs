@@ -222,7 +222,8 @@ for (const pkg of packages) {
   const lines = names.map((name) => definitionLine(name, own && id !== 'meta.v1' ? own : { group: '', version: 'v1' }))
   const text = [first, ...lines].join('\n').replaceAll('${', '\\${')
   writeFileSync(join(out, `${dashed(id)}.ts`), `${header(`The types of ${pkg}.`)}export const ${constant(id)} = \`${text}\`\n`)
-  if (isOn(pkg.split('.').at(-1)) || pkg.endsWith('pkg.version')) tables.push(id)
+  // A package without kinds is only referred to by others.
+  if (isOn(pkg.split('.').at(-1)) || !own) tables.push(id)
   else disabled.set(`${own.group}/${own.version}`, id)
 }
 

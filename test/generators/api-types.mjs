@@ -21,6 +21,7 @@ const prereleaseVersions = [
   'resource.v1alpha3',
   'resource.v1beta1',
   'scheduling.v1alpha2',
+  'scheduling.v1alpha3',
   'storagemigration.v1beta1',
 ]
 const scalars = {

@@ -1,6 +1,6 @@
 /**
  * Extracts from Kubernetes' Go types what the OpenAPI schema lacks: field order, pointers, omitempty, named types, and protobuf numbers
- * through inlined structs. It reads only names and flags. Used by api-tables.mjs.
+ * through inlined structs. It reads only names, flags and the markers in comments.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ export function goFolder(pkg) {
   }[pkg]
 }
 
-/** Reads the types of one Go package: name -> {fields} for a struct, or {alias} for another type. */
+/** Reads the types of one Go package: name -> {fields, markers} for a struct, or {alias} for another type. */
 export function readGoPackage(root, folder) {
   const types = new Map()
   const dir = join(root, folder)
@@ -30,15 +30,15 @@ export function readGoPackage(root, folder) {
         path,
       ]),
     )
-    for (const [, name, body] of text.matchAll(/^type (\w+) struct \{\n([\s\S]*?)^\}/gm))
-      types.set(name, { fields: fieldsOf(body, imports) })
+    for (const [, comment, name, body = ''] of text.matchAll(/^((?:\/\/.*\n)*)type (\w+) struct ?\{(?:\}|\n([\s\S]*?)^\})/gm))
+      types.set(name, { fields: fieldsOf(body, imports), markers: comment.split('\n').flatMap(markerOf) })
     for (const [, name, alias] of text.matchAll(/^type (\w+) (?:= )?([^\s=].*?)(?:\s*\/\/.*)?$/gm))
       if (!alias.startsWith('struct') && !alias.startsWith('interface')) types.set(name, { alias: qualify(alias.trim(), imports) })
   }
   return types
 }
 
-const packageText = (dir) =>
+export const packageText = (dir) =>
   readdirSync(dir)
     .filter((name) => name.endsWith('.go'))
     .map((file) => readFileSync(join(dir, file), 'utf8'))
@@ -63,9 +63,18 @@ export function readEnums(root, folder) {
 const qualify = (type, imports) =>
   type.replace(/\b(\w+)\.(\w+)/g, (whole, alias, name) => (imports.has(alias) ? `${imports.get(alias)}#${name}` : whole))
 
+/** Returns [['listType', 'map']] for the line `// +listType=map`, and nothing for a line without a marker. */
+function markerOf(line) {
+  const [, name, value = ''] = /^\s*\/\/ ?\+(\w+)(?:=(.*?))?\s*$/.exec(line) ?? []
+  return name ? [[name, value]] : []
+}
+
 function fieldsOf(body, imports) {
   const fields = []
+  let pending = []
   for (const line of body.split('\n')) {
+    const markers = pending
+    pending = /^\s*\/\//.test(line) ? [...pending, ...markerOf(line)] : []
     const m = /^\s+(?:(\w+)\s+)?([*[\]\w.]+(?:\[[\w.]+\][*[\]\w.]+)?)\s+`([^`]*)`/.exec(
       line.replace(/\/\/.*$/, (c) => (c.includes('`') ? c : '')),
     )
@@ -81,6 +90,7 @@ function fieldsOf(body, imports) {
       omitempty: options.includes('omitempty') || options.includes('omitzero'),
       omitzero: options.includes('omitzero'),
       number: Number(/protobuf:"\w+,(\d+)/.exec(tags)?.[1] ?? 0),
+      markers: [...[...tags.matchAll(/(patch\w+):"([^"]*)"/g)].map((match) => match.slice(1)), ...markers],
     })
   }
   return fields

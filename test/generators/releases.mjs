@@ -1,17 +1,18 @@
 #!/usr/bin/env node
 /**
- * Regenerates the tables that describe Kubernetes' API, from one checkout of kubernetes/kubernetes for each served release, oldest first:
+ * Regenerates the tables that describe Kubernetes' API, from one checkout of kubernetes/kubernetes for each release up to the default:
  *
  *   node test/generators/releases.mjs 1.34=PATH 1.35=PATH 1.36=PATH && npm run format
  *
  * It runs the other generators on each release. The newest release's output goes into src/. Of an older release it keeps the differences,
  * in src/api/generated/releases.ts and src/apiserver/authz/bootstrap-releases.ts. Troupe implements the newest release's kinds and fields,
- * so those that only an older release has are left out, and printed.
+ * so those that only an older release has are left out, and printed. Run newer-release.mjs afterwards.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { readTables } from './table-lines.mjs'
 
 const releases = process.argv.slice(2).map((text) => text.split('='))
 if (releases.length < 2 || releases.some(([version, path]) => !/^1\.\d+$/.test(version) || !path))
@@ -34,39 +35,12 @@ function generate([version, path], cwd, isNewest) {
   return readOutput(cwd)
 }
 
-/** Maps `SECTION KEY` to each line. src/api/releases.ts finds the lines in the same way. */
-function linesOf(table) {
-  let section = ''
-  return table.split('\n').flatMap((line) => {
-    const heading = /^(?:# |(?=io\.k8s\.))(\S+)/.exec(line)
-    if (heading) section = heading[1]
-    return heading ? [] : [[`${section} ${/^[^ ;=\t]+/.exec(line)}`.trim(), line]]
-  })
-}
-
 function readOutput(root) {
-  const folder = join(root, 'src/api/generated')
-  const constants = readdirSync(folder).flatMap((file) => [
-    ...readFileSync(join(folder, file), 'utf8').matchAll(/const (\w+) = `([^`]*)`/g),
-  ])
-  const named = Object.fromEntries(constants.map(([, name, text]) => [name, text]))
   const roleFiles = ['cluster', 'controller', 'namespace'].map((kind) =>
     readFileSync(join(root, `src/apiserver/authz/bootstrap-${kind}-roles.ts`), 'utf8'),
   )
   const roles = roleFiles.flatMap((text) => [...text.matchAll(/^ {2}\{\n {4}name: '(.*)',\n(?: {4}namespace: '(.*)',)?[\s\S]*?^ {2}\},/gm)])
-  return {
-    types: new Map(
-      Object.values(named)
-        .filter((text) => text.startsWith('io.k8s.'))
-        .flatMap(linesOf),
-    ),
-    resources: new Map(linesOf(`${named.resources}\n${named.disabledResources}`)),
-    enums: new Map(linesOf(named.enums)),
-    columns: new Map(linesOf(named.columns)),
-    groupVersions: named.groupVersions,
-    apis: named.order.split(' '),
-    roles: new Map(roles.map(([text, name, namespace = '']) => [`${namespace} ${name}`, text])),
-  }
+  return { ...readTables(root), roles: new Map(roles.map(([text, name, namespace = '']) => [`${namespace} ${name}`, text])) }
 }
 
 /** The older lines that differ, with '' for one that the older release lacks. */

@@ -6,7 +6,7 @@ export interface BoundObjectReference { apiVersion?: string | undefined; kind?: 
 export interface SelfSubjectReview { apiVersion: string; kind: string; metadata: ObjectMeta; status?: SelfSubjectReviewStatus | undefined }
 export interface SelfSubjectReviewStatus { userInfo?: UserInfo | undefined }
 export interface TokenRequest { apiVersion: string; kind: string; metadata: ObjectMeta; spec?: TokenRequestSpec | undefined; status?: TokenRequestStatus | undefined }
-export interface TokenRequestSpec { audiences?: string[] | undefined; boundObjectRef?: BoundObjectReference | undefined; expirationSeconds?: number | undefined }
+export interface TokenRequestSpec { audiences?: string[] | undefined; boundObjectRef?: BoundObjectReference | undefined; expirationSeconds?: number | undefined; attestations?: Record<string, string[]> | undefined }
 export interface TokenRequestStatus { expirationTimestamp?: string | undefined; token?: string | undefined }
 export interface TokenReview { apiVersion: string; kind: string; metadata: ObjectMeta; spec: TokenReviewSpec; status?: TokenReviewStatus | undefined }
 export interface TokenReviewSpec { audiences?: string[] | undefined; token: string }

@@ -11,7 +11,7 @@ export interface HPAScalingPolicy { periodSeconds: number; type: string; value: 
 export interface HPAScalingRules { policies?: HPAScalingPolicy[] | undefined; selectPolicy?: string | undefined; stabilizationWindowSeconds?: number | undefined; tolerance?: string | undefined }
 export interface HorizontalPodAutoscaler { apiVersion: string; kind: string; metadata: ObjectMeta; spec: HorizontalPodAutoscalerSpec; status?: HorizontalPodAutoscalerStatus | undefined }
 export interface HorizontalPodAutoscalerBehavior { scaleDown?: HPAScalingRules | undefined; scaleUp?: HPAScalingRules | undefined }
-export interface HorizontalPodAutoscalerCondition { lastTransitionTime?: string | undefined; message?: string | undefined; reason?: string | undefined; status: string; type: string }
+export interface HorizontalPodAutoscalerCondition { lastTransitionTime?: string | undefined; message?: string | undefined; reason?: string | undefined; status: string; type: string; observedGeneration?: number | bigint | undefined }
 export interface HorizontalPodAutoscalerList { apiVersion: string; items: HorizontalPodAutoscaler[]; kind: string; metadata: ListMeta }
 export interface HorizontalPodAutoscalerSpec { behavior?: HorizontalPodAutoscalerBehavior | undefined; maxReplicas: number; metrics?: MetricSpec[] | undefined; minReplicas?: number | undefined; scaleTargetRef: CrossVersionObjectReference }
 export interface HorizontalPodAutoscalerStatus { conditions?: HorizontalPodAutoscalerCondition[] | undefined; currentMetrics?: MetricStatus[] | undefined; currentReplicas?: number | undefined; desiredReplicas: number; lastScaleTime?: string | undefined; observedGeneration?: number | bigint | undefined }

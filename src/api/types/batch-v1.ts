@@ -2,6 +2,7 @@
 
 import type { ObjectReference, PodTemplateSpec } from './core-v1.js'
 import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.js'
+import type { WorkloadPodGroupDisruptionMode, WorkloadPodGroupResourceClaim, WorkloadPodGroupSchedulingConstraints, WorkloadPodGroupSchedulingPolicy } from './scheduling-v1alpha3.js'
 
 export interface CronJob { apiVersion: string; kind: string; metadata: ObjectMeta; spec: CronJobSpec; status?: CronJobStatus | undefined }
 export interface CronJobList { apiVersion: string; items: CronJob[]; kind: string; metadata: ListMeta }
@@ -10,7 +11,8 @@ export interface CronJobStatus { active?: ObjectReference[] | undefined; lastSch
 export interface Job { apiVersion: string; kind: string; metadata: ObjectMeta; spec?: JobSpec | undefined; status?: JobStatus | undefined }
 export interface JobCondition { lastProbeTime?: string | undefined; lastTransitionTime?: string | undefined; message?: string | undefined; reason?: string | undefined; status: string; type: string }
 export interface JobList { apiVersion: string; items: Job[]; kind: string; metadata: ListMeta }
-export interface JobSpec { activeDeadlineSeconds?: number | bigint | undefined; backoffLimit?: number | undefined; backoffLimitPerIndex?: number | undefined; completionMode?: string | undefined; completions?: number | undefined; managedBy?: string | undefined; manualSelector?: boolean | undefined; maxFailedIndexes?: number | undefined; parallelism?: number | undefined; podFailurePolicy?: PodFailurePolicy | undefined; podReplacementPolicy?: string | undefined; selector?: LabelSelector | undefined; successPolicy?: SuccessPolicy | undefined; suspend?: boolean | undefined; template: PodTemplateSpec; ttlSecondsAfterFinished?: number | undefined }
+export interface JobSchedulingConfiguration { schedulingPolicy?: WorkloadPodGroupSchedulingPolicy | undefined; schedulingConstraints?: WorkloadPodGroupSchedulingConstraints | undefined; disruptionMode?: WorkloadPodGroupDisruptionMode | undefined; resourceClaims?: WorkloadPodGroupResourceClaim[] | undefined }
+export interface JobSpec { activeDeadlineSeconds?: number | bigint | undefined; backoffLimit?: number | undefined; backoffLimitPerIndex?: number | undefined; completionMode?: string | undefined; completions?: number | undefined; managedBy?: string | undefined; manualSelector?: boolean | undefined; maxFailedIndexes?: number | undefined; parallelism?: number | undefined; podFailurePolicy?: PodFailurePolicy | undefined; podReplacementPolicy?: string | undefined; selector?: LabelSelector | undefined; successPolicy?: SuccessPolicy | undefined; suspend?: boolean | undefined; template: PodTemplateSpec; ttlSecondsAfterFinished?: number | undefined; scheduling?: JobSchedulingConfiguration | undefined }
 export interface JobStatus { active?: number | undefined; completedIndexes?: string | undefined; completionTime?: string | undefined; conditions?: JobCondition[] | undefined; failed?: number | undefined; failedIndexes?: string | undefined; ready?: number | undefined; startTime?: string | undefined; succeeded?: number | undefined; terminating?: number | undefined; uncountedTerminatedPods?: UncountedTerminatedPods | undefined }
 export interface JobTemplateSpec { metadata?: Partial<ObjectMeta> | undefined; spec?: JobSpec | undefined }
 export interface PodFailurePolicy { rules: PodFailurePolicyRule[] }

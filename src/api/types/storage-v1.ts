@@ -6,14 +6,17 @@ import type { LabelSelector, ListMeta, ObjectMeta } from './meta-v1.js'
 export interface CSIDriver { apiVersion: string; kind: string; metadata: ObjectMeta; spec: CSIDriverSpec }
 export interface CSIDriverList { apiVersion: string; items: CSIDriver[]; kind: string; metadata: ListMeta }
 export interface CSIDriverSpec { attachRequired?: boolean | undefined; fsGroupPolicy?: string | undefined; nodeAllocatableUpdatePeriodSeconds?: number | bigint | undefined; podInfoOnMount?: boolean | undefined; preventPodSchedulingIfMissing?: boolean | undefined; requiresRepublish?: boolean | undefined; seLinuxMount?: boolean | undefined; serviceAccountTokenInSecrets?: boolean | undefined; storageCapacity?: boolean | undefined; tokenRequests?: TokenRequest[] | undefined; volumeLifecycleModes?: string[] | undefined }
-export interface CSINode { apiVersion: string; kind: string; metadata: ObjectMeta; spec: CSINodeSpec }
+export interface CSINode { apiVersion: string; kind: string; metadata: ObjectMeta; spec: CSINodeSpec; status?: CSINodeStatus | undefined }
 export interface CSINodeDriver { allocatable?: VolumeNodeResources | undefined; name: string; nodeID: string; topologyKeys?: string[] | undefined }
 export interface CSINodeList { apiVersion: string; items: CSINode[]; kind: string; metadata: ListMeta }
 export interface CSINodeSpec { drivers: CSINodeDriver[] }
+export interface CSINodeStatus { storageHealth?: StorageHealth[] | undefined }
 export interface CSIStorageCapacity { apiVersion: string; capacity?: string | undefined; kind: string; maximumVolumeSize?: string | undefined; metadata: ObjectMeta; nodeTopology?: LabelSelector | undefined; storageClassName: string }
 export interface CSIStorageCapacityList { apiVersion: string; items: CSIStorageCapacity[]; kind: string; metadata: ListMeta }
 export interface StorageClass { allowVolumeExpansion?: boolean | undefined; allowedTopologies?: TopologySelectorTerm[] | undefined; apiVersion: string; kind: string; metadata: ObjectMeta; mountOptions?: string[] | undefined; parameters?: Record<string, string> | undefined; provisioner: string; reclaimPolicy?: string | undefined; volumeBindingMode?: string | undefined }
 export interface StorageClassList { apiVersion: string; items: StorageClass[]; kind: string; metadata: ListMeta }
+export interface StorageHealth { name: string; healthConditions?: StorageHealthCondition[] | undefined }
+export interface StorageHealthCondition { status: string; reason: string; message?: string | undefined; accessMode?: string | undefined; volumeMode?: string | undefined; lastTransitionTime?: string | undefined }
 export interface TokenRequest { audience: string; expirationSeconds?: number | undefined }
 export interface VolumeAttachment { apiVersion: string; kind: string; metadata: ObjectMeta; spec: VolumeAttachmentSpec; status?: VolumeAttachmentStatus | undefined }
 export interface VolumeAttachmentList { apiVersion: string; items: VolumeAttachment[]; kind: string; metadata: ListMeta }
