@@ -103,6 +103,8 @@ export type VerifySignature = (publicKey: Uint8Array, algorithm: string, data: U
  * functions return all errors, with upstream's order, paths and messages.
  */
 export interface Strategy<T = KubeObject> {
+  /** Returns the members that replace these in a server with this release and these gates. */
+  readonly withGates?: (gates: Gates) => Strategy<T>
   /** Applies the same defaults as upstream's pkg/apis/<group>/<version>/defaults.go. */
   readonly applyDefaults?: (object: T) => void
   /** Clears the status and sets server-assigned fields. Runs before a create is validated. */

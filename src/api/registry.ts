@@ -16,8 +16,9 @@ import type { Kind, Subresource } from './kind.js'
 import { builtInStrategy } from './kinds/catalog.js'
 import { deprecationOf } from './kinds/deprecations.js'
 import type { GroupVersionKind, GroupVersionResource } from './meta/object.js'
+import { promotedApis } from './meta/promoted.js'
 import { withPrinterOf } from './printers/older-releases.js'
-import { olderRelease, withChanges } from './releases.js'
+import { changesIn, withChanges } from './releases.js'
 import { SchemaTable } from './schema/table.js'
 import type { ObjectSchema } from './schema/types.js'
 
@@ -166,11 +167,13 @@ export interface ServedApis extends Gates {
 /** Creates a registry of the APIs that the release serves by default, adjusted by `apisOn`, `apisOff` and the feature gates. */
 export function builtinRegistry(served: ServedApis = {}): Registry {
   const { apisOn = [], apisOff = [], kubernetesVersion = defaultKubernetesVersion } = served
-  const older = olderRelease(kubernetesVersion)
-  const types = [...tables, ...tablesFor(apisOn)].map((table) => withChanges(table, older?.types))
-  const schemas = new SchemaTable(types, older?.groupVersions ?? groupVersions)
-  const lines = withChanges(apisOn.length === 0 ? resources : resourcesWith(apisOn), older?.resources)
-  const registry = new Registry(schemas, withoutGatedResources(builtinKinds(schemas, lines, kubernetesVersion), served), served)
+  const changes = changesIn(kubernetesVersion)
+  const { newApis = [], newTables = [] } = changes ?? {}
+  const optional = tablesFor([...apisOn, ...promotedApis(kubernetesVersion)])
+  const types = [...tables, ...optional, ...newTables].map((table) => withChanges(table, changes?.types))
+  const schemas = new SchemaTable(types, changes?.groupVersions ?? groupVersions)
+  const lines = withChanges(apisOn.length + newApis.length === 0 ? resources : resourcesWith(apisOn, newApis), changes?.resources)
+  const registry = new Registry(schemas, withoutGatedResources(builtinKinds(schemas, lines, gatesOf(served)), served), served)
   for (const name of apisOff) {
     const [group = '', version = ''] = name.split('/')
     for (const kind of registry.kindsOf(group, version)) registry.remove(kind)
@@ -186,13 +189,18 @@ function tablesFor(apisOn: readonly string[]): readonly string[] {
   return Object.entries(disabledTables).flatMap(([name, table]) => (groups.has(name.split('/')[0]) ? [table] : []))
 }
 
-/** Returns the resource table for the default and the enabled group-versions, in discovery order. */
-function resourcesWith(apisOn: readonly string[]): string {
+/** Returns the resource table for the default and the enabled group-versions, in discovery order. `newApis` get empty sections. */
+function resourcesWith(apisOn: readonly string[], newApis: readonly string[]): string {
   const sections = new Map(
     `${resources}\n${disabledResources}`.split(/\n(?=# )/).map((section) => [section.slice(2, section.indexOf('\n')), section]),
   )
-  return order
-    .split(' ')
+  const names = order.split(' ')
+  for (const name of newApis) {
+    const first = names.findIndex((other) => other.split('/')[0] === name.split('/')[0])
+    names.splice(first < 0 ? names.length : first, 0, name)
+    sections.set(name, `# ${name}`)
+  }
+  return names
     .filter((name) => !(name in disabledTables) || apisOn.includes(name))
     .map((name) => defined(sections.get(name), `the tables have the resources of ${name}`))
     .join('\n')
@@ -212,27 +220,28 @@ const storages: Readonly<Record<string, string>> = {
   'apiextensions.k8s.io/customresourcedefinitions': 'apiextensions.k8s.io/customresourcedefinitions',
 }
 
-/** Storage versions of kinds that have several versions but no v1 (default_storage_factory_builder.go). */
+/** Storage versions of kinds that have several versions, and no v1 in some release (default_storage_factory_builder.go). */
 const storageVersions: Readonly<Record<string, string>> = {
   ClusterTrustBundle: 'v1beta1',
   DeviceTaintRule: 'v1alpha3',
   LeaseCandidate: 'v1beta1',
+  PodCertificateRequest: 'v1beta1',
+  StorageVersionMigration: 'v1beta1',
 }
 
 /**
  * Returns a kind's storage version. Both Event kinds are stored as core/v1, HorizontalPodAutoscaler as v2, and other kinds as v1 if that
- * exists. An older release stores the same versions as the newest, so that its data needs no migration.
+ * exists. Every release stores the same versions, so that an upgrade needs no migration.
  */
 function storedAsOf({ group, version, kind }: GroupVersionKind, schemas: SchemaTable): GroupVersion {
   if (group === 'events.k8s.io') return { group: '', version: 'v1' }
   if (kind === 'HorizontalPodAutoscaler') return { group, version: 'v2' }
-  if (schemas.findKind({ group, version: 'v1', kind })) return { group, version: 'v1' }
-  return { group, version: storageVersions[kind] ?? version }
+  return { group, version: storageVersions[kind] ?? (schemas.findKind({ group, version: 'v1', kind }) ? 'v1' : version) }
 }
 
 const listed = (text: string): readonly string[] => (text === '-' ? [] : text.split(','))
 
-function* builtinKinds(schemas: SchemaTable, lines: string, release: KubernetesVersion): Iterable<Kind> {
+function* builtinKinds(schemas: SchemaTable, lines: string, gates: Gates): Iterable<Kind> {
   let gv: GroupVersion = { group: '', version: '' }
   let current: { kind: Kind; subresources: Subresource[] } | undefined
   for (const line of lines.split('\n')) {
@@ -251,7 +260,7 @@ function* builtinKinds(schemas: SchemaTable, lines: string, release: KubernetesV
     }
     if (current) yield current.kind
     const subresources: Subresource[] = []
-    current = { subresources, kind: kindOf({ ...gv, kind }, line, subresources, schemas, release) }
+    current = { subresources, kind: kindOf({ ...gv, kind }, line, subresources, schemas, gates) }
   }
   if (current) yield current.kind
 }
@@ -262,13 +271,9 @@ function subresourceOf(name: string, line: string): Subresource {
   return { name, kind, verbs: listed(verbs), ...(gv === '-' ? {} : { group, version }) }
 }
 
-function kindOf(
-  gvk: GroupVersionKind,
-  line: string,
-  subresources: readonly Subresource[],
-  schemas: SchemaTable,
-  release: KubernetesVersion,
-): Kind {
+function kindOf(gvk: GroupVersionKind, line: string, subresources: readonly Subresource[], schemas: SchemaTable, gates: Gates): Kind {
+  const release = gates.kubernetesVersion ?? defaultKubernetesVersion
+  const strategy = builtInStrategy(gvk)
   const [plural = '', , scope, singular = '', shortNames = '-', categories = '-', verbs = '', hash = '-'] = line.split(' ')
   const schema = schemas.findKind(gvk)
   const deprecation = deprecationOf(gvk, release)
@@ -284,7 +289,7 @@ function kindOf(
     verbs: listed(verbs),
     subresources,
     schema,
-    strategy: withPrinterOf(release, gvk.kind, builtInStrategy(gvk)),
+    strategy: withPrinterOf(release, gvk.kind, strategy.withGates ? { ...strategy, ...strategy.withGates(gates) } : strategy),
     storage: storages[`${gvk.group}/${plural}`] ?? plural,
     storedAs: storedAsOf(gvk, schemas),
     ...(hash === '-' ? {} : { storageVersionHash: hash }),

@@ -1,15 +1,19 @@
-/** Turns the generated tables, which describe the newest release, into those of an older one. */
+/** Turns the generated tables, which describe the default release, into those of another. */
 import { defaultKubernetesVersion, type KubernetesVersion } from '../base/kubernetes-version.js'
 import { olderReleases } from './generated/releases.js'
+import { newerRelease } from './newer-release.js'
 
-/** Maps `SECTION KEY` to a table's line in the older release, or to '' if it has none. The key is the line's first word. */
+/** Maps `SECTION KEY` to a table's line in the other release, or to '' if it has none. The key is the line's first word. */
 type Changes = Readonly<Record<string, string>>
 
-interface OlderRelease {
-  /** Optional group-versions that only later releases have. */
+interface ReleaseChanges {
+  /** Group-versions of other releases that this one lacks. */
   readonly missingApis: readonly string[]
-  /** Optional group-versions that the release has, and the newest does not. Troupe cannot serve them. */
+  /** Optional group-versions that the release has, and Troupe cannot serve. */
   readonly unimplementedApis: readonly string[]
+  /** Default group-versions that the tables lack. Their resources are in `resources`, and their types in `newTables`. */
+  readonly newApis?: readonly string[]
+  readonly newTables?: readonly string[]
   /** Replaces generated/group-versions.ts. */
   readonly groupVersions: string
   readonly types: Changes
@@ -18,20 +22,28 @@ interface OlderRelease {
   readonly columns: Changes
 }
 
-const releases: Partial<Record<KubernetesVersion, OlderRelease>> = olderReleases
+const releases: Partial<Record<KubernetesVersion, ReleaseChanges>> = { ...olderReleases, '1.37': newerRelease }
 
-/** Returns undefined for the newest release. */
-export const olderRelease = (version: KubernetesVersion = defaultKubernetesVersion): OlderRelease | undefined => releases[version]
+/** Returns undefined for the default release. */
+export const changesIn = (version: KubernetesVersion = defaultKubernetesVersion): ReleaseChanges | undefined => releases[version]
 
-/** A section starts at a line `# NAME`, or at the name of a package. */
+/** A section starts at a line `# NAME`, or at the name of a package. One that gains lines is sorted by key. */
 export function withChanges(table: string, changes: Changes | undefined): string {
   if (!changes) return table
-  let section = ''
-  const lines = table.split('\n').map((line) => {
-    const [, heading] = /^(?:# |(?=io\.k8s\.))(\S+)/.exec(line) ?? []
-    if (heading === undefined) return changes[`${section} ${/^[^ ;=\t]+/.exec(line)}`.trim()] ?? line
-    section = heading
-    return line
-  })
-  return lines.filter((line) => line !== '').join('\n')
+  return table
+    .split(/\n(?=# )/)
+    .flatMap((section) => {
+      const lines = section.split('\n')
+      const [, name] = /^(?:# |(?=io\.k8s\.))(\S+)/.exec(section) ?? []
+      return name === undefined ? changedLines(lines, '', changes) : [lines[0], ...changedLines(lines.slice(1), `${name} `, changes)]
+    })
+    .join('\n')
+}
+
+function changedLines(lines: readonly string[], prefix: string, changes: Changes): string[] {
+  const byKey = new Map(lines.map((line) => [`${prefix}${/^[^ ;=\t]+/.exec(line)}`, line]))
+  for (const [key, line] of Object.entries(changes)) if (key.startsWith(prefix)) byKey.set(key, line)
+  const entries = [...byKey].filter(([, line]) => line !== '')
+  if (byKey.size > lines.length) entries.sort(([a], [b]) => (a < b ? -1 : 1))
+  return entries.map(([, line]) => line)
 }

@@ -7,6 +7,7 @@
 import { CauseHistory } from '../api/causes/history.js'
 import type { RequiredRights } from '../api/chaos-rights.js'
 import { isGateOn } from '../api/gates/history.js'
+import { featureApis } from '../api/meta/promoted.js'
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { messageOf } from '../base/errors.js'
@@ -204,7 +205,7 @@ function resourceSettings(
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
     prefill: config.prefill,
     bootstrapObjects: [
-      ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])], config.controllers, config),
+      ...bootstrapPolicy([...featureApis(config), ...(config.gatesOn ?? [])], config.controllers, config),
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,

@@ -1,17 +1,17 @@
 /** The Kubernetes releases that a cluster can be. See docs/reference/kubernetes-versions.md. */
 
 /** Oldest first. */
-export const kubernetesVersions = ['1.34', '1.35', '1.36'] as const
+export const kubernetesVersions = ['1.34', '1.35', '1.36', '1.37'] as const
 
 /** A Kubernetes release that Troupe serves, as major.minor. */
 export type KubernetesVersion = (typeof kubernetesVersions)[number]
 
-/** The newest release. The generated schemas describe it, and older releases are differences from it. */
+/** The generated tables describe this release, and the others are differences from it. */
 export const defaultKubernetesVersion: KubernetesVersion = '1.36'
 
 /** Part of the configuration of every component whose behaviour depends on the release. */
 export interface Versioned {
-  /** Default: the newest release. */
+  /** Default: '1.36'. */
   readonly kubernetesVersion?: KubernetesVersion | undefined
 }
 

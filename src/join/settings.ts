@@ -5,7 +5,7 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isDns1123Subdomain, isLabelValue } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
-import { type KubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
+import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import { anyArray, callback, custom, formatPath, integer, object, parse, type Schema, string, where } from '../base/schema.js'
 import type { KubeletSettings } from '../cluster/config/kubelet-settings.js'
 import type { JoinOptions, NodeOptions } from './types.js'
@@ -125,8 +125,10 @@ export async function readKubeletFlags(
   return settings.kubelet
 }
 
-/** Reads the flags before the cluster's version is known. Throws the newest release's error if no release accepts them. */
+/** Reads the flags before the cluster's version is known. Throws the default release's error if no release accepts them. */
 export function readKubeletFlagsOfAnyVersion(options: NodeOptions): Promise<KubeletSettings> {
   const attempts = kubernetesVersions.map((version) => readKubeletFlags(options, version))
-  return Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors.at(-1)))
+  return Promise.any(attempts).catch(({ errors }: AggregateError) =>
+    Promise.reject(errors[kubernetesVersions.indexOf(defaultKubernetesVersion)]),
+  )
 }

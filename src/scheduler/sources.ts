@@ -6,6 +6,7 @@
 import { podFieldRemover } from '../api/gates/drop.js'
 import { type Gates, isGateOn } from '../api/gates/history.js'
 import { semanticallyEqual } from '../api/meta/equality.js'
+import { inRelease } from '../api/meta/promoted.js'
 import type { ReplicaSet, StatefulSet } from '../api/types/apps-v1.js'
 import type { Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, ReplicationController, Service } from '../api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../api/types/policy-v1.js'
@@ -147,7 +148,9 @@ export function watchSources(options: SourcesOptions): Sources {
     deviceClaims: watch<ResourceClaim>(resourceClaims),
     resourceSlices: watch<ResourceSlice>(resourceSlices),
     deviceClasses: watch<DeviceClass>(deviceClasses),
-    taintRules: options.gatesOn.includes('DRADeviceTaintRules') ? watch<DeviceTaintRule>(deviceTaintRules) : undefined,
+    taintRules: isGateOn('DRADeviceTaintRules', options.gates)
+      ? watch<DeviceTaintRule>(inRelease(deviceTaintRules, options.gates))
+      : undefined,
     podGroups: withGangs || options.gatesOn.includes('DRAWorkloadResourceClaims') ? watch<PodGroup>(podGroups) : undefined,
   }
   addStorageHandlers(sources.claims, 'PersistentVolumeClaim', options)

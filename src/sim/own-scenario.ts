@@ -32,7 +32,7 @@ export interface OwnScenario {
   readonly nodes?: number
   /** Number of store replicas. Default 3. */
   readonly replicas?: number
-  /** '1.34', '1.35' or '1.36' (the default). */
+  /** '1.34' to '1.37'. Default: '1.36'. */
   readonly kubernetesVersion?: string
   /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>

@@ -31,7 +31,7 @@ export interface SimulateOptions {
   readonly turn: Turn
   /** Ends the run early, as a failure. */
   readonly signal?: AbortSignal | undefined
-  /** '1.34', '1.35' or '1.36' (the default). */
+  /** '1.34' to '1.37'. Default: '1.36'. */
   readonly kubernetesVersion?: string | undefined
   readonly nodes?: number
   readonly replicas?: number

@@ -10,8 +10,8 @@ import { chooseVersion, storedVersion } from '../../src/cluster/store/stored-ver
 import { releaseRequests } from '../oracle/release-requests.js'
 import { createServerHarness } from '../support/server-harness.js'
 
-/** The results for 1.34, 1.35 and 1.36. */
-const byRelease = (read) => kubernetesVersions.map(read)
+/** The results for 1.34, 1.35 and 1.36. newer-release.test.ts covers 1.37. */
+const byRelease = (read) => kubernetesVersions.slice(0, 3).map(read)
 const registries = byRelease((kubernetesVersion) =>
   builtinRegistry({ kubernetesVersion, ...servedApis({ 'api/all': 'true' }, kubernetesVersion) }),
 )
@@ -23,7 +23,7 @@ t.test('the version is requested by the option or by --emulated-version', async 
   t.equal(requestedVersion({ kubernetesVersion: 1.35 }), '1.35', 'as YAML reads it')
   t.equal(requestedVersion({ kubernetesVersion: 'v1.34', kubeApiServer: { 'emulated-version': 'kube=1.34' } }), '1.34')
   const refused = (options, message) => t.throws(() => requestedVersion(options), { code: 'InvalidOption', message })
-  for (const kubernetesVersion of ['1.33', '1.37', '', 'latest']) refused({ kubernetesVersion }, /must be one of 1.34, 1.35, 1.36$/)
+  for (const kubernetesVersion of ['1.33', '1.38', '', 'latest']) refused({ kubernetesVersion }, /must be one of 1.34, 1.35, 1.36, 1.37$/)
   refused({ kubernetesVersion: '1.34.3' }, /without a patch number/)
   refused(
     { kubernetesVersion: '1.34', kubeScheduler: { 'emulated-version': '1.35' } },
@@ -42,7 +42,7 @@ t.test('data keeps its version, moves up and never down', async (t) => {
     code: 'DataDirUnusable',
     message: /holds Kubernetes 1.36 and cannot move down to 1.35/,
   })
-  t.throws(() => chooseVersion(undefined, '1.37', 'd'), { code: 'DataDirUnusable', message: /Use a newer Troupe/ })
+  t.throws(() => chooseVersion(undefined, '1.38', 'd'), { code: 'DataDirUnusable', message: /Use a newer Troupe/ })
 })
 
 t.test('kinds and fields exist from the release that added them', async (t) => {

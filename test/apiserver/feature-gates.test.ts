@@ -131,7 +131,7 @@ t.test('a gate that is turned off takes its resources out of a served version', 
 })
 
 t.test('every path of a gated field exists in the schema', async (t) => {
-  const registry = builtinRegistry()
+  const registry = builtinRegistry({ kubernetesVersion: '1.37', apisOn: ['resource.k8s.io/v1alpha3'] })
   const exists = (type, [step, ...rest]: string[]): boolean => {
     if (!type || step === undefined) return Boolean(type)
     if (step === '*') return exists(type.items ?? type.values, rest)

@@ -102,10 +102,10 @@ t.test('--controllers', async (t) => {
 t.test("setup-envtest's version selectors", async (t) => {
   for (const [selectors, versions] of [
     ['1.35 1.35.2 v1.35.0 1.35.x! 1.35.* ~1.35.1', '1.35'],
-    ['latest >=1.30 >1.34.0', '1.34 1.35 1.36'],
+    ['latest >=1.30 >1.34.0', '1.34 1.35 1.36 1.37'],
     ['<1.36 <1.36.0 <=1.35 <1.35.1', '1.34 1.35'],
-    ['>1.35', '1.36'],
-    ['1.3 1.33.0 1.37 <1.34', ''],
+    ['>1.35', '1.36 1.37'],
+    ['1.3 1.33.0 1.38 <1.34', ''],
   ])
     for (const selector of selectors.split(' ')) t.equal(matchingVersions(selector).join(' '), versions, selector)
   t.throws(() => matchingVersions('1.'), /not a version/)

@@ -5,7 +5,7 @@ import t from 'tap'
 import { apiGates } from '../../src/api/gates/apis.js'
 import { type GateName, gateAt, gateTable, isGateName, isGateOn } from '../../src/api/gates/history.js'
 import { kubernetesVersions } from '../../src/base/kubernetes-version.js'
-import { componentsOf, notImplemented, readBy, reasonIn, withoutEffect } from '../../src/cluster/config/gate-effects.js'
+import { componentsOf, isAlwaysOff, notImplemented, readBy, reasonIn, withoutEffect } from '../../src/cluster/config/gate-effects.js'
 import { gatesPage } from '../../src/cluster/config/gate-reference.js'
 import { componentSettings } from '../../src/cluster/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
@@ -44,7 +44,7 @@ t.test('a component reads each gate that is said to affect it, and no other', as
   const sourceOf = (...folders: string[]) =>
     folders
       .flatMap((folder) => readdirSync(new URL(`src/${folder}`, root), { recursive: true }).map((file) => `src/${folder}/${file}`))
-      .filter((file) => file.endsWith('.ts') && !/[\\/](generated|types)[\\/]/.test(file))
+      .filter((file) => file.endsWith('.ts') && !/[\\/](generated|types)[\\/]|gates[\\/]table/.test(file))
       .map((file) => readFileSync(new URL(file, root), 'utf8'))
       .join('\n')
   const sources = {
@@ -56,18 +56,17 @@ t.test('a component reads each gate that is said to affect it, and no other', as
   }
   /** Read on the component's behalf by kubelet-api/permissions.ts and config/gated-settings.ts. */
   const elsewhere = { kubelet: ['KubeletFineGrainedAuthz', 'KubeletCrashLoopBackOffMax'] }
-  /** The same words as the name of a kind or of a declared feature, and a gate that can only be off. */
+  /** The same words as the name of a kind or of a declared feature. */
   const unrelated = {
-    apiServer: ['ContainerStopSignals'],
     kubelet: ['ClusterTrustBundle', 'PodCertificateRequest'],
-    scheduler: ['RestartAllContainersOnContainerExits', 'UserNamespacesHostNetworkSupport'],
+    scheduler: ['RestartAllContainersOnContainerExits'],
   }
   for (const [component, source] of Object.entries(sources)) {
     const words = new Set(source.match(/(?<=')[A-Z]\w+(?=')|(?<= )[A-Z]\w+(?=: )/g))
     const read = names.filter((name) => words.has(name) || elsewhere[component]?.includes(name))
     const said = names.filter((name) => componentsOf(name).includes(component as never))
     t.strictSame(
-      read.filter((name) => !unrelated[component]?.includes(name)),
+      read.filter((name) => !unrelated[component]?.includes(name) && !isAlwaysOff(name)),
       said,
       component,
     )
@@ -77,8 +76,8 @@ t.test('a component reads each gate that is said to affect it, and no other', as
 
 t.test('the version decides which gates exist, their defaults and their locks', async (t) => {
   const defaults = (name: GateName) => kubernetesVersions.map((kubernetesVersion) => isGateOn(name, { kubernetesVersion }))
-  t.strictSame(defaults('ImageVolume'), [false, true, true])
-  t.strictSame(defaults('AllowServiceExternalIPs'), [true, true, true], 'older releases had the behaviour without the gate')
+  t.strictSame(defaults('ImageVolume'), [false, true, true, true])
+  t.strictSame(defaults('AllowServiceExternalIPs'), [true, true, true, true], 'older releases had the behaviour without the gate')
   t.strictSame(server('ImageVolume=true', '1.34').apiServer.gatesOn, ['ImageVolume'])
   t.strictSame(server('ImageVolume=false', '1.35').apiServer.gatesOff, ['ImageVolume'])
   t.throws(() => server('ImageVolume=false'), /cannot set feature gate ImageVolume to false, feature is locked to true/)
@@ -114,6 +113,15 @@ t.test('a gate that Troupe does not implement cannot be turned on', async (t) =>
   t.throws(() => settingsOf(on('kubelet', 'KubeletEnsureSecretPulledImages=true'), '1.34'), /which Troupe does not implement/)
   t.throws(() => server('AllAlpha=true'), /CBORServingAndStorage, .* to true, which Troupe does not implement \(AllAlpha and AllBeta/)
   t.throws(() => server('DRADeviceTaints=true,DRADeviceTaintRules=true', '1.35'), /implements only for Kubernetes 1.36/)
+})
+
+t.test('1.37 adds, locks and removes gates, and lacks the API of pod groups', async (t) => {
+  t.throws(() => server('HPAGeneration=false'), /added in 1.37/)
+  t.throws(() => server('SidecarContainers=true', '1.37'), /removed in 1.37/)
+  t.throws(() => server('HostnameOverride=false', '1.37'), /locked to true/)
+  t.throws(() => server('GenericWorkload=true', '1.37'), /implements only for Kubernetes 1.36/)
+  const gatesOff = ['DRADeviceTaintRules', 'DRADeviceTaints']
+  t.strictSame(server(gatesOff.map((name) => `${name}=false`).join(), '1.37').scheduler.gatesOff, gatesOff)
 })
 
 t.test('AllBeta sets the beta gates that are not set by name, and dependencies are checked', async (t) => {

@@ -12,6 +12,7 @@ import { joinCluster } from '../../src/entry/join.js'
 import { simulate, sleep } from '../../src/entry/sim.js'
 import { createCluster } from '../../src/index.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
+import { newerSamples } from '../support/newer-samples.js'
 
 t.setTimeout(300_000)
 const root = mkdtempSync(join(tmpdir(), 'troupe-versions-'))
@@ -85,6 +86,49 @@ await t.test('it refuses to move down, and nothing changes', async (t) => {
   t.strictSame(contentsOf(dataDir), before)
 })
 
+await t.test('objects of the optional versions of 1.36 become v1 in 1.37, whose controllers then run by default', async (t) => {
+  const options = { ...small, dataDir: join(root, 'promoted'), addons: ['metrics'] }
+  const samples = (await newerSamples()).slice(0, 4)
+  const older = ['v1beta1', 'v1beta1', 'v1beta2', 'v1beta1']
+  const pathOf = ({ apiVersion, kind }, version = 'v1') =>
+    `/apis/${apiVersion.replace('v1', version)}${kind === 'PodCertificateRequest' ? '/namespaces/default' : ''}/${kind.toLowerCase()}s`
+  await t.test('1.36', async (t) => {
+    const request = requestsTo(t, await startCluster(t, { ...options, kubeApiServer: { 'runtime-config': 'api/beta=true' } }))
+    for (const [i, sample] of samples.entries())
+      t.equal((await request('POST', pathOf(sample, older[i]), { ...sample, apiVersion: undefined })).status, 201)
+    t.equal((await request('GET', '/apis/metrics.k8s.io/v1/nodes')).status, 404)
+  })
+  const cluster = await startCluster(t, { ...options, kubernetesVersion: '1.37' })
+  const request = requestsTo(t, cluster)
+  const get = async (path) => (await request('GET', path)).body
+  const [bundle, , rule, migration] = samples
+  const hasCondition = (sample, name, type) =>
+    until(type, async () => (await get(`${pathOf(sample)}/${name}`)).status?.conditions?.some((one) => one.type === type))
+  for (const sample of samples) t.match(await get(`${pathOf(sample)}/sample`), { apiVersion: sample.apiVersion, kind: sample.kind })
+  await hasCondition(rule, 'sample', 'EvictionInProgress')
+  await request('POST', pathOf(migration), { ...migration, metadata: { name: 'new' } })
+  await hasCondition(migration, 'new', 'Succeeded')
+  const published = `${pathOf(bundle)}/${(await get(pathOf(bundle))).items.find(({ spec }) => spec.signerName).metadata.name}`
+  await request('DELETE', published)
+  await until('the bundle is published again', async () => (await get(published)).kind === bundle.kind)
+
+  const projection = { clusterTrustBundle: { name: 'sample', path: 'ca' } }
+  const certificate = { podCertificate: { signerName: 'example.com/signer', keyType: 'ED25519', credentialBundlePath: 'key' } }
+  for (const [name, source] of Object.entries({ trusting: projection, signed: certificate })) {
+    const containers = [{ name: 'c', image: 'i', volumeMounts: [{ name: 'v', mountPath: '/v' }] }]
+    const spec = { containers, volumes: [{ name: 'v', projected: { sources: [source] } }] }
+    await cluster.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec })
+  }
+  await until('the pod runs', async () => (await cluster.client.get('pod/trusting')).status.phase === 'Running')
+  await until('the kubelet requests a certificate', async () =>
+    (await get(pathOf(samples[1]))).items.some(({ spec }) => spec.podName === 'signed'),
+  )
+  t.equal((await get('/apis/metrics.k8s.io')).preferredVersion.version, 'v1')
+  t.equal((await get('/apis/metrics.k8s.io/v1/nodes')).apiVersion, 'metrics.k8s.io/v1')
+  await cluster.reset()
+  t.equal((await request('GET', `${pathOf(migration)}/new`)).status, 404)
+})
+
 await t.test('a snapshot carries its version, and a joined node takes that of its cluster', async (t) => {
   for (const version of ['1.34', '1.36'])
     await restoreFile(join(root, `${version}.snapshot`), { dataDir: join(root, version), replicas: 1 })
@@ -105,5 +149,5 @@ await t.test('a simulated cluster has the version of its scenario', async (t) =>
   }
   t.match(await simulate({ kubernetesVersion: '1.35', replicas: 1, run }), { ok: true })
   t.equal(minor, '35')
-  await t.rejects(simulate({ kubernetesVersion: '1.37', run }), { code: 'InvalidScenario' })
+  await t.rejects(simulate({ kubernetesVersion: '1.38', run }), { code: 'InvalidScenario' })
 })

@@ -7,11 +7,11 @@ import { at, harnessFor, infoOf, zoneKey } from './plugin-harness.js'
 
 const using = (claimName, more = {}) => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...more })
 
-function setUp(t) {
+function setUp(t, config = {}) {
   const harness = createSchedulerHarness(t.name)
   t.teardown(harness.stop)
   kubelets(harness)
-  harness.schedule()
+  harness.schedule({ config })
   harness.addNode('a', { zone: 'east' })
   const put = (collection, metadata, fields) => writeWithStatus(harness.api, collection, { metadata, ...fields })
   return {
@@ -99,6 +99,38 @@ t.test('provisioning follows CSIStorageCapacity, and is retried when the provisi
   resetClaim()
   await outcome('p')
   t.match(events('FailedScheduling').join(), /provisioning failed for PVC "data"/)
+})
+
+t.test('from 1.37 on, a driver can require to be installed on the node', async (t) => {
+  const { boundClaim, outcome, put } = setUp(t, { kubernetesVersion: '1.37' })
+  put('csidrivers.storage.k8s.io', { name: 'disk' }, { spec: { preventPodSchedulingIfMissing: true } })
+  boundClaim('data', 'ReadWriteOnce')
+  t.match(await outcome('p', using('data')), /1 disk CSI driver is not installed on the node/)
+  put('csinodes.storage.k8s.io', { name: 'a' }, { spec: { drivers: [{ name: 'disk' }] } })
+  t.equal(await outcome('p'), 'a')
+})
+
+t.test('from 1.37 on, provisioning prefers the node with the most capacity, unless a shape says otherwise', async (t) => {
+  const shape = [0, 10].map((score) => ({ utilization: score * 10, score }))
+  const packing = [{ schedulerName: 'default-scheduler', args: { VolumeBinding: { shape } } }]
+  for (const [config, expected] of [
+    [{}, 'c'],
+    [{ profiles: packing }, 'b'],
+  ]) {
+    const { outcome, put, pod, addNode } = setUp(t, { kubernetesVersion: '1.37', ...config })
+    put('storageclasses.storage.k8s.io', { name: 'fast' }, { provisioner: 'disk', volumeBindingMode: 'WaitForFirstConsumer' })
+    put('csidrivers.storage.k8s.io', { name: 'disk' }, { spec: { storageCapacity: true } })
+    for (const [name, capacity] of Object.entries({ b: '3Gi', c: '50Gi', d: '4Gi', e: '5Gi' })) {
+      addNode(name, { zone: name })
+      const nodeTopology = { matchLabels: { [zoneKey]: name } }
+      put('csistoragecapacities.storage.k8s.io', { name, namespace: 'default' }, { storageClassName: 'fast', capacity, nodeTopology })
+    }
+    const spec = { storageClassName: 'fast', resources: { requests: { storage: '2Gi' } } }
+    put('persistentvolumeclaims', { name: 'data', namespace: 'default' }, { spec })
+    await outcome('unrelated', {})
+    await outcome('p', using('data'))
+    t.equal(pod('p').status.nominatedNodeName, expected)
+  }
 })
 
 t.test('a pod waits for a node that declares its features', async (t) => {

@@ -49,7 +49,9 @@ const scriptMsMax = 4 * 3_600_000
 
 /** Runs `script` in a new fixture. Rejects if the script or a controller throws. */
 export async function withWorkload(options: WorkloadOptions, script: (workload: WorkloadHarness) => Promise<void>): Promise<void> {
-  const harness = await createResourceHarness({ gates: { gatesOn: options.gatesOn } })
+  const harness = await createResourceHarness({
+    gates: { gatesOn: options.gatesOn, kubernetesVersion: options.settings?.kubernetesVersion },
+  })
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
   const transport = transportTo(harness, options.elsewhere)

@@ -1,6 +1,8 @@
 /** What the cluster knows of an add-on. A definition is loaded on the main thread, so it must not import the add-on's behaviour. */
+
 import type { PolicyRule } from '../../api/types/rbac-v1.js'
 import type { AddonApi } from '../../apiserver/aggregation/protocol.js'
+import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import type { PodRoute } from '../../base/pod-route.js'
 import type { Client } from '../../client/client.js'
 import type { Election } from '../../client/leadership.js'
@@ -16,8 +18,8 @@ export interface AddonDefinition {
   readonly rules: readonly PolicyRule[]
   /** Cluster-scoped objects, created at start if absent, and deleted when the cluster starts without the add-on. */
   readonly objects?: readonly AddonObject[]
-  /** An API group-version that the actor serves. A request for it starts the actor. */
-  readonly api?: Omit<AddonApi, 'actor'>
+  /** The API group-versions that the actor serves, each from the release `since` on. A request for one starts the actor. */
+  readonly apis?: readonly (Omit<AddonApi, 'actor'> & { readonly since?: KubernetesVersion })[]
   readonly options?: Readonly<Record<string, AddonOption>>
   /** The actor's configuration, as plain data. */
   config(environment: AddonEnvironment): unknown

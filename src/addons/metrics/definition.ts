@@ -3,8 +3,11 @@ import { clusterRoles } from '../../client/resources.js'
 import type { AddonDefinition } from '../framework/definition.js'
 
 export const group = 'metrics.k8s.io'
-export const version = 'v1beta1'
 const verbs = ['get', 'list']
+const resources = [
+  { name: 'nodes', singularName: '', namespaced: false, kind: 'NodeMetrics', verbs },
+  { name: 'pods', singularName: '', namespaced: true, kind: 'PodMetrics', verbs },
+]
 
 export const metricsAddon: AddonDefinition = {
   name: 'metrics',
@@ -21,13 +24,9 @@ export const metricsAddon: AddonDefinition = {
       },
     },
   ],
-  api: {
-    group,
-    version,
-    resources: [
-      { name: 'nodes', singularName: '', namespaced: false, kind: 'NodeMetrics', verbs },
-      { name: 'pods', singularName: '', namespaced: true, kind: 'PodMetrics', verbs },
-    ],
-  },
+  apis: [
+    { group, version: 'v1', resources, since: '1.37' },
+    { group, version: 'v1beta1', resources },
+  ],
   config: () => ({}),
 }

@@ -1,4 +1,4 @@
-/** NodeMetrics and PodMetrics (k8s.io/metrics v1beta1), as objects, lists and tables. */
+/** NodeMetrics and PodMetrics (k8s.io/metrics v1 and v1beta1), as objects, lists and tables. */
 import { formatDuration } from '../../api/meta/duration.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { notFound } from '../../api/meta/status.js'
@@ -7,7 +7,7 @@ import type { Pod } from '../../api/types/core-v1.js'
 import type { AddonApiRequest } from '../../apiserver/aggregation/protocol.js'
 import type { Client } from '../../client/client.js'
 import { type ApiObject, keyOf, nodes, pods, type ResourceType } from '../../client/resources.js'
-import { group, version } from './definition.js'
+import { group } from './definition.js'
 import { containerKey, nodeKey, type Usage } from './samples.js'
 import type { Scraper } from './scraper.js'
 
@@ -17,11 +17,10 @@ interface Measured {
   readonly containers?: readonly (Usage & { readonly name: string })[]
 }
 
-const apiVersion = `${group}/${version}`
-
 /** The response body. Throws ApiError. */
 export async function readMetrics(client: Client, scraper: Scraper, request: AddonApiRequest): Promise<object> {
   const { resource, namespace, name, labelSelector, fieldSelector } = request
+  const apiVersion = `${group}/${request.version}`
   const select = async <T extends ApiObject>(type: ResourceType<T>): Promise<T[]> =>
     name ? [await client.get(type, name, { namespace })] : (await client.list(type, { namespace, labelSelector, fieldSelector })).items
   const kind = resource === 'nodes' ? 'NodeMetrics' : 'PodMetrics'

@@ -2,9 +2,11 @@
  * Converts custom resource schemas to CEL types, with the maximum size that each value can have in a request (apiserver's
  * pkg/cel/common/schemas.go). Rules cannot refer to fields that get no type here.
  */
+
 import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import type { Struct } from './environment.js'
 import { escapeName, isReserved } from './escaping.js'
+import { boundsNames } from './releases.js'
 import {
   boolType,
   bytesType,
@@ -21,6 +23,7 @@ import {
 } from './types.js'
 
 const requestSizeMax = 3 * 1024 * 1024
+const nameLengthMax = 253
 
 export interface Declaration {
   readonly kind: 'simple' | 'list' | 'map' | 'object'
@@ -39,8 +42,11 @@ export interface Declaration {
 /** Adds `kind`, `apiVersion`, `metadata.name` and `metadata.generateName`, which every resource has even if its schema omits them. */
 export function withTypeAndMeta(schema: Schema): Schema {
   const text: Schema = { type: 'string' }
-  const metadata: Schema = { type: 'object', properties: { name: text, generateName: text } }
   const { kind, apiVersion, metadata: given } = schema.properties ?? {}
+  const bounded = (name: string, most: number): Schema =>
+    boundsNames() ? { ...text, maxLength: Math.min(most, Number(given?.properties?.[name]?.maxLength ?? most)) } : text
+  const properties = { name: bounded('name', nameLengthMax), generateName: bounded('generateName', nameLengthMax - 1) }
+  const metadata: Schema = { type: 'object', properties }
   const isComplete = [kind, apiVersion, given?.properties?.['name'], given?.properties?.['generateName']].every(
     (one) => one?.type === 'string',
   )

@@ -15,20 +15,26 @@ const libraries = [
 ]
 
 let unusable: typeof libraries = []
+let minor = minorOf()
 
 /**
  * Calls `validate`, which must be synchronous. The expressions that it compiles are new expressions of this release. The release is not a
  * parameter of compile(), because every validator between an object and its expressions would have to pass it on.
  */
 export function withNewExpressionsOf<T>(release: KubernetesVersion, validate: () => T): T {
-  const outer = unusable
-  unusable = libraries.filter(({ added }) => added >= minorOf(release))
+  const outer = { unusable, minor }
+  minor = minorOf(release)
+  unusable = libraries.filter(({ added }) => added >= minor)
   try {
     return validate()
   } finally {
-    unusable = outer
+    unusable = outer.unusable
+    minor = outer.minor
   }
 }
+
+/** Whether cost estimates now assume the length limit of an object's name. */
+export const boundsNames = (): boolean => minor >= 37
 
 /** Whether compile() now lacks some functions, so that its results must not be shared through a cache. */
 export const isRestricted = (): boolean => unusable.length > 0

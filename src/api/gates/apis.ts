@@ -4,7 +4,10 @@ import { type GateName, type Gates, isGateOn } from './history.js'
 
 const certificates = ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1']
 
-/** Gates that upstream requires beside an API version. Troupe turns each on with one of its versions, unless the user turns it off. */
+/**
+ * Gates that upstream requires beside an API version. In a release that has one off by default, Troupe turns it on with one of its
+ * versions, unless the user turns it off.
+ */
 export const apiGates: Readonly<Partial<Record<GateName, readonly string[]>>> = {
   ClusterTrustBundle: certificates,
   ClusterTrustBundleProjection: certificates,
@@ -25,7 +28,7 @@ export const gatedResources: Readonly<Partial<Record<GateName, readonly string[]
 /** Like isGateOn(), but also right for the gates of apiGates. `serves` takes a group-version. */
 export function isApiGateOn(name: GateName, gates: Gates, serves: (version: string) => boolean): boolean {
   const versions = apiGates[name]
-  return versions ? !gates.gatesOff?.includes(name) && versions.some(serves) : isGateOn(name, gates)
+  return isGateOn(name, gates) || (versions !== undefined && !gates.gatesOff?.includes(name) && versions.some(serves))
 }
 
 /** Removes the resources and subresources of the gates that were turned off. */

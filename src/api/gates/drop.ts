@@ -14,12 +14,12 @@ export function dropGatedFields(registry: Registry, kind: Kind, object: KubeObje
     const [group = '', version = ''] = name.split('/')
     return registry.serves({ group, version })
   }
-  const isOn = (gate: GateName): boolean => isApiGateOn(gate, registry.gates, serves)
-  const spec = podSpecIn(kind, object)
-  if (spec) for (const fields of podSpecFields) if (!isOn(fields.gate)) dropUnlessKept(fields, spec, old && podSpecIn(kind, old))
   const minor = minorOf(registry.kubernetesVersion)
-  for (const fields of resourceFields[`${kind.group}/${kind.plural}`] ?? [])
-    if (!isOn(fields.gate) && minor >= (fields.since ?? 0) && minor <= (fields.until ?? minor)) dropUnlessKept(fields, object, old)
+  const isDropped = ({ gate, since = 0, until = minor }: Pick<GatedFields, 'gate' | 'since' | 'until'>): boolean =>
+    minor >= since && minor <= until && !isApiGateOn(gate, registry.gates, serves)
+  const spec = podSpecIn(kind, object)
+  if (spec) for (const fields of podSpecFields) if (isDropped(fields)) dropUnlessKept(fields, spec, old && podSpecIn(kind, old))
+  for (const fields of resourceFields[`${kind.group}/${kind.plural}`] ?? []) if (isDropped(fields)) dropUnlessKept(fields, object, old)
 }
 
 /**

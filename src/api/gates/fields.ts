@@ -9,7 +9,7 @@ import type { GateName } from './history.js'
  */
 export interface GatedFields<Root = unknown> {
   readonly gate: GateName
-  /** The first minor release that drops the fields, if earlier ones forgot to. */
+  /** The first minor release that drops the fields, if earlier ones lack them or forgot to. */
   readonly since?: number
   /** The last minor release that drops the fields, if later ones keep them. */
   readonly until?: number
@@ -23,6 +23,9 @@ export interface GatedFields<Root = unknown> {
 const containers = 'containers|initContainers|ephemeralContainers.*'
 const statuses = 'status.containerStatuses|initContainerStatuses|ephemeralContainerStatuses.*'
 const projections = 'volumes.*.projected.sources.*'
+
+const handlers = [`${containers}.livenessProbe|readinessProbe|startupProbe`, `${containers}.lifecycle.postStart|preStop`]
+const since37 = <Root>(gate: GateName, ...paths: string[]): GatedFields<Root> => ({ gate, since: 37, paths })
 
 /** Paths within the spec of a Pod or a pod template. */
 export const podSpecFields: readonly GatedFields<PodSpec>[] = [
@@ -54,6 +57,18 @@ export const podSpecFields: readonly GatedFields<PodSpec>[] = [
   { gate: 'SELinuxChangePolicy', paths: ['securityContext.seLinuxChangePolicy'] },
   { gate: 'SupplementalGroupsPolicy', paths: ['securityContext.supplementalGroupsPolicy'] },
   { gate: 'UserNamespacesSupport', paths: ['hostUsers'] },
+  since37(
+    'AtomicWriteVolumeUserFields',
+    'volumes.*.configMap|secret|downwardAPI|projected.defaultUser',
+    'volumes.*.configMap|secret|downwardAPI.items.*.user',
+    `${projections}.configMap|secret|downwardAPI.items.*.user`,
+    `${projections}.serviceAccountToken|clusterTrustBundle|podCertificate.user`,
+  ),
+  since37('EmptyDirVolumeMode', 'volumes.*.emptyDir.mode'),
+  since37('EvictionRequestAPI', 'evictionResponders'),
+  since37('GRPCContainerProbeTLS', `${handlers[0]}.grpc.mode`),
+  since37('H2CContainerProbe', ...handlers.map((handler) => `${handler}.httpGet.protocol`)),
+  since37('VolumeBindMountOptions', `${containers}.volumeMounts.*.bindMountOptions`),
 ]
 
 /** A sidecar keeps its restartPolicy, which an older feature added. */
@@ -93,6 +108,7 @@ function claimSpecFields(spec: string): GatedFields[] {
     { gate: 'DRAConsumableCapacity', paths: both('capacity'), keptBy: consumable },
     { gate: 'DRADeviceTaints', since: 35, paths: both('tolerations') },
     { gate: 'DRAPrioritizedList', paths: [`${requests}.firstAvailable`] },
+    since37('DRADerivedAttributes', ...both('derivedAttributes')),
   ]
 }
 
@@ -114,11 +130,13 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
   '/nodes': [
     { gate: 'NodeDeclaredFeatures', paths: ['status.declaredFeatures'] },
     { gate: 'SupplementalGroupsPolicy', paths: ['status.features'] },
+    since37('InPlacePodVerticalScalingSchedulerPreemption', 'spec.podPreemptionPolicy'),
   ],
   '/persistentvolumeclaims': [
     attributesClass('spec.volumeAttributesClassName'),
     attributesClass('status.currentVolumeAttributesClassName'),
     attributesClass('status.modifyVolumeStatus'),
+    since37('CSIVolumeHealth', 'status.healthStatus'),
   ],
   '/persistentvolumes': [attributesClass('spec.volumeAttributesClassName')],
   '/pods': [
@@ -130,6 +148,8 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
     { gate: 'ResourceHealthStatus', paths: [`${statuses}.allocatedResourcesStatus`] },
     { gate: 'ResourceHealthStatusMessage', paths: [`${statuses}.allocatedResourcesStatus.*.resources.*.message`] },
     { gate: 'SupplementalGroupsPolicy', paths: [`${statuses}.user`], keptBy: ['spec.securityContext.supplementalGroupsPolicy'] },
+    since37('CSIVolumeHealth', 'status.volumeHealth'),
+    since37('DRANodeAllocatableResources', 'status.nodeAllocatableResourceClaimStatuses'),
   ],
   'apiextensions.k8s.io/customresourcedefinitions': [
     { gate: 'CRDObservedGenerationTracking', paths: ['status.observedGeneration', 'status.conditions.*.observedGeneration'] },
@@ -137,8 +157,12 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
   'apps/deployments': [terminatingReplicas],
   'apps/replicasets': [terminatingReplicas],
   'autoscaling/horizontalpodautoscalers': [{ gate: 'HPAConfigurableTolerance', paths: ['spec.behavior.scaleUp|scaleDown.tolerance'] }],
-  // An update is left to validation, because the field is immutable.
-  'batch/jobs': [{ gate: 'JobManagedBy', paths: ['spec.managedBy'], keptBy: () => true }],
+  'batch/cronjobs': [since37('WorkloadWithJob', 'spec.jobTemplate.spec.scheduling')],
+  'batch/jobs': [
+    // An update is left to validation, because the field is immutable.
+    { gate: 'JobManagedBy', paths: ['spec.managedBy'], keptBy: () => true },
+    since37('WorkloadWithJob', 'spec.scheduling'),
+  ],
   'discovery.k8s.io/endpointslices': [{ gate: 'PreferSameTrafficDistribution', paths: ['endpoints.*.hints.forNodes'] }],
   'resource.k8s.io/deviceclasses': [{ gate: 'DRAExtendedResource', paths: ['spec.extendedResourceName'] }],
   'resource.k8s.io/resourceclaims': [
@@ -148,8 +172,10 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
     bindingResults,
     { ...bindingResults, until: 34, paths: ['status.allocation.allocationTimestamp'] },
     claimStatusFields('DRAResourceClaimDeviceStatus', ['status.devices']),
+    since37('DRAOptionalNodeOperations', `${results}.skipNodeOperations`),
   ],
   'resource.k8s.io/resourceclaimtemplates': claimSpecFields('spec.spec'),
+  'resource.k8s.io/resourcepoolstatusrequests': [since37('DRAPartitionableDevicesType', 'spec.defaultPartitionTypeAttribute')],
   'resource.k8s.io/resourceslices': [
     { gate: 'DRAConsumableCapacity', paths: [`${devices}.allowMultipleAllocations`, `${devices}.capacity.*.requestPolicy`] },
     { gate: 'DRADeviceBindingConditions', paths: [bindingFields] },
@@ -159,12 +185,18 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
       gate: 'DRAPartitionableDevices',
       paths: ['spec.sharedCounters|perDeviceNodeSelection', `${devices}.consumesCounters|nodeName|nodeSelector|allNodes`],
     },
+    since37('DRADeviceCompatibilityGroups', `${devices}.consumesCounters.*.compatibilityGroups`),
+    since37('DRANodeAllocatableResources', `${devices}.nodeAllocatableResources`),
+    since37('DRAOptionalNodeOperations', 'spec.skipNodeOperations'),
+    since37('DRAPartitionableDevicesType', 'spec.partitionTypeAttribute'),
   ],
   'storage.k8s.io/csidrivers': [
     { gate: 'CSIServiceAccountTokenSecrets', paths: ['spec.serviceAccountTokenInSecrets'] },
     { gate: 'MutableCSINodeAllocatableCount', paths: ['spec.nodeAllocatableUpdatePeriodSeconds'] },
     { gate: 'SELinuxMountReadWriteOncePod', paths: ['spec.seLinuxMount'] },
+    { gate: 'VolumeLimitScaling', paths: ['spec.preventPodSchedulingIfMissing'] },
   ],
+  'storage.k8s.io/csinodes': [since37('CSIVolumeHealth', 'status.storageHealth')],
   'storage.k8s.io/volumeattachments': [
     { gate: 'MutableCSINodeAllocatableCount', paths: ['status.attachError.errorCode'] },
     { gate: 'MutableCSINodeAllocatableCount', paths: ['status.detachError.errorCode'] },

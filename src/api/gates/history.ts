@@ -1,19 +1,8 @@
-/** Reads the generated table of feature gates, and decides whether a gate is on in a component. */
+/** Reads the table of feature gates, and decides whether a gate is on in a component. */
 import { defaultKubernetesVersion, type KubernetesVersion, minorOf, type Versioned } from '../../base/kubernetes-version.js'
-import { featureGates } from '../generated/feature-gates.js'
+import { allGates, type GateName } from './table.js'
 
-export type GateName = keyof typeof featureGates
-
-interface GateEntry {
-  /** The changes, oldest first, as in '1.31 Alpha off, 1.33 Beta on, 1.36 GA on locked'. */
-  readonly history: string
-  /** The first served release that has the gate, unless all have it. The history may start earlier, to describe the behaviour before it. */
-  readonly added?: string
-  /** The first release that no longer has it. */
-  readonly removed?: string
-  /** The gates that must be on with it, separated by spaces, by release. */
-  readonly needs?: Readonly<Record<string, string>>
-}
+export type { GateName }
 
 /** A gate as one release defines it. */
 interface GateState {
@@ -30,7 +19,7 @@ export interface Gates extends Versioned {
   readonly gatesOff?: readonly string[] | undefined
 }
 
-export const gateTable: Readonly<Record<GateName, GateEntry>> = featureGates
+export const gateTable = allGates
 
 export const isGateName = (name: string): name is GateName => Object.hasOwn(gateTable, name)
 

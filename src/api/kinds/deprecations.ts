@@ -6,6 +6,10 @@ import type { GroupVersionKind } from '../meta/object.js'
 const since: Readonly<Record<string, number>> = {
   'admissionregistration.k8s.io/v1alpha1 MutatingAdmissionPolicy': 35,
   'admissionregistration.k8s.io/v1alpha1 MutatingAdmissionPolicyBinding': 35,
+  'admissionregistration.k8s.io/v1beta1 MutatingAdmissionPolicy': 37,
+  'admissionregistration.k8s.io/v1beta1 MutatingAdmissionPolicyBinding': 37,
+  'certificates.k8s.io/v1beta1 ClusterTrustBundle': 37,
+  'certificates.k8s.io/v1beta1 PodCertificateRequest': 37,
   'coordination.k8s.io/v1alpha2 LeaseCandidate': 35,
   'coordination.k8s.io/v1beta1 LeaseCandidate': 36,
   'networking.k8s.io/v1beta1 IPAddress': 34,
@@ -20,11 +24,15 @@ const since: Readonly<Record<string, number>> = {
   'resource.k8s.io/v1beta2 ResourceClaimTemplate': 36,
   'resource.k8s.io/v1beta2 ResourceSlice': 36,
   'storage.k8s.io/v1beta1 VolumeAttributesClass': 34,
+  'storagemigration.k8s.io/v1beta1 StorageVersionMigration': 37,
   'v1 ComponentStatus': 19,
   'v1 Endpoints': 33,
 }
 const successors: Readonly<Record<string, string>> = {
+  'certificates.k8s.io/v1beta1 ClusterTrustBundle': 'certificates.k8s.io/v1 ClusterTrustBundle',
+  'certificates.k8s.io/v1beta1 PodCertificateRequest': 'certificates.k8s.io/v1 PodCertificateRequest',
   'storage.k8s.io/v1beta1 VolumeAttributesClass': 'storage.k8s.io/v1 VolumeAttributesClass',
+  'storagemigration.k8s.io/v1beta1 StorageVersionMigration': 'storagemigration.k8s.io/v1 StorageVersionMigration',
   'v1 Endpoints': 'discovery.k8s.io/v1 EndpointSlice',
 }
 

@@ -4,7 +4,7 @@
  */
 import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
 import { enums } from '../generated/enums.js'
-import { olderRelease, withChanges } from '../releases.js'
+import { changesIn, withChanges } from '../releases.js'
 
 const core = 'io.k8s.api.core.v1'
 /** For each release, the values by package and name of the Go type. */
@@ -25,7 +25,7 @@ export function enumValuesOf(goName: string, definition: string, release = defau
 function parse(release: KubernetesVersion): ReadonlyMap<string, readonly string[]> {
   const all = new Map<string, readonly string[]>()
   let of = ''
-  for (const line of withChanges(enums, olderRelease(release)?.enums).split('\n')) {
+  for (const line of withChanges(enums, changesIn(release)?.enums).split('\n')) {
     const [name = '', values = ''] = line.split('=')
     if (line.startsWith('# ')) of = line.slice(2)
     else all.set(`${of}.${name}`, values.split(','))

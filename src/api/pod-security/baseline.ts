@@ -1,4 +1,5 @@
 /** The checks of the baseline level, which prevents known privilege escalations (k8s.io/pod-security-admission/policy). */
+import { type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import type { Probe } from '../types/core-v1.js'
 import {
   type Check,
@@ -194,8 +195,11 @@ const since0 = [
 const since27 = [...since0, 'net.ipv4.ip_local_reserved_ports']
 const keepalive = ['keepalive_time', 'fin_timeout', 'keepalive_intvl', 'keepalive_probes'].map((name) => `net.ipv4.tcp_${name}`)
 const since29 = [...since27, ...keepalive]
+const since32 = [...since29, 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem']
+const since37 = [...since32, 'net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
+
 /** Sysctls that are isolated to the Pod and cannot affect others (SafeSysctlAllowlist in pkg/kubelet/sysctl). */
-export const safeSysctls = [...since29, 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem']
+export const safeSysctls = (release?: KubernetesVersion): readonly string[] => (minorOf(release) < 37 ? since32 : since37)
 
 function sysctls(safe: readonly string[]): CheckPod {
   return ({ spec }) => {
@@ -253,7 +257,8 @@ export const baselineChecks: readonly Check[] = [
       { since: 0, checkPod: sysctls(since0) },
       { since: 27, checkPod: sysctls(since27) },
       { since: 29, checkPod: sysctls(since29) },
-      { since: 32, checkPod: sysctls(safeSysctls) },
+      { since: 32, checkPod: sysctls(since32) },
+      { since: 37, checkPod: sysctls(since37) },
     ],
   },
   always('windowsHostProcess', hostProcess),

@@ -2,14 +2,14 @@
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { columns } from '../generated/columns.js'
 import type { TableColumn } from '../kind.js'
-import { olderRelease, withChanges } from '../releases.js'
+import { changesIn, withChanges } from '../releases.js'
 
 /**
  * Returns the columns for an upstream printer name, or undefined if the kind has the default columns. The printer name is the kind, except
  * for 'MutatingWebhook' and 'ValidatingWebhook' (...Configuration) and 'DeviceTaint'.
  */
 export function tableColumns(printer: string, version?: KubernetesVersion): readonly TableColumn[] | undefined {
-  const line = withChanges(columns, olderRelease(version)?.columns)
+  const line = withChanges(columns, changesIn(version)?.columns)
     .split('\n')
     .find((candidate) => candidate.startsWith(`${printer}\t`))
   return line

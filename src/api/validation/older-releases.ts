@@ -1,5 +1,5 @@
 /**
- * Validation as an older release does it. The validators follow the newest release, and this module restores the older wording of their
+ * Validation as an older release does it. The validators follow the default release, and this module restores the older wording of their
  * errors. What a release accepts differs through feature gates and CEL libraries.
  */
 
@@ -13,7 +13,7 @@ interface Rewording {
   readonly until: number
   /** Absent: every kind. */
   readonly kinds?: readonly string[]
-  /** Matches `FIELD: DETAIL` of the newest release's error. */
+  /** Matches `FIELD: DETAIL` of the default release's error. */
   readonly pattern: RegExp
   readonly older: (error: FieldError, path: FieldPath) => FieldError[]
 }

@@ -2,12 +2,14 @@
  * Admission for PodCertificateRequests. A kubelet may create them only for Pods on its own node, and updating the status requires `sign` on
  * the signer (plugin/pkg/admission/noderestriction; registry/certificates/podcertificaterequest).
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { PodCertificateRequest } from '../../api/types/certificates-v1beta1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { same } from '../../api/validation/checks.js'
 import { field, forbiddenField, invalidObject } from '../../api/validation/field-path.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Attributes } from './attributes.js'
 import { maySign } from './certificates.js'
 import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
@@ -30,7 +32,8 @@ export const podCertificateSigner: AdmissionPlugin = {
 }
 
 /** Returns the reason for rejection, or undefined. Throws 500 for a mismatch that may be a stale cache, so that the kubelet retries. */
-export function admitPodCertificateRequest(attributes: Attributes, node: string, { lookup }: AdmissionContext): string | undefined {
+export function admitPodCertificateRequest(attributes: Attributes, node: string, context: AdmissionContext): string | undefined {
+  const { lookup } = context
   const { operation, subresource, namespace, object } = attributes
   if (operation !== 'CREATE') return `unexpected operation ${operation}`
   if (subresource !== '') return `unexpected subresource ${subresource}`
@@ -66,7 +69,16 @@ export function admitPodCertificateRequest(attributes: Attributes, node: string,
     throw retriable(
       `PodCertificateRequest for pod ${podName} names service account UID ${quote(spec.serviceAccountUID)}, which differs from the running service account (${quote(accountUid)})`,
     )
-  return undefined
+  if (minorOf(context.gates.kubernetesVersion) < 37 || mayRequest(attributes, context, pod, spec.signerName)) return undefined
+  return `pod ${podName} has no podCertificate projected volume for signer ${quote(spec.signerName)}`
+}
+
+function mayRequest({ user, namespace }: Attributes, { authorize }: AdmissionContext, { spec }: Pod, signer: string): boolean {
+  const sources = (spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? [])
+  return (
+    sources.some(({ podCertificate }) => podCertificate?.signerName === signer) ||
+    authorize({ user, verb: 'request-podcertificate-signer', group: 'certificates.k8s.io', resource: signer, namespace })
+  )
 }
 
 const retriable = (text: string): ApiError => new ApiError(500, '', text)

@@ -65,8 +65,10 @@ export class AddonApis {
     return api && !this.#isReplaced(api) ? this.#respond(api, info, query, incoming) : undefined
   }
 
-  #isReplaced(api: AddonApi): boolean {
-    return this.#options.extensions.at(pathOf(api))?.simulated === false || this.#options.registry.serves(api)
+  /** A group's versions are replaced together, so that clients do not get different data by the version that they prefer. */
+  #isReplaced({ group }: AddonApi): boolean {
+    const { addonApis = [], extensions, registry } = this.#options
+    return addonApis.some((api) => api.group === group && (extensions.at(pathOf(api))?.simulated === false || registry.serves(api)))
   }
 
   async #respond(api: AddonApi, info: RequestInfo, query: URLSearchParams, { headers, signal }: HttpRequest): Promise<HttpResponse> {
@@ -78,6 +80,7 @@ export class AddonApis {
     const served = resources.find(({ name }) => name === resource)
     if (!served || info.subresource || (served.namespaced ? verb === 'get' && !namespace : namespace)) throw noSuchResource()
     return this.#read(api, signal, {
+      version,
       resource,
       namespace,
       name: verb === 'get' ? info.name : '',

@@ -11,6 +11,7 @@ export interface AddonApi {
 
 /** An empty string stands for an absent value. */
 export interface AddonApiRequest {
+  readonly version: string
   readonly resource: string
   readonly namespace: string
   readonly name: string

@@ -39,7 +39,7 @@ export function bootstrapPolicy(
 ): BootstrapObject[] {
   const upstream = upstreamPolicy(gates)
   const parts = [
-    ...new Set(enabled.flatMap((name) => optionalPolicy[name] ?? [])),
+    ...new Set([...enabled, gates.kubernetesVersion ?? defaultKubernetesVersion].flatMap((name) => optionalPolicy[name] ?? [])),
     ...controllers.map((one) => controllerPolicy(one, enabled)),
   ]
   const withExtraRules = (role: RoleSpec): RoleSpec => {

@@ -1,4 +1,4 @@
-/** Additions to the bootstrap policy for API versions and feature gates that are off by default. Controllers bring their own roles. */
+/** Additions to the bootstrap policy for API versions and feature gates that are off by default in 1.36. Controllers bring their own roles. */
 import type { PolicyRule } from './authorizer.js'
 import { type BindingSpec, on, type RoleSpec } from './bootstrap-notation.js'
 
@@ -22,13 +22,29 @@ const trustBundles: readonly PolicyPart[] = [
   },
 ]
 
-/** Keyed by group-version or feature gate. */
+const podCertificates: readonly PolicyPart[] = [
+  ...trustBundles,
+  { rules: { 'system:node': [on('create,get,list,watch', certificates, 'podcertificaterequests')] } },
+]
+
+const taintRules: readonly PolicyPart[] = [
+  {
+    rules: {
+      'system:kube-scheduler': [on('get,list,watch', devices, 'devicetaintrules')],
+      'system:controller:device-taint-eviction-controller': [
+        on('patch,update', devices, 'devicetaintrules/status'),
+        on('get,list,watch', devices, 'devicetaintrules'),
+      ],
+    },
+  },
+]
+
+/** Keyed by a group-version of featureApis(), a feature gate or a release. */
 export const optionalPolicy: Readonly<Record<string, readonly PolicyPart[]>> = {
   'certificates.k8s.io/v1alpha1': trustBundles,
-  'certificates.k8s.io/v1beta1': [
-    ...trustBundles,
-    { rules: { 'system:node': [on('create,get,list,watch', certificates, 'podcertificaterequests')] } },
-  ],
+  'certificates.k8s.io/v1beta1': podCertificates,
+  'certificates.k8s.io/v1': podCertificates,
+  'resource.k8s.io/v1': taintRules,
   'scheduling.k8s.io/v1alpha2': [
     {
       rules: {
@@ -38,14 +54,11 @@ export const optionalPolicy: Readonly<Record<string, readonly PolicyPart[]>> = {
       },
     },
   ],
-  DRADeviceTaintRules: [
+  DRADeviceTaintRules: taintRules,
+  '1.37': [
     {
       rules: {
-        'system:kube-scheduler': [on('get,list,watch', devices, 'devicetaintrules')],
-        'system:controller:device-taint-eviction-controller': [
-          on('patch,update', devices, 'devicetaintrules/status'),
-          on('get,list,watch', devices, 'devicetaintrules'),
-        ],
+        'system:controller:node-controller': [on('get,list,watch', 'coordination.k8s.io', 'leases')],
       },
     },
   ],

@@ -3,6 +3,7 @@
  * - Events: core/v1 and events.k8s.io/v1 name the same fields differently.
  * - HorizontalPodAutoscaler: v1 has only a CPU target and carries the rest in annotations (pkg/apis/autoscaling/v1/conversion.go;
  *   api/kinds/autoscaling/conversion.ts).
+ * - PodCertificateRequest: v1 lacks the older proof of possession.
  * - Resource claims and slices in v1beta1 (api/kinds/resource/v1beta1.ts).
  */
 import { convertCustom } from '../../api/custom/versions.js'
@@ -48,6 +49,13 @@ const conversions: ReadonlyMap<string, Convert> = new Map<string, Convert>([
       return scaler
     },
   ],
+  [
+    'PodCertificateRequest certificates.k8s.io/v1beta1 certificates.k8s.io/v1',
+    (object) => {
+      const { pkixPublicKey: _key, proofOfPossession: _proof, ...spec } = object.spec as Record<string, unknown>
+      return { ...object, apiVersion: 'certificates.k8s.io/v1', spec }
+    },
+  ],
   ...Object.entries(v1beta1Conversions).flatMap(([kind, { toV1, fromV1 }]) => [
     [`${kind} resource.k8s.io/v1beta1 resource.k8s.io/v1`, toV1] as const,
     [`${kind} resource.k8s.io/v1 resource.k8s.io/v1beta1`, fromV1] as const,
@@ -70,8 +78,12 @@ export function toStorage(kind: Kind, object: KubeObject): KubeObject {
   return conversionOf(kind, apiVersionOf(kind), apiVersionOf(kind.storedAs))(object)
 }
 
-/** A round trip through autoscaling/v1 reorders metrics, so the part that a write cannot change is taken from the stored object. */
+/**
+ * A round trip through autoscaling/v1 reorders metrics, and one through certificates.k8s.io/v1 loses fields. The part that a write cannot
+ * change is therefore taken from the stored object.
+ */
 export function withUntouchedPart(kind: Kind, isStatusWrite: boolean, converted: KubeObject, stored: KubeObject): KubeObject {
+  if (kind.group === 'certificates.k8s.io' && kind.kind === 'PodCertificateRequest') return { ...converted, spec: stored.spec }
   if (kind.group !== 'autoscaling' || isStorageVersion(kind)) return converted
   return isStatusWrite ? { ...converted, spec: stored.spec } : { ...converted, status: stored.status }
 }

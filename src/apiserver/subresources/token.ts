@@ -36,6 +36,8 @@ export async function token(scope: RequestScope, call: ApiCall, target: Resource
     throw badRequest('namespace in URL does not match namespace in TokenRequest object')
   const spec: TokenSpec = { ...object.spec, audiences: object.spec?.audiences ?? [] }
   spec.expirationSeconds ??= expirationSecondsDefault
+  // As upstream while APIServerWebhookAuthenticationToken is off.
+  delete spec.attestations
   object.spec = spec
   metadata.namespace = target.namespace
   const account = present(target.kind, await scope.reader.get(target, new URLSearchParams(), call)).object

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { type KubernetesVersion, kubernetesVersions, minorOf } from '../../base/kubernetes-version.js'
+import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions, minorOf } from '../../base/kubernetes-version.js'
 import { posixShell } from '../../base/shell.js'
 import { type Settings, writeLaunchers } from './launchers.js'
 
@@ -39,6 +39,7 @@ export function matchingVersions(selector: string): readonly KubernetesVersion[]
 }
 
 function chooseVersion(selector: string): KubernetesVersion {
+  if (selector === '') return defaultKubernetesVersion
   const nearest = Number(/\.(\d+)/.exec(selector)?.[1]) > minorOf() ? kubernetesVersions.at(-1) : kubernetesVersions[0]
   return (
     matchingVersions(selector).at(-1) ??
@@ -66,7 +67,9 @@ export async function runSetupEnvtest(args: readonly string[], { dir, ...setting
     else if (command === 'use') {
       const kubernetesVersion = settings.kubernetesVersion ?? chooseVersion(selector)
       await printLaunchers(kubernetesVersion, { ...settings, kubernetesVersion })
-      process.stderr.write(`Using Troupe as Kubernetes ${kubernetesVersion} (requested: ${selector || 'latest'}). Nothing is downloaded.\n`)
+      process.stderr.write(
+        `Using Troupe as Kubernetes ${kubernetesVersion} (requested: ${selector || 'no version'}). Nothing is downloaded.\n`,
+      )
     } else refuse('the command must be "use" or "list"')
   } catch (error) {
     // make's $(shell) ignores the exit code. With an empty KUBEBUILDER_ASSETS, suites skip their tests or find other binaries, and pass.

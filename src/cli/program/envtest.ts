@@ -1,6 +1,6 @@
 /** `troupe envtest`. */
 import { type Command, Option } from 'commander'
-import { kubernetesVersions } from '../../base/kubernetes-version.js'
+import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { integer, type Run } from './arguments.js'
 
 export function addEnvtest(program: Command, run: Run): void {
@@ -15,7 +15,7 @@ export function addEnvtest(program: Command, run: Run): void {
     .option('--nodes <count>', 'Number of simulated nodes; more than 0 implies --controllers', integer, 0)
     .option(
       '--kubernetes-version <version>',
-      `Kubernetes version: ${kubernetesVersions.join(', ')}. Default: the newest, or with --makefile the project's`,
+      `Kubernetes version: ${kubernetesVersions.join(', ')}. Default: ${defaultKubernetesVersion}, or with --makefile the project's`,
     )
     .addOption(new Option('--emulated-version <version>', 'Alias of --kubernetes-version').conflicts('kubernetesVersion'))
     .option('--makefile', 'Print a file for MAKEFILES instead, with which `make test` uses Troupe in place of setup-envtest')

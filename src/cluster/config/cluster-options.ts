@@ -165,13 +165,13 @@ export const clusterOptions = {
     isOneOff: true,
   }),
   /**
-   * Kubernetes version: '1.34', '1.35' or '1.36'. Default: the version of the data directory, or '1.36' for a new one. A data directory
+   * Kubernetes version: '1.34' to '1.37'. Default: the version of the data directory, or '1.36' for a new one. A data directory
    * can move to a newer version but not back. See docs/reference/kubernetes-versions.md.
    */
   kubernetesVersion: option(typed<string>({ inCall: either(string, number), inFile: either(string, number), format: 'text' }), {
     flag: '--kubernetes-version <version>',
     alias: '--emulated-version <version>',
-    help: "Kubernetes version: 1.34, 1.35 or 1.36 (default: the data directory's version, or 1.36)",
+    help: "Kubernetes version: 1.34 to 1.37 (default: the data directory's version, or 1.36)",
     // The data directory itself records it, also for the library.
     isOneOff: true,
   }),

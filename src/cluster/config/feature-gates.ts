@@ -1,10 +1,21 @@
 /** Resolves the components' --feature-gates against the generated table, by upstream's rules (component-base/featuregate). */
+
 import { apiGates } from '../../api/gates/apis.js'
 import { type GateName, gateAt, gateTable, isGateName } from '../../api/gates/history.js'
+import { changesIn } from '../../api/releases.js'
 import { defaultKubernetesVersion, type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { nearest } from '../../base/nearest.js'
 import { refuse } from '../../flags/parse.js'
-import { componentsOf, type GateComponent, gateComponents, notImplemented, reasonIn, requiredApis, withoutEffect } from './gate-effects.js'
+import {
+  componentsOf,
+  type GateComponent,
+  gateComponents,
+  newerOnly,
+  notImplemented,
+  reasonIn,
+  requiredApis,
+  withoutEffect,
+} from './gate-effects.js'
 
 /** The gates that differ from their defaults. An empty list is left out. */
 export interface ChangedGates {
@@ -98,8 +109,11 @@ export class GateReader {
       refuse(flag, `${flag} sets ${missing.join(', ')} to true, which Troupe does not implement${group}`)
     }
     for (const name of turnedOn) {
+      if (newerOnly.includes(name)) refuse(flag, `${flag} sets ${name} to true, which Troupe does not implement before Kubernetes 1.37`)
       const api = requiredApis[name]
-      if (api && this.#version !== defaultKubernetesVersion)
+      const missingApis = changesIn(this.#version)?.missingApis ?? []
+      const isInOtherApis = minorOf(this.#version) > minorOf() && apiGates[name]?.every((one) => missingApis.includes(one))
+      if ((api && this.#version !== defaultKubernetesVersion) || isInOtherApis)
         refuse(flag, `${flag} sets ${name} to true, which Troupe implements only for Kubernetes ${defaultKubernetesVersion}`)
       const apis = api ? [api] : apiGates[name]
       if (apis && !apis.some((one) => this.#apisOn.includes(one)))
@@ -108,7 +122,8 @@ export class GateReader {
   }
 
   #followApiServer(component: GateComponent, values: Map<GateName, boolean>, wanted: ReadonlyMap<string, boolean>): void {
-    const followed = [...followsApiServer, ...Object.keys(apiGates)] as GateName[]
+    const taintRules = this.#defaultOf('DRADeviceTaintRules') ? ['DRADeviceTaintRules'] : []
+    const followed = [...followsApiServer, ...taintRules, ...Object.keys(apiGates)] as GateName[]
     // The API server drops the fields of these. Gang scheduling has none of its own, and a joined kubelet cannot know the server's gates.
     const checked = component === 'kubelet' || component === 'proxy' ? [] : [...Object.keys(requiredApis), 'MaxUnavailableStatefulSet']
     for (const name of [...followed, ...checked] as GateName[]) {

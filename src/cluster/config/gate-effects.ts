@@ -21,7 +21,8 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
   apiServer: `APIResponseCompression APIServerIdentity AggregatedDiscoveryRemoveBetaType AuthorizePodWebsocketUpgradeCreatePermission
     CSIServiceAccountTokenSecrets ClearingNominatedNodeNameAfterBinding ComponentFlagz ComponentStatusz ConstrainedImpersonation
     DRADeviceTaintRules DRADeviceTaints DRAExtendedResource DRAResourceClaimGranularStatusAuthorization DRAWorkloadResourceClaims
-    DynamicResourceAllocation EnvFiles InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScalingInitContainers JobManagedBy
+    DynamicResourceAllocation EnvFiles ExcludeAdmissionWebhookVirtualResources HPAGeneration HPAScaleToZero PodLevelResourcesFixDefaulting
+    InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScalingInitContainers JobManagedBy
     KubeletFineGrainedAuthz KubeletServiceAccountTokenForCredentialProviders MatchLabelKeysInPodTopologySpreadSelectorMerge
     MaxUnavailableStatefulSet MutableCSINodeAllocatableCount MutablePodResourcesForSuspendedJobs
     MutableSchedulingDirectivesForSuspendedJobs MutatingAdmissionPolicy OpenAPIEnums PodDeletionCost PodTopologyLabelsAdmission
@@ -32,12 +33,12 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
-    VolumeAttributesClass`,
+    HPAGeneration HPAScaleToZero MaxUnavailableStatefulSet PersistentVolumeClaimUnusedSinceTime VolumeAttributesClass`,
   scheduler: `DRAAdminAccess DRAConsumableCapacity DRADeviceBindingConditions DRADeviceTaintRules DRADeviceTaints DRAExtendedResource
     DRAPartitionableDevices DRAPrioritizedList DRAResourceClaimDeviceStatus DRASchedulerFilterTimeout DRAWorkloadResourceClaims
     DynamicResourceAllocation GangScheduling InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
     MatchLabelKeysInPodTopologySpread NodeDeclaredFeatures NominatedNodeNameForExpectation PodLevelResources SchedulerPopFromBackoffQ
-    TopologyAwareWorkloadScheduling WorkloadAwarePreemption`,
+    StorageCapacityScoring TopologyAwareWorkloadScheduling VolumeLimitScaling WorkloadAwarePreemption`,
   kubelet: `ContainerRestartRules DRAExtendedResource DRAWorkloadResourceClaims DisableNodeKubeProxyVersion DynamicResourceAllocation
     EnvFiles ExecProbeTimeout HostnameOverride ImageVolume InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
     InPlacePodVerticalScalingInitContainers KubeletCrashLoopBackOffMax KubeletFineGrainedAuthz NodeDeclaredFeatures PodLevelResources
@@ -46,7 +47,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
   proxy: 'AllowServiceExternalIPs PreferSameTrafficDistribution',
 }
 
-/** Gates that can be turned on only with this API version, and only in the newest release: older ones had other kinds or versions. */
+/** Gates that can be turned on only with this API version, and only in the default release: the others have other kinds or versions. */
 export const requiredApis: Readonly<Partial<Record<GateName, string>>> = {
   DRADeviceTaintRules: 'resource.k8s.io/v1beta2',
   DRAWorkloadResourceClaims: 'scheduling.k8s.io/v1alpha2',
@@ -55,21 +56,33 @@ export const requiredApis: Readonly<Partial<Record<GateName, string>>> = {
   WorkloadAwarePreemption: 'scheduling.k8s.io/v1alpha2',
 }
 
+/** Gates that are on by default from Kubernetes 1.37 on. Their earlier forms are not implemented. */
+export const newerOnly: readonly GateName[] = [
+  'HPAScaleToZero',
+  'PersistentVolumeClaimUnusedSinceTime',
+  'StorageCapacityScoring',
+  'VolumeLimitScaling',
+]
+
 /** Gates for which both values are accepted, because no client of Troupe could tell them apart, by reason. */
 export const withoutEffect: Readonly<Record<string, string>> = {
   "it selects between code paths of upstream's Go implementation": `APIServingWithRoutine AtomicFIFO BtreeWatchCache ClientsAllowCARotation
     ClientsAllowTLSCacheGC ConcurrentWatchObjectDecode DeclarativeValidation DeclarativeValidationBeta DeclarativeValidationTakeover
     DetectCacheInconsistency DisableAllocatorDualWrite EventedPLEG InOrderInformers InOrderInformersBatchProcess InformerResourceVersion
     ListFromCacheSnapshot OpportunisticBatching PLEGOnDemandRelist SchedulerAsyncAPICalls SchedulerAsyncPreemption SeparateCacheWatchRPC
-    StorageNamespaceIndex UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchListClient`,
+    StorageNamespaceIndex UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchListClient EtcdRangeStream
+    HPAOptimizedSelectorStore InterPodAffinityHostnameFastPath SchedulerPreQueueingHints`,
   "it concerns upstream's logging": 'ContextualLogging LoggingAlphaOptions LoggingBetaOptions',
   'a controller never acts on a cache older than its own last write': `StaleControllerConsistencyDaemonSet StaleControllerConsistencyJob
-    StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet`,
+    StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet StaleControllerConsistencyHPA`,
+  "the proxy does not use upstream's modes": 'KubeProxyIPVS NFTablesNetlink',
   'revisions are always compared by their content': 'StatefulSetSemanticRevisionComparison',
   'a static pod starts only after the API server has accepted its mirror pod': 'PreventStaticPodAPIReferences',
   'a joined kubelet always accepts WebSockets and rotates its certificates, and a local one has no certificates': `ExtendWebSocketsToKubelet
     ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile RotateKubeletServerCertificate`,
 }
+
+const alwaysOff = 'the feature is off by default in every release'
 
 /** Gates whose feature Troupe lacks, by reason. A gate that also has effects lacks only the part that the reason names. */
 export const notImplemented: Readonly<Record<string, string>> = {
@@ -77,7 +90,7 @@ export const notImplemented: Readonly<Record<string, string>> = {
     CPUManagerPolicyBetaOptions CPUManagerPolicyOptions CustomCPUCFSQuotaPeriod DisableCPUQuotaWithExclusiveCPUs
     InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory KubeletCgroupDriverFromCRI MemoryManager MemoryQoS
     NodeSwap PodLevelResourceManagers QOSReserved TopologyManagerPolicyAlphaOptions TopologyManagerPolicyBetaOptions
-    TopologyManagerPolicyOptions`,
+    TopologyManagerPolicyOptions HugepageAwareEviction PodLevelResourcesFixKubeletQOSClass`,
   'the kubelet has no checkpoint, node log query, pressure stall, pods or pod resources API': `ContainerCheckpoint KubeletPSI NodeLogQuery
     KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods PodsAPI`,
   'images are removed only by `troupe image rm` and `prune`': 'ImageMaximumGCAge KubeletSeparateDiskGC',
@@ -95,17 +108,25 @@ export const notImplemented: Readonly<Record<string, string>> = {
   'there is no CBOR': 'CBORServingAndStorage ClientsAllowCBOR ClientsPreferCBOR',
   'there is no external token signer, egress selector, JWKS metric or mixed-version proxy': `ExternalServiceAccountTokenSigner
     StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`,
+  'there are no admission manifests, forced deletes of unreadable objects, or native histograms': `AllowUnsafeMalformedObjectDeletion
+    ManifestBasedAdmissionControlConfig NativeHistograms`,
+  'watches are not compressed, and a connection to a webhook is reused': 'WatchListCompression WebhookRoundTripLoadBalancing',
+  'a node does not report whether it runs in a user namespace': 'KubeletInUserNamespace',
+  "a node's Lease is read only from the controller's cache": 'NodeControllerLeaseCircuitBreaker',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
     AllowOverwriteTerminationGracePeriodSeconds ChangeContainerStatusOnKubeletRestart GitRepoVolumeDriver
     InPlacePodVerticalScalingAllocatedStatus KMSv1 KubeletRegistrationGetOnExistsOnly`,
-  'the feature is off by default in every release': `AllowUnsafeMalformedObjectDeletion CRIListStreaming CSIVolumeHealth
-    CloudControllerManagerWatchBasedRoutesReconciliation CloudControllerManagerWebhook ContainerStopSignals
-    ControllerManagerReleaseLeaderElectionLockOnExit CoordinatedLeaderElection CrossNamespaceVolumeDataSource DRAListTypeAttributes
-    DRANodeAllocatableResources DRAResourcePoolStatus HPAScaleToZero ImageVolumeWithDigest InTreePluginPortworxUnregister
-    KubeletInUserNamespace LocalStorageCapacityIsolationFSQuotaMonitoring ManifestBasedAdmissionControlConfig MutablePVNodeAffinity
-    NativeHistograms PersistentVolumeClaimUnusedSinceTime PodAndContainerStatsFromCRI PodLogsQuerySplitStreams
-    ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi ShardedListAndWatch StorageCapacityScoring StorageVersionAPI
-    TaintTolerationComparisonOperators UserNamespacesHostNetworkSupport UserNamespacesPodSecurityStandards VolumeLimitScaling
+  [alwaysOff]: `APIServerWebhookAuthenticationToken AtomicWriteVolumeUserFields CRIListStreaming CSIVolumeHealth
+    CloudControllerManagerWatchBasedRoutesReconciliation CloudControllerManagerWebhook CompositePodGroup
+    ConsistentListFromCacheSkipTimeoutFallback ContainerStopSignals ControllerManagerReleaseLeaderElectionLockOnExit
+    CoordinatedLeaderElection CrossNamespaceVolumeDataSource DRADerivedAttributes DRADeviceCompatibilityGroups DRAFractionalCapacityRange
+    DRAListTypeAttributes DRANodeAllocatableResources DRAOptionalNodeOperations DRAPartitionableDevicesType DRAResourcePoolStatus
+    DefaultPodSysctls EmptyDirVolumeMode EvictionRequestAPI GRPCContainerProbeTLS H2CContainerProbe ImageVolumeWithDigest
+    InPlacePodVerticalScalingMemoryBackedVolumes InPlacePodVerticalScalingSchedulerPreemption InTreePluginPortworxUnregister
+    KubeProxyNFTablesLocalhostNodePorts KubeletAllocatedPodsEndpoint LocalStorageCapacityIsolationFSQuotaMonitoring MutablePVNodeAffinity
+    NodeLifecycleConditions PodAndContainerStatsFromCRI PodGroupPreemptionPolicy PodLogsQuerySplitStreams
+    ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi ShardedListAndWatch StatefulSetRecreateStrategy StorageVersionAPI
+    TaintTolerationComparisonOperators UserNamespacesHostNetworkSupport UserNamespacesPodSecurityStandards VolumeBindMountOptions
     WorkloadWithJob`,
 }
 
@@ -113,10 +134,12 @@ export const notImplemented: Readonly<Record<string, string>> = {
 export const reasonIn = (reasons: Readonly<Record<string, string>>, name: GateName): string | undefined =>
   Object.keys(reasons).find((reason) => reasons[reason]?.split(/\s+/).includes(name))
 
+export const isAlwaysOff = (name: GateName): boolean => reasonIn(notImplemented, name) === alwaysOff
+
 /** Returns the components in which the gate changes something. */
 export function componentsOf(name: GateName): GateComponent[] {
-  // The API server drops its field, but nothing would act on the field if it were kept.
-  if (name === 'ContainerStopSignals') return []
+  // The API server drops the fields of some of these, but nothing would act on the fields if they were kept.
+  if (isAlwaysOff(name)) return []
   const hasFields = [podSpecFields, ...Object.values(resourceFields)].some((list) => list.some(({ gate }) => gate === name))
   const components = (Object.keys(readBy) as GateComponent[]).filter((component) => readBy[component].split(/\s+/).includes(name))
   return hasFields || gatedResources[name] ? [...new Set(['apiServer' as const, ...components])] : components

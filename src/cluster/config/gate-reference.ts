@@ -3,7 +3,7 @@ import { apiGates } from '../../api/gates/apis.js'
 import { type GateName, gateAt, gateTable } from '../../api/gates/history.js'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { followsApiServer } from './feature-gates.js'
-import { componentsOf, notImplemented, reasonIn, requiredApis, withoutEffect } from './gate-effects.js'
+import { componentsOf, newerOnly, notImplemented, reasonIn, requiredApis, withoutEffect } from './gate-effects.js'
 import { groupedList } from './reference.js'
 
 const names = Object.keys(gateTable) as GateName[]
@@ -25,13 +25,14 @@ troupe up --kube-apiserver-arg feature-gates=PodLevelResources=false,InPlacePodL
 
 ## Differences from Kubernetes
 
-- These gates come on with their API version (\`runtime-config\`), and cannot be on without it: ${Object.keys(apiGates).join(', ')}.
+- Where they are off by default, these gates come on with their API version (\`runtime-config\`), and cannot be on without it: ${Object.keys(apiGates).join(', ')}.
 - When the API server turns off one of those, or ${followsApiServer.join(', ')}, the other components follow. The API server follows its
   kubelets in turning off KubeletFineGrainedAuthz.
 - Without APIServerIdentity, the API server keeps its Lease under another label.
 - A gate given by name gets a warning if it has no effect in any component that it was given to.
 - Quota, limit ranges, autoscalers and volume binding still count a stored field whose gate is off.
-${groupedList(implemented, (name) => requiredApis[name] && `Available only in ${defaultKubernetesVersion}, with \`${requiredApis[name]}\``)}
+${groupedList(implemented, (name) => requiredApis[name] && `Can be turned on only in ${defaultKubernetesVersion}, with \`${requiredApis[name]}\``)}
+- Cannot be turned on before 1.37: ${newerOnly.join(', ')}.
 
 ## Implemented
 

@@ -11,9 +11,11 @@ export function checkGatedSettings({ apiServer, scheduler, kubelet }: ComponentS
     if (isGiven && !isGateOn(gate, { ...gates, kubernetesVersion })) refuse(setting, `${setting} requires the feature gate ${gate}`)
   }
   const hasFilterTimeout = scheduler.profiles?.some(({ args }) => args?.DynamicResources?.filterTimeout !== undefined)
+  const hasShape = scheduler.profiles?.some(({ args }) => args?.VolumeBinding?.shape !== undefined)
   const hasUidHeaders = Boolean(apiServer.frontProxy?.uidHeaders.length)
   check("kube-apiserver's --requestheader-uid-headers", hasUidHeaders, 'RemoteRequestHeaderUID', apiServer)
   check("kube-scheduler's filterTimeout", hasFilterTimeout, 'DRASchedulerFilterTimeout', scheduler)
+  check("kube-scheduler's shape for VolumeBinding", hasShape, 'StorageCapacityScoring', scheduler)
   check("kubelet's crashLoopBackOff", kubelet.maxRestartDelayMs !== undefined, 'KubeletCrashLoopBackOffMax', kubelet)
 }
 

@@ -2,9 +2,9 @@
  * Implements --runtime-config, which selects the served API versions. The defaults are upstream's, and versions that the cluster depends on
  * cannot be disabled. As in upstream's MergeAPIResourceConfigs, the api/* sets apply first, widest first, and then single versions.
  */
-import { olderRelease } from '../../api/releases.js'
+import { changesIn } from '../../api/releases.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
-import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
+import { defaultKubernetesVersion, type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { refuse } from '../../flags/parse.js'
 
 /** Group versions that the API server, its authorizers or every client needs. */
@@ -66,14 +66,16 @@ export function servedApis(
   config: Readonly<Record<string, string>>,
   version = defaultKubernetesVersion,
 ): Required<Pick<ApiServerSettings, 'apisOn' | 'apisOff'>> {
-  const served = new Set(optional)
+  const { newApis = [], missingApis = [] } = changesIn(version) ?? {}
+  const byDefault = [...optional, ...newApis]
+  const served = new Set(byDefault)
   const turn = (name: string, on: boolean): void => void (on ? served.add(name) : served.delete(name))
   // As upstream, an empty value means true.
   for (const [name, text] of Object.entries(config))
     if (!['true', 'false', ''].includes(text)) refuse(flag, `${flag} sets ${name} to "${text}", it must be true or false`)
   for (const [set, pattern] of Object.entries(sets)) {
     if (config[set] === undefined) continue
-    for (const name of [...optional, ...disabled]) if (pattern.test(name)) turn(name, config[set] !== 'false')
+    for (const name of [...byDefault, ...disabled]) if (pattern.test(name)) turn(name, config[set] !== 'false')
   }
   for (const [name, text] of Object.entries(config)) {
     if (sets[name]) continue
@@ -81,20 +83,20 @@ export function servedApis(
     turn(name, text !== 'false')
   }
   return {
-    apisOn: disabled.filter((name) => served.has(name) && !olderRelease(version)?.missingApis.includes(name)),
-    apisOff: optional.filter((name) => !served.has(name)),
+    apisOn: disabled.filter((name) => served.has(name) && !missingApis.includes(name)),
+    apisOff: byDefault.filter((name) => !served.has(name)),
   }
 }
 
 function checkOne(name: string, on: boolean, version: KubernetesVersion): void {
-  const older = olderRelease(version)
-  if (older?.missingApis.includes(name)) refuse(flag, `${flag} names ${name}, which Kubernetes ${version} does not have`)
-  if (older?.unimplementedApis.includes(name)) {
-    if (on)
-      refuse(flag, `${flag} turns ${name} on, which Troupe does not implement because Kubernetes ${defaultKubernetesVersion} removed it`)
+  const changes = changesIn(version)
+  if (changes?.missingApis.includes(name)) refuse(flag, `${flag} names ${name}, which Kubernetes ${version} does not have`)
+  if (changes?.unimplementedApis.includes(name)) {
+    const reason = minorOf(version) < minorOf() ? ` because Kubernetes ${defaultKubernetesVersion} removed it` : ''
+    if (on) refuse(flag, `${flag} turns ${name} on, which Troupe does not implement${reason}`)
     return
   }
-  if (optional.includes(name) || disabled.includes(name)) return
+  if (optional.includes(name) || disabled.includes(name) || changes?.newApis?.includes(name)) return
   if (needed.includes(name)) {
     if (!on) refuse(flag, `${flag} turns ${name} off, which the cluster requires`)
   } else refuse(flag, `${flag} names ${name}, which is not an API version of this server`)

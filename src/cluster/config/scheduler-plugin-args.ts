@@ -13,14 +13,16 @@ const shapePoint = convert(struct({ utilization: between(0, 100), score: between
   ...point,
 }))
 
+const orderError = ({ shape = [] }: { readonly shape?: readonly { readonly utilization: number }[] | undefined }): string | false =>
+  shape.some(({ utilization }, i) => utilization <= (shape[i - 1]?.utilization ?? -1)) && 'utilization values must increase'
+
 const scoringStrategy = checkedStruct(
   {
     type: supported('LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio'),
     resources: resources(100),
-    requestedToCapacityRatio: checkedStruct({ shape: list(shapePoint) }, ({ shape = [] }) => {
-      if (shape.length === 0) return 'shape needs at least one point'
-      return shape.some(({ utilization }, i) => utilization <= (shape[i - 1]?.utilization ?? -1)) && 'utilization values must increase'
-    }),
+    requestedToCapacityRatio: checkedStruct({ shape: list(shapePoint) }, ({ shape = [] }) =>
+      shape.length === 0 ? 'shape needs at least one point' : orderError({ shape }),
+    ),
   },
   ({ type, requestedToCapacityRatio }) =>
     (type === 'RequestedToCapacityRatio') !== Boolean(requestedToCapacityRatio) &&
@@ -84,7 +86,7 @@ const schemas: Readonly<Record<string, Schema<Fields>>> = {
     ({ defaultingType, defaultConstraints = [] }) =>
       defaultConstraints.length > 0 && defaultingType !== 'List' && 'defaultConstraints requires defaultingType: List',
   ),
-  VolumeBinding: struct({ bindTimeoutSeconds: between(0), shape: unsupported('the StorageCapacityScoring feature gate is off') }),
+  VolumeBinding: checkedStruct({ bindTimeoutSeconds: between(0), shape: list(shapePoint) }, orderError),
 }
 
 /** A plugin's `args` may have an apiVersion and a kind, which are checked and dropped. */

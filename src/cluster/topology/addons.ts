@@ -1,10 +1,12 @@
 /** Adds the enabled add-ons to a cluster. Loaded only when there are add-ons to start, or a data directory that may have had some. */
+
 import { addonCatalog } from '../../addons/catalog.js'
 import { actorOf } from '../../addons/framework/definition.js'
 import { syncInstallation } from '../../addons/framework/installation.js'
 import { selectAddons } from '../../addons/framework/selection.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { createBackoff } from '../../client/backoff.js'
 import { createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
@@ -38,7 +40,11 @@ export function withAddons(
     return worker(name, name, config, { onDemand: 'dormant' })
   })
   const triggers = Object.fromEntries(selected.map(({ definition }) => [actorOf(definition.name), definition.triggers]))
-  const addonApis = selected.flatMap(({ definition: { name, api } }) => (api ? [{ ...api, actor: actorOf(name) }] : []))
+  const addonApis = selected.flatMap(({ definition: { name, apis = [] } }) =>
+    apis.flatMap(({ since, ...api }) =>
+      since && minorOf(since) > minorOf(settings.kubernetesVersion) ? [] : { ...api, actor: actorOf(name) },
+    ),
+  )
   // A cluster without controllers has no activator of its own.
   if (!workersOf(tree).some(({ start }) => start.entry === 'activator')) actors.push(worker('activator', 'activator', { triggers: {} }))
   return mapWorkers({ ...tree, children: [...tree.children, supervisor('addons', actors)] }, (spec) => {

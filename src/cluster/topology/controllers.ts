@@ -1,9 +1,10 @@
 /** Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See docs/internals/supervision.md. */
 
 import type { Gates } from '../../api/gates/history.js'
+import { featureApis, inRelease } from '../../api/meta/promoted.js'
 import type { Prefill } from '../../apiserver/config.js'
 import type { ControllerAccount } from '../../apiserver/protocol.js'
-import { minorOf } from '../../base/kubernetes-version.js'
+import { minorOf, type Versioned } from '../../base/kubernetes-version.js'
 import { controllerCatalog } from '../../controllers/catalog.js'
 import type { ControllerDefinition, PrivateSettings } from '../../controllers/framework/definition.js'
 import type { WorkerSpec } from '../../kernel/supervision/child-spec.js'
@@ -38,6 +39,7 @@ export function controllerWorkers(
 ): WorkerSpec[] {
   const { components, kubernetesVersion } = settings
   const apisOn = components?.apiServer.apisOn ?? []
+  const apis = featureApis({ ...components?.apiServer, kubernetesVersion })
   const manager = electionOf(settings, 'kube-controller-manager')
   const shared = {
     ...manager,
@@ -52,11 +54,11 @@ export function controllerWorkers(
     ({ name, requiresApi, requiresSetting, ...rest }) =>
       isInRelease(rest, shared) &&
       !components?.controllersOff.includes(name) &&
-      (!requiresApi || requiresApi.some((api) => apisOn.includes(api))) &&
+      (!requiresApi || requiresApi.some((api) => apis.includes(api))) &&
       (!requiresSetting || available[requiresSetting] !== undefined),
   )
   const triggers = Object.fromEntries(
-    enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, one.triggers]] : [])),
+    enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, triggersIn(one, shared)]] : [])),
   )
   const specs = enabled.map(({ name, privateSettings = [], startsWithNodes, isPrefilled }) => {
     const hasWorkAtStart = (isPrefilled && !prefills) || (startsWithNodes && settings.nodes.length > 0)
@@ -80,6 +82,12 @@ function isInRelease({ since, requiresGate }: Pick<ControllerDefinition, 'since'
   if (requiresGate && gates.gatesOff?.includes(requiresGate)) return false
   if (requiresGate && gates.gatesOn?.includes(requiresGate)) return true
   return !since || minorOf(since) <= minorOf(gates.kubernetesVersion)
+}
+
+function triggersIn({ triggers = [] }: ControllerDefinition, release: Versioned): NonNullable<ControllerDefinition['triggers']> {
+  return triggers
+    .filter(({ since }) => !since || minorOf(since) <= minorOf(release.kubernetesVersion))
+    .map((trigger) => ({ ...trigger, resource: inRelease(trigger.resource, release) }))
 }
 
 function isAlwaysActive({ alwaysActiveWithGroup: group }: ControllerDefinition, apisOn: readonly string[]): boolean {

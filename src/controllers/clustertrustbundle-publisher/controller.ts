@@ -3,6 +3,7 @@
  * kubernetes.io/kube-apiserver-serving, and deletes that signer's other bundles (pkg/controller/certificates/clustertrustbundlepublisher).
  */
 
+import { inRelease } from '../../api/meta/promoted.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import { clusterTrustBundles } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -19,7 +20,7 @@ export const trustBundlePublisherController: Controller = {
   start(kit) {
     const { rootCa: trustBundle, apisOn = [] } = kit.settings
     const version = apisOn.includes('certificates.k8s.io/v1beta1') ? 'v1beta1' : 'v1alpha1'
-    const resource = { ...clusterTrustBundles, version }
+    const resource = inRelease({ ...clusterTrustBundles, version }, kit.settings)
     const bundles = kit.watch(resource, { select: { fieldSelector: `spec.signerName=${signerName}` } })
     const enqueue = () => kit.queue.add(signerName)
     bundles.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
@@ -30,7 +31,7 @@ export const trustBundlePublisherController: Controller = {
       const name = `${signerName.replace('/', ':')}:${Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
       const current = bundles.cache.get(name)
       const next: ClusterTrustBundle = {
-        apiVersion: `certificates.k8s.io/${version}`,
+        apiVersion: `certificates.k8s.io/${resource.version}`,
         kind: 'ClusterTrustBundle',
         metadata: { ...current?.metadata, name },
         spec: { signerName, trustBundle },

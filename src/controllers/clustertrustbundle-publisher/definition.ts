@@ -3,7 +3,7 @@ import type { ControllerDefinition } from '../framework/definition.js'
 export const trustBundlePublisherDefinition = {
   name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
   serviceAccount: 'kube-apiserver-serving-clustertrustbundle-publisher',
-  requiresApi: ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1'],
+  requiresApi: ['certificates.k8s.io/v1alpha1', 'certificates.k8s.io/v1beta1', 'certificates.k8s.io/v1'],
   requiresGate: 'ClusterTrustBundle',
   rules: [
     {

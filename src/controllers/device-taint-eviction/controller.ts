@@ -1,6 +1,7 @@
 /** The device taint eviction controller deletes pods whose allocated devices have NoExecute taints that their claims do not tolerate. */
 
 import { isGroup } from '../../api/devices/pod-claims.js'
+import { isGateOn } from '../../api/gates/history.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
 import { because } from '../../client/causes.js'
@@ -69,7 +70,7 @@ export const deviceTaintEvictionController: Controller = {
       withGroups,
       slices: (driver, pool) => slices.cache.byIndex('pool', poolKey(driver, pool)),
     }
-    const rules = gatesOn.includes('DRADeviceTaintRules')
+    const rules = isGateOn('DRADeviceTaintRules', kit.settings)
       ? watchTaintRules(kit, { name, pods, claims, slices, observed: cached, changed: () => claims.cache.list().forEach(claimChanged) })
       : undefined
     const observed = { ...cached, rules: () => rules?.evicting() ?? [] }

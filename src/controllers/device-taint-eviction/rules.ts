@@ -1,7 +1,10 @@
 /** Watches DeviceTaintRules and maintains their status. Used only with the DRADeviceTaintRules feature gate. */
+
 import { isRuleFor } from '../../api/devices/taint-rules.js'
 import { findCondition } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { apiVersionOf } from '../../api/meta/object.js'
+import { inRelease } from '../../api/meta/promoted.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../../api/types/resource-v1alpha3.js'
@@ -37,7 +40,8 @@ export interface RulesOptions {
 }
 
 export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices, observed, changed }: RulesOptions): TaintRules {
-  const rules = kit.watch(deviceTaintRules)
+  const resource = inRelease(deviceTaintRules, kit.settings)
+  const rules = kit.watch(resource)
   /** The number of evicted pods, by rule UID. */
   const evicted = new Map<string, number>()
   const evicting = () => rules.cache.list().filter(({ spec }) => spec.taint.effect === 'NoExecute')
@@ -92,14 +96,14 @@ export function watchTaintRules(kit: ControllerKit, { name, pods, claims, slices
     const condition = conditionOf(rule, countEvictions(rule))
     if (before && semanticallyEqual({ ...condition, lastTransitionTime: before.lastTransitionTime }, before)) return undefined
     const applied = {
-      apiVersion: 'resource.k8s.io/v1beta2',
+      apiVersion: apiVersionOf(resource),
       kind: 'DeviceTaintRule',
       metadata: { name: rule.metadata.name, uid },
       status: { conditions: [{ ...condition, lastTransitionTime: formatTime(kit.now()) }] },
     }
     // The apply configuration has no spec, so the spec is unchanged.
     const options = { subresource: 'status', fieldManager: name, force: true }
-    kit.writes.wrote(key, rules, await client.apply(deviceTaintRules, applied as unknown as DeviceTaintRule, options))
+    kit.writes.wrote(key, rules, await client.apply(resource, applied as unknown as DeviceTaintRule, options))
     return undefined
   }
 

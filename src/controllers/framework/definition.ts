@@ -27,7 +27,7 @@ export interface ControllerDefinition<Name extends string = string> {
   readonly user?: string
   /** The rules of the ClusterRole `system:controller:<service account>`, if the default policy lacks it. Every controller can read. */
   readonly rules?: readonly Rule[]
-  /** Optional group-versions. The controller runs, and its role is created, only if one of them is enabled. */
+  /** Group-versions. The controller runs, and its role is created, only if featureApis() lists one of them. */
   readonly requiresApi?: readonly string[]
   /** The first release in which it runs by default, unless it runs in all. */
   readonly since?: KubernetesVersion

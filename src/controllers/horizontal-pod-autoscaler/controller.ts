@@ -4,7 +4,8 @@
  * is reported in conditions and events.
  */
 
-import { setCondition } from '../../api/meta/conditions.js'
+import { isGateOn } from '../../api/gates/history.js'
+import { conditionIs, setCondition } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Scale } from '../../api/types/autoscaling-v1.js'
 import type {
@@ -36,6 +37,12 @@ import { proposeFromAll } from './proposals.js'
 
 const periodDefaultMs = 15_000
 const scaleAttemptsMax = 5
+const scaledToZero: ConditionUpdate = { status: 'True', reason: 'ScaledToZero', message: 'the HPA controller scaled the workload to zero' }
+const notScaledToZero: ConditionUpdate = {
+  status: 'False',
+  reason: 'NotScaledToZero',
+  message: 'the HPA controller did not scale the workload to zero',
+}
 
 interface State {
   readonly autoscalers: Informer<HorizontalPodAutoscaler>
@@ -125,11 +132,14 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   let currentMetrics: MetricStatus[] | undefined
   let desired = current
   let rescaleReason = ''
-  if (current === 0) {
+  const scalesToZero = isGateOn('HPAScaleToZero', kit.settings)
+  if (isGateOn('HPAGeneration', kit.settings)) status = { ...status, observedGeneration: metadata.generation }
+  if (current === 0 && !(scalesToZero && mayLeaveZero(autoscaler))) {
     const message = 'scaling is disabled since the replica count of the target is zero'
     putCondition('ScalingActive', { status: 'False', reason: 'ScalingDisabled', message })
   } else if (current > maxReplicas) [desired, rescaleReason] = [maxReplicas, 'Current number of replicas above Spec.MaxReplicas']
-  else if (current < minReplicas) [desired, rescaleReason] = [minReplicas, 'Current number of replicas below Spec.MinReplicas']
+  else if (current > 0 && current < minReplicas)
+    [desired, rescaleReason] = [minReplicas, 'Current number of replicas below Spec.MinReplicas']
   else {
     state.selectors.set(key, target.status?.selector ?? '')
     const selectors = new Map([...state.selectors].filter(([other]) => other.startsWith(`${namespace}/`)))
@@ -146,6 +156,8 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
     putCondition('ScalingLimited', size.limited)
     desired = size.replicas
     rescaleReason = result.replicas > current ? `${result.metric} above target` : 'All metrics below target'
+    if (current === 0 && desired < minReplicas) desired = minReplicas
+    if (current === 0 && result.replicas === 0) rescaleReason = 'Current number of replicas below Spec.MinReplicas'
   }
   status = { ...status, currentReplicas: current, desiredReplicas: desired, currentMetrics }
   if (desired === current) return status
@@ -160,8 +172,15 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   kit.events.event(autoscaler, 'Normal', 'SuccessfulRescale', `New size: ${desired}; reason: ${rescaleReason}`)
   const done = `the HPA controller was able to update the target scale to ${desired}`
   putCondition('AbleToScale', { status: 'True', reason: 'SucceededRescale', message: done })
+  if (scalesToZero) putCondition('ScaledToZero', desired === 0 ? scaledToZero : notScaledToZero)
   state.histories.set(key, appendHistory(state.histories.get(key) ?? history, now, { changes: [{ at: now, by: desired - current }] }))
   return { ...status, lastScaleTime: formatTime(now) }
+}
+
+/** A target that a user scaled to zero stays there. One that the autoscaler scaled to zero needs a metric that does not come from pods. */
+function mayLeaveZero({ spec, status }: HorizontalPodAutoscaler): boolean {
+  const hasOwnMetric = (spec.metrics ?? []).some(({ type }) => type === 'Object' || type === 'External')
+  return conditionIs(status?.conditions, 'ScaledToZero', 'True') && (hasOwnMetric || spec.minReplicas !== 0)
 }
 
 /** Retries conflicts: the target's own controller writes its status while the metrics are being fetched. */

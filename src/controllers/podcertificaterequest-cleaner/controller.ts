@@ -1,5 +1,6 @@
 /** Deletes PodCertificateRequests after 15 minutes, by which time the kubelet has read the result (pkg/controller/certificates/cleaner). */
 
+import { inRelease } from '../../api/meta/promoted.js'
 import { podCertificateRequests, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
@@ -12,7 +13,8 @@ export const podCertificateCleanerController: Controller = {
   name: podCertificateCleanerDefinition.name,
   workers: 1,
   start(kit) {
-    const requests = kit.watch(podCertificateRequests, { select: { metadataOnly: true } })
+    const resource = inRelease(podCertificateRequests, kit.settings)
+    const requests = kit.watch(resource, { select: { metadataOnly: true } })
     requests.addHandler(enqueueSelf(kit.queue))
     return async (key, kit) => {
       const request = requests.cache.get(key)
@@ -21,7 +23,7 @@ export const podCertificateCleanerController: Controller = {
       const left = (parseTime(creationTimestamp) ?? Number.POSITIVE_INFINITY) + lifetimeMs - kit.now()
       if (left > 0) return { requeueAfterMs: left }
       const { namespace, name } = splitKey(key)
-      await kit.client.delete(podCertificateRequests, name, { namespace, preconditions: uid ? { uid } : {} }).catch((error) => {
+      await kit.client.delete(resource, name, { namespace, preconditions: uid ? { uid } : {} }).catch((error) => {
         if (!isNotFound(error)) throw error
       })
       return undefined

@@ -80,7 +80,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   })
   const revisions = await resolveRevisions(kit, caches, set, sortRevisions(history))
   const claimOf = (name: string) => caches.claims.cache.get(`${set.metadata.namespace}/${name}`)
-  const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: availabilityTime(kit.now(), kit.settings) })
+  const plan = planStatefulSet({ set, pods, ...revisions, claimOf, now: availabilityTime(kit.now(), kit.settings), gates: kit.settings })
   const caused = dueToAvailability(kit, set, pods, set.status?.availableReplicas)
   let failure: unknown
   for (const stage of plan.stages) {

@@ -7,9 +7,12 @@
  *
  * A pod is created only if none with its name exists, so each identity has at most one pod.
  */
+
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { availableInMs, isPodAvailable, isPodReady, isPodTerminal } from '../framework/pods.js'
 import { templateOf } from '../framework/revisions.js'
 import { claimsFor, identityPatch, isInRange, ordinalOf, podFor, replicasOf, revisionOf, startOrdinal } from './identity.js'
@@ -24,6 +27,7 @@ export interface Observed {
   /** Looks up a claim in the StatefulSet's namespace. */
   readonly claimOf: (name: string) => PersistentVolumeClaim | undefined
   readonly now: number
+  readonly gates?: Gates
 }
 
 export type Step =
@@ -151,17 +155,21 @@ function hasWrongOwners({ set, claimOf }: Observed, pod: Pod, ordinal: number): 
 }
 
 /** Returns the outdated pods that may be replaced now, highest ordinal first. */
-function outdatedPods({ set, update, now }: Observed, members: readonly Member[]): Pod[] {
+function outdatedPods({ set, update, now, gates = {} }: Observed, members: readonly Member[]): Pod[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {}
   if (type === 'OnDelete') return []
   const minReadySeconds = set.spec?.minReadySeconds ?? 0
   const isMissing = ({ pod }: Member) => !pod || isUnavailable(pod, minReadySeconds, now)
   const isOld = (pod: Pod) => revisionOf(pod) !== update.metadata.name && !pod.metadata.deletionTimestamp && !isPodTerminal(pod)
   const reached = members.slice(rollingUpdate?.partition ?? 0).reverse()
-  if (rollingUpdate?.maxUnavailable !== undefined) {
-    const most = Math.max(1, scaledValue(rollingUpdate.maxUnavailable, members.length, false))
+  const replacesBroken = minorOf(gates.kubernetesVersion) >= 37 && isGateOn('MaxUnavailableStatefulSet', gates)
+  if (rollingUpdate?.maxUnavailable !== undefined || replacesBroken) {
+    const most = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, members.length, false))
     const spare = Math.max(0, most - members.filter(isMissing).length)
-    return reached.flatMap(({ pod }) => (pod && isOld(pod) ? [pod] : [])).slice(0, spare)
+    const old = reached.flatMap(({ pod }) => (pod && isOld(pod) ? [pod] : []))
+    // Replacing a pod that is already unavailable costs nothing.
+    const broken = replacesBroken ? old.filter((pod) => isUnavailable(pod, minReadySeconds, now)) : []
+    return [...broken, ...old.filter((pod) => !broken.includes(pod)).slice(0, spare)]
   }
   for (const member of reached) {
     if (member.pod && isOld(member.pod)) return [member.pod]
@@ -195,10 +203,10 @@ function statusOf({ set, pods, current, update, now }: Observed): StatefulSetSta
 }
 
 /** Completes the plan. Once all pods are updated and ready, the update revision becomes the current revision. */
-function finish({ set, pods, now }: Observed, stages: Plan['stages'], status: StatefulSetStatus): Plan {
+function finish({ set, pods, now, gates }: Observed, stages: Plan['stages'], status: StatefulSetStatus): Plan {
   const wanted = replicasOf(set)
   const isComplete =
-    set.spec?.updateStrategy?.type === 'RollingUpdate' &&
+    (set.spec?.updateStrategy?.type === 'RollingUpdate' || minorOf(gates?.kubernetesVersion) >= 37) &&
     [status.updatedReplicas, status.readyReplicas, status.replicas].every((count) => count === wanted)
   const minReadySeconds = set.spec?.minReadySeconds ?? 0
   const waits = pods.flatMap((pod) => availableInMs(pod, minReadySeconds, now) || [])

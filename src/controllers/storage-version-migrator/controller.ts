@@ -6,6 +6,7 @@
  */
 
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
+import { inRelease } from '../../api/meta/promoted.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { StorageVersionMigration } from '../../api/types/storagemigration-v1beta1.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
@@ -34,7 +35,7 @@ const isFinished = (migration: Migration): boolean => has(migration, 'Succeeded'
 export const storageVersionMigratorController: Controller = {
   name,
   start(kit) {
-    const migrations = kit.watch(storageVersionMigrations)
+    const migrations = kit.watch(inRelease(storageVersionMigrations, kit.settings))
     const enqueue = (migration: Migration) => kit.queue.add(keyOf(migration))
     migrations.addHandler({ add: enqueue, update: (_old, migration) => enqueue(migration), delete: enqueue })
     return async (key, kit) => {
@@ -120,6 +121,6 @@ async function putCondition(
   await write(kit, migrations, { ...migration, status: { ...migration.status, conditions } })
 }
 
-async function write({ client, writes }: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<void> {
-  writes.wrote(keyOf(migration), migrations, await client.updateStatus(storageVersionMigrations, migration))
+async function write({ client, writes, settings }: ControllerKit, migrations: MigrationInformer, migration: Migration): Promise<void> {
+  writes.wrote(keyOf(migration), migrations, await client.updateStatus(inRelease(storageVersionMigrations, settings), migration))
 }

@@ -4,7 +4,7 @@ import type { ControllerDefinition } from '../framework/definition.js'
 export const storageVersionMigratorDefinition = {
   name: 'storage-version-migrator-controller',
   requiresGate: 'StorageVersionMigrator',
-  requiresApi: ['storagemigration.k8s.io/v1beta1'],
+  requiresApi: ['storagemigration.k8s.io/v1beta1', 'storagemigration.k8s.io/v1'],
   rules: [
     { apiGroups: ['*'], resources: ['*'], verbs: ['create', 'list', 'patch'] },
     { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get'] },

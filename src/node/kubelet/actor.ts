@@ -154,7 +154,7 @@ class Kubelet {
       pods: () => this.#states(),
       hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober, recorder }),
       retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, runtime, volumes }) : undefined,
-      certificates: createPodCertificates({ context, client, objects, recorder, node, createKey: ports.createPodKey ?? noKeys }),
+      certificates: createPodCertificates({ context, client, objects, recorder, node, config, createKey: ports.createPodKey ?? noKeys }),
       admitResize: async (state) => this.#manager?.admitResize(state),
       runtimeInfo: async () => this.#registration.runtimeInfo() ?? runtime.info(),
       apiPod: (pod) => this.#staticPods?.mirrorOf(pod.metadata.uid ?? '') ?? pod,

@@ -8,6 +8,7 @@ import { Quantity } from '../../api/meta/quantity.js'
 import { safeSysctls } from '../../api/pod-security/baseline.js'
 import type { Node, Pod, Taint } from '../../api/types/core-v1.js'
 import type { PortMapping } from '../runtime/runtime.js'
+import type { KubeletConfig } from './config.js'
 import { podRequests } from './pod-resources.js'
 import type { ResizeRefusal } from './pod-state.js'
 
@@ -17,9 +18,15 @@ export interface Rejection {
 }
 
 /** Returns why the pod does not fit on the node beside `others`, or undefined if it is admitted. */
-export function admitPod(pod: Pod, others: readonly Pod[], node: Node, unsafeSysctls: readonly string[] = []): Rejection | undefined {
+export function admitPod(
+  pod: Pod,
+  others: readonly Pod[],
+  node: Node,
+  { allowedUnsafeSysctls: unsafeSysctls = [], kubernetesVersion }: Pick<KubeletConfig, 'allowedUnsafeSysctls' | 'kubernetesVersion'> = {},
+): Rejection | undefined {
   const isAllowed = (name: string) =>
-    safeSysctls.includes(name) || unsafeSysctls.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each))
+    safeSysctls(kubernetesVersion).includes(name) ||
+    unsafeSysctls.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each))
   const unsafe = pod.spec?.securityContext?.sysctls?.map(({ name }) => sysctlName(name)).find((name) => !isAllowed(name))
   if (unsafe !== undefined) return rejection('SysctlForbidden', `forbidden sysctl: "${unsafe}" not allowlisted`)
   const os = pod.spec?.os?.name

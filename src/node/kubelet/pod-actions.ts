@@ -1,6 +1,7 @@
 /** Implements the actions of the pod state machine: setting up volumes, starting and stopping containers, and cleaning up. */
 
 import { isGateOn } from '../../api/gates/history.js'
+import { inRelease } from '../../api/meta/promoted.js'
 import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
 import { asHeartbeat, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
@@ -86,8 +87,8 @@ function sourcesOf(parts: KubeletParts, state: PodState, { volumes, arrivedAt }:
     secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
     attached: (volume) => parts.attachments.acquire(state, volume),
     async trustBundles() {
-      const inBeta = await parts.objects.list(clusterTrustBundles)
-      return inBeta ?? parts.objects.list({ ...clusterTrustBundles, version: 'v1alpha1' })
+      const bundles = await parts.objects.list(inRelease(clusterTrustBundles, parts.config))
+      return bundles ?? parts.objects.list({ ...clusterTrustBundles, version: 'v1alpha1' })
     },
     podCertificate: (place, projection) => parts.certificates.credentials(pod, place, projection),
     // Nothing could read a simulated pod's token, and signing one is a large part of the pod's cost.

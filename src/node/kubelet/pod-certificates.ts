@@ -6,8 +6,12 @@
  * The state advances each time the volume is set up or refreshed. Keys are held only in memory, so a restarted kubelet requests all
  * certificates again.
  */
+
+import { apiVersionOf } from '../../api/meta/object.js'
+import { inRelease } from '../../api/meta/promoted.js'
 import type { PodCertificateRequest } from '../../api/types/certificates-v1beta1.js'
 import type { Pod, PodCertificateProjection } from '../../api/types/core-v1.js'
+import type { Versioned } from '../../base/kubernetes-version.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { podCertificateRequests, serviceAccounts } from '../../client/resources.js'
@@ -46,6 +50,7 @@ interface Parts {
   /** Returns the Node, for its name and UID. */
   readonly node: () => { readonly metadata: { readonly name: string; readonly uid?: string | undefined } }
   readonly createKey: CreatePodKey
+  readonly config: Versioned
 }
 
 /** The state of one podCertificate projection. */
@@ -71,7 +76,7 @@ export function createPodCertificates(parts: Parts): PodCertificates {
   async function advance(pod: Pod, projection: PodCertificateProjection, state: ProjectionState): Promise<void> {
     const { pending, issued, failure } = state
     if (failure !== undefined) return
-    const request = pending && (await getRequest(parts.client, pod, pending.name))
+    const request = pending && (await getRequest(parts, pod, pending.name))
     if (pending && request) recordOutcome(pod, state, pending.key, request)
     else if (!issued || clock.now() >= issued.refreshAt) state.pending = await createRequest(parts, pod, projection)
     if (state.issued) warnIfStale(pod, state, state.issued)
@@ -126,9 +131,9 @@ export function createPodCertificates(parts: Parts): PodCertificates {
 }
 
 /** Returns undefined if the request has been deleted. */
-async function getRequest(client: Client, pod: Pod, name: string): Promise<PodCertificateRequest | undefined> {
+async function getRequest({ client, config }: Parts, pod: Pod, name: string): Promise<PodCertificateRequest | undefined> {
   try {
-    return await client.get(podCertificateRequests, name, { namespace: pod.metadata.namespace ?? '' })
+    return await client.get(inRelease(podCertificateRequests, config), name, { namespace: pod.metadata.namespace ?? '' })
   } catch (error) {
     if (isNotFound(error)) return undefined
     throw error
@@ -136,7 +141,7 @@ async function getRequest(client: Client, pod: Pod, name: string): Promise<PodCe
 }
 
 async function createRequest(
-  { client, objects, node, createKey }: Parts,
+  { client, objects, node, createKey, config }: Parts,
   pod: Pod,
   projection: PodCertificateProjection,
 ): Promise<ProjectionState['pending']> {
@@ -146,8 +151,9 @@ async function createRequest(
   if (!account) throw new ConfigError(`while fetching service account: serviceaccounts "${serviceAccountName}" not found`)
   const { signerName, keyType, maxExpirationSeconds, userAnnotations } = projection
   const { key, request } = await createKey(keyType)
-  const { metadata } = await client.create(podCertificateRequests, {
-    apiVersion: 'certificates.k8s.io/v1beta1',
+  const resource = inRelease(podCertificateRequests, config)
+  const { metadata } = await client.create(resource, {
+    apiVersion: apiVersionOf(resource),
     kind: 'PodCertificateRequest',
     metadata: {
       namespace,

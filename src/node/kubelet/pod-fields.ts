@@ -34,7 +34,10 @@ interface Requirement<T = never> {
 /** The component that implements a field on every runtime, or the runtime features that the field needs. */
 export type Support<T = never> = 'control plane' | 'kubelet' | 'runtime' | readonly Requirement<T>[]
 
-type Table<T> = { readonly [K in keyof T]-?: Support<NonNullable<T[K]>> }
+/** The API server always drops these. */
+type Dropped = 'bindMountOptions' | 'evictionResponders'
+
+type Table<T> = { readonly [K in keyof T as Exclude<K, Dropped>]-?: Support<NonNullable<T[K]>> }
 
 const needs = (feature: Feature): Requirement<unknown>[] => [{ feature }]
 const enforces = (feature: Feature): Requirement<unknown>[] => [{ feature, security: true }]

@@ -144,11 +144,7 @@ export class PodManager {
     const hasStarted =
       (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
     if (hasStarted || deletionTimestamp) return undefined
-    return (
-      admit(pod) ??
-      gatedRejection(pod, parts.config) ??
-      admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
-    )
+    return admit(pod) ?? gatedRejection(pod, parts.config) ?? admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config)
   }
 
   #startRestored(): void {

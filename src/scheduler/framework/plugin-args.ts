@@ -34,5 +34,5 @@ export interface PluginArgs {
     readonly defaultingType?: 'System' | 'List'
     readonly defaultConstraints?: readonly TopologySpreadConstraint[]
   }
-  readonly VolumeBinding?: { readonly bindTimeoutSeconds?: number }
+  readonly VolumeBinding?: { readonly bindTimeoutSeconds?: number; readonly shape?: readonly ShapePoint[] }
 }

@@ -40,7 +40,7 @@ export function resourceScorer(
   }
 }
 
-function interpolate(shape: readonly ShapePoint[], utilization: number): number {
+export function interpolate(shape: readonly ShapePoint[], utilization: number): number {
   const scale = scoreMax / shapeScoreMax
   const below = shape.findLast((point) => point.utilization < utilization)
   const above = shape.find((point) => point.utilization >= utilization)

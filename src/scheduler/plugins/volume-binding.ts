@@ -8,6 +8,7 @@ import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels } from '../../api/meta/labels.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
+import type { CSIStorageCapacity } from '../../api/types/storage-v1.js'
 import {
   boundByControllerAnnotation,
   classOfClaim,
@@ -21,8 +22,10 @@ import { versionOf, withCause } from '../../client/causes.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { NodeView } from '../framework/node-info.js'
-import type { Handle, PluginFactory } from '../framework/plugin.js'
+import type { Handle, Plugin, PluginFactory } from '../framework/plugin.js'
+import type { ShapePoint } from '../framework/plugin-args.js'
 import { claimNames, type PodInfo, queryOf } from '../framework/pod-info.js'
+import { interpolate } from '../framework/resource-scores.js'
 import { amountOf } from '../framework/resources.js'
 import { failed, type Status, skip, success, unresolvable } from '../framework/status.js'
 
@@ -85,6 +88,7 @@ export const volumeBinding: PluginFactory = (handle) => {
       if (!choices) return nothingFits
       return choices.every(({ claim, volume }) => volume || hasCapacity(handle, claim, node)) ? success : noCapacity
     },
+    ...(isGateOn('StorageCapacityScoring', handle.gates) ? capacityScoring(handle, taken) : {}),
     reserve(state, _pod, name) {
       const node = handle.snapshot().get(name)
       const choices = node && choose(handle, state.read(claimsKey)?.waiting ?? [], node, taken)
@@ -112,6 +116,38 @@ export const volumeBinding: PluginFactory = (handle) => {
       return untilBound(handle, pod, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
+  }
+}
+
+/** By default, the emptiest storage scores best. */
+const defaultShape: readonly ShapePoint[] = [
+  { utilization: 0, score: 10 },
+  { utilization: 100, score: 0 },
+]
+
+/** Scores a node by how much of its storage the waiting claims would take: of the chosen volumes if there are any, else of its capacity. */
+function capacityScoring(handle: Handle, taken: ReadonlySet<Choice>): Pick<Plugin, 'preScore' | 'score'> {
+  const shape = handle.args?.VolumeBinding?.shape?.length ? handle.args.VolumeBinding.shape : defaultShape
+  return {
+    preScore: (state) => (state.read(claimsKey)?.waiting.length ? success : skip),
+    score(state, _pod, node) {
+      const choices = choose(handle, state.read(claimsKey)?.waiting ?? [], node, taken) ?? []
+      const existing = choices.filter(({ volume }) => volume)
+      const byClass = new Map<string, { readonly requested: number; readonly capacity: number }>()
+      for (const { claim, volume } of existing.length > 0 ? existing : choices) {
+        const size = volume ? volume.spec?.capacity?.['storage'] : capacityFor(handle, claim, node)?.capacity
+        if (size === undefined) continue
+        const { requested = 0, capacity = 0 } = byClass.get(classOfClaim(claim)) ?? {}
+        byClass.set(classOfClaim(claim), {
+          requested: requested + bytesOf(claim),
+          capacity: amountOf('storage', size) + (volume ? capacity : 0),
+        })
+      }
+      let sum = 0
+      for (const { requested, capacity } of byClass.values())
+        sum += interpolate(shape, requested < capacity ? Math.floor((100 * requested) / capacity) : 100)
+      return Math.round(sum / Math.max(1, byClass.size))
+    },
   }
 }
 
@@ -184,12 +220,19 @@ function bytesOf({ spec }: PersistentVolumeClaim): number {
 }
 
 /** A CSI driver that publishes CSIStorageCapacity objects can provision only where one of them is large enough. */
-function hasCapacity(handle: Handle, claim: PersistentVolumeClaim, { labels }: NodeView): boolean {
-  const storageClass = classOfClaim(claim)
-  if (!handle.csiDriver(handle.storageClass(storageClass)?.provisioner ?? '')?.spec.storageCapacity) return true
+function hasCapacity(handle: Handle, claim: PersistentVolumeClaim, node: NodeView): boolean {
+  return !publishesCapacity(handle, claim) || capacityFor(handle, claim, node) !== undefined
+}
+
+function publishesCapacity(handle: Handle, claim: PersistentVolumeClaim): boolean {
+  return handle.csiDriver(handle.storageClass(classOfClaim(claim))?.provisioner ?? '')?.spec.storageCapacity === true
+}
+
+function capacityFor(handle: Handle, claim: PersistentVolumeClaim, { labels }: NodeView): CSIStorageCapacity | undefined {
+  if (!publishesCapacity(handle, claim)) return undefined
   return handle
-    .storageCapacities(storageClass)
-    .some(
+    .storageCapacities(classOfClaim(claim))
+    .find(
       ({ maximumVolumeSize, capacity, nodeTopology }) =>
         amountOf('storage', maximumVolumeSize ?? capacity ?? '0') >= bytesOf(claim) && matchesLabels(queryOf(nodeTopology), labels),
     )

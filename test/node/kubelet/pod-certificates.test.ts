@@ -32,6 +32,7 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
   const events: string[] = []
   let keys = 0
   const certificates = createPodCertificates({
+    config: {},
     context,
     client,
     objects: createObjectCache(client, harness.clock),

@@ -5,6 +5,7 @@ import type { Gates } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { setCondition } from '../../meta/conditions.js'
 import { formatTime } from '../../meta/time.js'
+import { definitionPrinter } from '../../printers/definitions.js'
 import type { CustomResourceDefinition } from '../../types/apiextensions-v1.js'
 import {
   validateCustomResourceDefinition,
@@ -32,6 +33,10 @@ export const customResourceDefinitionStrategy: Strategy<CustomResourceDefinition
   },
   beginDelete,
   warnings: unknownFormats,
+  withGates: (gates) =>
+    minorOf(gates.kubernetesVersion) < 37
+      ? {}
+      : { ...definitionPrinter, warnings: (object, old) => [...unknownFormats(object, old, gates), ...unsupportedSets(object, old)] },
   hasGeneration: true,
   resetFields: { status: ['metadata', 'spec'] },
   allowUnconditionalUpdate: false,
@@ -53,6 +58,18 @@ function formatsIn(object: CustomResourceDefinition, onlyStrings: boolean): stri
     })
   return found
 }
+
+/** Warns about the sets of objects or lists that this write introduces. */
+function unsupportedSets(object: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
+  return ['array', 'object']
+    .filter((type) => hasSetOf(object, type) && !(old && hasSetOf(old, type)))
+    .map((type) => `x-kubernetes-list-type: set for items of type "${type}" is not supported by server-side apply or CEL validation rules`)
+}
+
+const hasSetOf = ({ spec }: CustomResourceDefinition, type: string): boolean =>
+  (spec?.versions ?? []).some(({ schema }) =>
+    someSchema(schema?.openAPIV3Schema, (part) => part['x-kubernetes-list-type'] === 'set' && Object(part.items).type === type),
+  )
 
 const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 

@@ -1,4 +1,6 @@
 /** StatefulSet: pkg/registry/apps/statefulset/strategy.go and SetDefaults_StatefulSet. */
+import { minorOf } from '../../../base/kubernetes-version.js'
+import { isGateOn } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { statefulSetRow } from '../../printers/workloads.js'
@@ -12,6 +14,10 @@ import { templateWarnings } from '../core/pod-warnings.js'
 
 export const statefulSetStrategy: Strategy<StatefulSet> = {
   applyDefaults,
+  withGates: (gates) =>
+    minorOf(gates.kubernetesVersion) >= 37 && isGateOn('MaxUnavailableStatefulSet', gates)
+      ? { applyDefaults: defaultWithMaxUnavailable }
+      : {},
   prepareForCreate: (object, context) => {
     clearStatus(object)
     dropMaxUnavailable(object, undefined, context)
@@ -42,10 +48,10 @@ function warnings(object: StatefulSet, old: StatefulSet | undefined): string[] {
   ]
 }
 
-/** Drops maxUnavailable while its feature gate is off (the default), unless the old object already had it. */
-function dropMaxUnavailable(object: StatefulSet, old: StatefulSet | undefined, { gatesOn }: StrategyContext): void {
+/** Drops maxUnavailable while its feature gate is off, unless the old object already had it. */
+function dropMaxUnavailable(object: StatefulSet, old: StatefulSet | undefined, gates: StrategyContext): void {
   const [current, previous] = [object, old].map((item) => item?.spec?.updateStrategy?.rollingUpdate)
-  if (current && previous?.maxUnavailable === undefined && !gatesOn?.includes('MaxUnavailableStatefulSet')) delete current.maxUnavailable
+  if (current && previous?.maxUnavailable === undefined && !isGateOn('MaxUnavailableStatefulSet', gates)) delete current.maxUnavailable
 }
 
 function applyDefaults({ spec }: StatefulSet): void {
@@ -63,6 +69,12 @@ function applyDefaults({ spec }: StatefulSet): void {
     claim.apiVersion = 'v1'
     defaultClaim(claim)
   }
+}
+
+function defaultWithMaxUnavailable(object: StatefulSet): void {
+  applyDefaults(object)
+  const { type, rollingUpdate } = object.spec?.updateStrategy ?? {}
+  if (type === 'RollingUpdate' && rollingUpdate) rollingUpdate.maxUnavailable ??= 1
 }
 
 /** If the type is given as RollingUpdate without parameters, the parameters stay unset. */

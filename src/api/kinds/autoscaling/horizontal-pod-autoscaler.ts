@@ -1,6 +1,7 @@
 /** HorizontalPodAutoscaler: pkg/registry/autoscaling/horizontalpodautoscaler/strategy.go and the defaults of autoscaling/v1 and v2. */
 
 import { cloneJson } from '../../../base/records.js'
+import { isGateOn } from '../../gates/history.js'
 import type { Strategy } from '../../kind.js'
 import type { KubeObject } from '../../meta/object.js'
 import { autoscalerRow } from '../../printers/autoscaling.js'
@@ -12,6 +13,7 @@ import {
   validateHorizontalPodAutoscalerStatusUpdate,
   validateHorizontalPodAutoscalerUpdate,
 } from '../../validation/autoscaling/horizontal-pod-autoscaler.js'
+import { same } from '../../validation/checks.js'
 import { autoscalerFromV1, autoscalerToV1, defaultCpuUtilization, withoutFieldAnnotations } from './conversion.js'
 
 const periodSeconds = 15
@@ -19,15 +21,17 @@ const periodSeconds = 15
 export const horizontalPodAutoscalerStrategy: Strategy<HorizontalPodAutoscaler> = {
   applyDefaults: defaultAutoscaler,
   validate: validateHorizontalPodAutoscaler,
-  validateUpdate: validateHorizontalPodAutoscalerUpdate,
+  validateUpdate: (object, old, _warn, gates) => validateHorizontalPodAutoscalerUpdate(object, old, gates),
+  withGates: (gates) => (isGateOn('HPAGeneration', gates) ? { hasGeneration: true } : {}),
   validateStatusUpdate: validateHorizontalPodAutoscalerStatusUpdate,
   ...tablePrinter('HorizontalPodAutoscaler', autoscalerRow),
 }
 
 /** autoscaling/v1 has only a CPU target and no behavior. Its objects are converted to v2 for defaulting and validation. */
 export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscalerV1> = {
-  validate: (object) => validateHorizontalPodAutoscaler(toV2(object)),
-  validateUpdate: (object, old) => validateHorizontalPodAutoscalerUpdate(toV2(object), toV2(old)),
+  validate: (object, gates) => validateHorizontalPodAutoscaler(toV2(object), gates),
+  validateUpdate: (object, old, _warn, gates) => validateHorizontalPodAutoscalerUpdate(toV2(object), toV2(old), gates),
+  withGates: (gates) => (isGateOn('HPAGeneration', gates) ? { hasGeneration: 'uncounted' } : {}),
   validateStatusUpdate: validateHorizontalPodAutoscalerStatusUpdate,
   applyDefaults: (object) => {
     const autoscaler = toV2(object)
@@ -35,7 +39,13 @@ export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscaler
     assignFromV2(object, { ...autoscaler })
   },
   prepareForCreate: (object) => assignFromV2(object, { ...toV2(object), status: {} }),
-  prepareForUpdate: (object, old) => assignFromV2(object, { ...toV2(object), status: toV2(old).status }),
+  prepareForUpdate: (object, old, gates) => {
+    const [autoscaler, before] = [toV2(object), toV2(old)]
+    assignFromV2(object, { ...autoscaler, status: before.status })
+    // Part of the spec is in annotations, so the change is found in v2.
+    if (isGateOn('HPAGeneration', gates) && !same(autoscaler.spec, before.spec))
+      object.metadata.generation = (old.metadata.generation ?? 0) + 1
+  },
   prepareForStatusUpdate: (object, old) => assignFromV2(object, { ...toV2(object), spec: toV2(old).spec }),
   ...tablePrinter('HorizontalPodAutoscaler', (object, now) => autoscalerRow(toV2(object), now)),
 }

@@ -2,6 +2,7 @@
  * Defaults Pod-level resources (KEP-2837) from the containers, and computes the QoS class. Upstream: pkg/apis/core/v1/defaults.go,
  * component-helpers/resource and apis/core/helper/qos.
  */
+import { minorOf, type Versioned } from '../../../base/kubernetes-version.js'
 import type { Container, PodSpec } from '../../types/core-v1.js'
 import { addResources, maxResources, quantityOf, type ResourceList } from './resource-list.js'
 
@@ -9,20 +10,36 @@ const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || isHugePages(name)
 
 /** Defaults spec.resources if it is present. The containers must already be defaulted. */
-export function defaultPodResources(spec: PodSpec): void {
+export function defaultPodResources(spec: PodSpec, { needsLimits = true } = {}): void {
   const { resources } = spec
   if (!resources) return
   if (size(resources.limits) > 0 || size(resources.requests) > 0) {
     const huge = Object.entries(aggregate(spec, 'limits')).filter(([name]) => isHugePages(name) && resources.requests?.[name] === undefined)
     if (huge.length > 0) resources.limits = { ...Object.fromEntries(huge), ...resources.limits }
   }
-  if (size(resources.limits) === 0) return
+  if (needsLimits && size(resources.limits) === 0) return
   const requests: ResourceList = { ...resources.requests }
   for (const [name, amount] of Object.entries(aggregate(spec, 'requests')))
     if (isPodLevel(name) && !isHugePages(name)) requests[name] ??= amount
   for (const [name, amount] of Object.entries(resources.limits ?? {})) if (isPodLevel(name)) requests[name] ??= amount
   if (size(requests) > 0) resources.requests = requests
 }
+
+/** The defaults of PodLevelResourcesFixDefaulting. A request alone is enough, and a resource that every container limits gets a limit. */
+export function completePodResources(spec: PodSpec): void {
+  const { resources, containers = [], initContainers = [] } = spec
+  if (!resources || !hasAmounts(resources)) return
+  defaultPodResources(spec, { needsLimits: false })
+  const total = aggregate(spec, 'limits')
+  for (const [name, request] of Object.entries(resources.requests ?? {})) {
+    const limit = total[name]
+    if (limit === undefined || !isPodLevel(name) || resources.limits?.[name] !== undefined) continue
+    if ([...containers, ...initContainers].some((container) => container.resources?.limits?.[name] === undefined)) continue
+    resources.limits = { ...resources.limits, [name]: quantityOf(request).cmp(quantityOf(limit)) > 0 ? request : limit }
+  }
+}
+
+const hasAmounts = (resources: PodSpec['resources']): boolean => size(resources?.requests) + size(resources?.limits) > 0
 
 function size(list: object | undefined): number {
   return Object.keys(list ?? {}).length
@@ -53,8 +70,9 @@ function aggregate({ containers, initContainers = [] }: PodSpec, which: 'request
 type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort'
 
 /** Returns Guaranteed if every container's limits equal its requests, BestEffort if no container has either, and otherwise Burstable. */
-export function qosClassOf(spec: PodSpec): QosClass {
-  const { requests, limits, everyLimited } = computeResources(spec)
+export function qosClassOf(spec: PodSpec, { kubernetesVersion }: Versioned = {}): QosClass {
+  const ignoresEmpty = minorOf(kubernetesVersion) >= 37 && !hasAmounts(spec.resources)
+  const { requests, limits, everyLimited } = computeResources(ignoresEmpty ? { ...spec, resources: undefined } : spec)
   if (size(requests) === 0 && size(limits) === 0) return 'BestEffort'
   const same = Object.entries(requests).every(
     ([name, amount]) => limits[name] !== undefined && quantityOf(limits[name]).equals(quantityOf(amount)),

@@ -1,6 +1,8 @@
 /** Pod: pkg/registry/core/pod/strategy.go and SetDefaults_Pod. The defaults that templates share are in pod-spec.ts. */
 
+import { minorOf } from '../../../base/kubernetes-version.js'
 import { cloneJson } from '../../../base/records.js'
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -11,13 +13,17 @@ import { validatePodStatusUpdate } from '../../validation/core/pod-status.js'
 import { keepStatus } from '../carry-over.js'
 import { adoptAppArmorAnnotations } from './app-armor.js'
 import { mergeLabelKeys } from './pod-affinity.js'
-import { defaultPodResources, qosClassOf } from './pod-resources.js'
+import { completePodResources, defaultPodResources, qosClassOf } from './pod-resources.js'
 import { defaultPodSpec, dropInitAnnotations, mirrorServiceAccount } from './pod-spec.js'
 import { podNameWarnings, podStatusWarnings, podWarnings } from './pod-warnings.js'
 import { fillResources } from './resource-list.js'
 
 export const podStrategy: Strategy<Pod> = {
-  applyDefaults,
+  applyDefaults: (pod) => {
+    applyDefaults(pod)
+    defaultPodResources(specOf(pod))
+  },
+  withGates: (gates) => (defaultsResourcesLate(gates) ? { applyDefaults, prepareForUpdate: keepStatusAndResources } : {}),
   prepareForCreate,
   prepareForUpdate: keepStatus,
   prepareForStatusUpdate,
@@ -60,7 +66,6 @@ function applyDefaults(object: Pod): void {
   // Upstream does this during Pod conversion, so templates keep a negative value.
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1
   for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) defaultRequestsFromLimits(container)
-  defaultPodResources(spec)
   spec.enableServiceLinks ??= true
   if (spec.hostNetwork) for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) defaultHostPorts(container)
   normalizeAddresses(object.status)
@@ -86,10 +91,20 @@ function normalizeAddresses(status: PodStatus | undefined): void {
 function prepareForCreate(pod: Pod, context: StrategyContext): void {
   const spec = specOf(pod)
   mirrorServiceAccount(spec)
-  pod.status = { phase: 'Pending', qosClass: qosClassOf(spec) }
+  if (defaultsResourcesLate(context)) completePodResources(spec)
+  pod.status = { phase: 'Pending', qosClass: qosClassOf(spec, context) }
   if (spec.schedulingGates?.length) pod.status.conditions = [{ ...schedulingGatedCondition, lastTransitionTime: formatTime(context.now) }]
   mergeLabelKeys(pod, context)
   adoptAppArmorAnnotations(pod)
+}
+
+/** Pod-level resources are then defaulted once, after admission has added its containers. */
+const defaultsResourcesLate = (gates: Gates): boolean => isGateOn('PodLevelResourcesFixDefaulting', gates)
+
+/** A client that does not know Pod-level resources leaves them out. */
+function keepStatusAndResources(pod: Pod, before: Pod): void {
+  keepStatus(pod, before)
+  if (before.spec?.resources) specOf(pod).resources ??= cloneJson(before.spec.resources)
 }
 
 const schedulingGatedCondition: PodCondition = {
@@ -105,7 +120,7 @@ function warnings(object: Pod): string[] {
   return [...podNameWarnings(object, "the Pod's hostname"), ...podWarnings(specOf(object), object.metadata)]
 }
 
-function prepareForStatusUpdate(pod: Pod, before: Pod): void {
+function prepareForStatusUpdate(pod: Pod, before: Pod, { kubernetesVersion }: Gates): void {
   pod.spec = cloneJson(before.spec)
   delete pod.metadata.deletionTimestamp
   // Old kubelets corrupted owner references here, which broke garbage collection.
@@ -114,6 +129,16 @@ function prepareForStatusUpdate(pod: Pod, before: Pod): void {
   const status = (pod.status ??= {})
   if (before.status?.qosClass) status.qosClass ||= before.status.qosClass
   keepObservedGenerations(status, before.status)
+  if (minorOf(kubernetesVersion) >= 37) keepClaimStatuses(status, before.status)
+}
+
+/** A client that does not know these fields leaves them out, and the pod could then not release its claims. */
+function keepClaimStatuses(
+  status: PodStatus,
+  { resourceClaimStatuses: claims, extendedResourceClaimStatus: extended }: PodStatus = {},
+): void {
+  if (claims) status.resourceClaimStatuses ??= cloneJson(claims)
+  if (extended) status.extendedResourceClaimStatus ??= cloneJson(extended)
 }
 
 /** Preserves observedGeneration when a client that does not know the field writes the status. */

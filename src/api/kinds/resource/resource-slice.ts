@@ -1,5 +1,7 @@
 /** ResourceSlice: pkg/registry/resource/resourceslice/strategy.go and SetDefaults_DeviceTaint. */
+
 import { minorOf } from '../../../base/kubernetes-version.js'
+import type { Gates } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
 import { tablePrinter } from '../../printers/cells.js'
@@ -8,6 +10,20 @@ import type { Device, ResourceSlice } from '../../types/resource-v1.js'
 import type { ResourceSlice as ResourceSliceV1beta1 } from '../../types/resource-v1beta1.js'
 import { validateResourceSlice, validateResourceSliceUpdate } from '../../validation/resource/resource-slice.js'
 import { v1beta1Conversions, v1beta1Strategy } from './v1beta1.js'
+
+/** The part that all versions share. */
+type Selected = { readonly spec: Pick<ResourceSlice['spec'], 'nodeName' | 'driver' | 'pool'> }
+
+const selectableFields = {
+  'spec.nodeName': ({ spec }: Selected): string => spec.nodeName ?? '',
+  'spec.driver': ({ spec }: Selected): string => spec.driver,
+}
+
+function withPoolSelector({ kubernetesVersion }: Gates): Pick<Strategy<Selected>, 'selectableFields'> {
+  return minorOf(kubernetesVersion) < 37
+    ? {}
+    : { selectableFields: { ...selectableFields, 'spec.pool.name': ({ spec }) => spec.pool.name } }
+}
 
 export const resourceSliceStrategy: Strategy<ResourceSlice> = {
   prepareForCreate: (object, context) => prepare(object, undefined, context),
@@ -21,17 +37,15 @@ export const resourceSliceStrategy: Strategy<ResourceSlice> = {
     if (minorOf(gates?.kubernetesVersion) < 35 || driver === driver.toLowerCase()) return []
     return [`spec.driver: driver names should be lowercase; ${JSON.stringify(driver)} contains uppercase characters`]
   },
-  selectableFields: {
-    'spec.nodeName': (object) => object.spec.nodeName ?? '',
-    'spec.driver': (object) => object.spec.driver,
-  },
+  selectableFields,
+  withGates: withPoolSelector,
   ...tablePrinter('ResourceSlice', resourceSliceRow),
 }
 
-export const resourceSliceV1beta1Strategy: Strategy<ResourceSliceV1beta1> = v1beta1Strategy(
-  resourceSliceStrategy,
-  v1beta1Conversions.ResourceSlice,
-)
+export const resourceSliceV1beta1Strategy: Strategy<ResourceSliceV1beta1> = {
+  ...v1beta1Strategy(resourceSliceStrategy, v1beta1Conversions.ResourceSlice),
+  withGates: withPoolSelector,
+}
 
 const devicesOf = (object: ResourceSlice | undefined): readonly Device[] => object?.spec?.devices ?? []
 

@@ -14,10 +14,9 @@ export const csiDriverStrategy: Strategy<CSIDriver> = {
   applyDefaults,
   validate: validateCsiDriver,
   validateUpdate: validateCsiDriverUpdate,
-  prepareForCreate: dropScalingField,
+  withGates: (gates) => (isGateOn('VolumeLimitScaling', gates) ? { applyDefaults: defaultWithScalingField } : {}),
   // A new CSIDriver has no generation, but spec changes still increment it.
   prepareForUpdate: (object, old) => {
-    if (old.spec.preventPodSchedulingIfMissing === undefined) dropScalingField(object)
     if (!same(object.spec, old.spec)) object.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
   warnings: (object, old, gates = {}) => {
@@ -41,9 +40,9 @@ export const csiDriverStrategy: Strategy<CSIDriver> = {
   ),
 }
 
-/** Drops the field of the VolumeLimitScaling feature, which is off. */
-function dropScalingField(object: CSIDriver): void {
-  delete object.spec?.preventPodSchedulingIfMissing
+function defaultWithScalingField(object: CSIDriver): void {
+  applyDefaults(object)
+  if (object.spec) object.spec.preventPodSchedulingIfMissing ??= false
 }
 
 function applyDefaults({ spec }: CSIDriver): void {

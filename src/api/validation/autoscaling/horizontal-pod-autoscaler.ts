@@ -1,4 +1,5 @@
 /** Validates autoscaling/v2 HorizontalPodAutoscalers. v1 objects are converted first. Metrics are validated in metrics.ts. */
+import { type Gates, isGateOn } from '../../gates/history.js'
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, HPAScalingPolicy, HPAScalingRules } from '../../types/autoscaling-v2.js'
 import { each, nonNegative, oneOf, quantityOf, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
@@ -11,14 +12,20 @@ const newTarget = ({ scaleTargetRef: target }: Partial<HorizontalPodAutoscalerSp
   allowCoreGroup: target?.kind === 'ReplicationController',
 })
 
-export function validateHorizontalPodAutoscaler(object: HorizontalPodAutoscaler): FieldError[] {
+const leastReplicas = (gates: Gates): number => (isGateOn('HPAScaleToZero', gates) ? 0 : 1)
+
+export function validateHorizontalPodAutoscaler(object: HorizontalPodAutoscaler, gates: Gates): FieldError[] {
   const given = specOf(object)
   const rules = { target: newTarget(given), metrics: { allowInvalidApiVersion: false, allowCoreGroup: true } }
-  return [...validateKubeFinalizers(object.metadata), ...validateSpec(given, field('spec'), rules, 1)]
+  return [...validateKubeFinalizers(object.metadata), ...validateSpec(given, field('spec'), rules, leastReplicas(gates))]
 }
 
 /** An update may keep an invalid apiVersion and a minReplicas of 0. */
-export function validateHorizontalPodAutoscalerUpdate(object: HorizontalPodAutoscaler, before: HorizontalPodAutoscaler): FieldError[] {
+export function validateHorizontalPodAutoscalerUpdate(
+  object: HorizontalPodAutoscaler,
+  before: HorizontalPodAutoscaler,
+  gates: Gates,
+): FieldError[] {
   const [given, old] = [specOf(object), specOf(before)]
   const [current, previous] = [given.scaleTargetRef, old.scaleTargetRef]
   const keepsTarget = (current?.apiVersion ?? '') === (previous?.apiVersion ?? '') && current?.kind === previous?.kind
@@ -30,7 +37,10 @@ export function validateHorizontalPodAutoscalerUpdate(object: HorizontalPodAutos
       allowCoreGroup: true,
     },
   }
-  return [...validateKubeFinalizers(object.metadata), ...validateSpec(given, field('spec'), rules, old.minReplicas === 0 ? 0 : 1)]
+  return [
+    ...validateKubeFinalizers(object.metadata),
+    ...validateSpec(given, field('spec'), rules, old.minReplicas === 0 ? 0 : leastReplicas(gates)),
+  ]
 }
 
 export function validateHorizontalPodAutoscalerStatusUpdate(object: HorizontalPodAutoscaler): FieldError[] {

@@ -1,5 +1,6 @@
 /** Validates updates of a Pod's status. */
 
+import { minorOf } from '../../../base/kubernetes-version.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import type {
   Container,
@@ -55,7 +56,9 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, _warn: unknown, gate
       : []),
     ...validateAddresses(current.hostIPs, oldStatus.hostIPs, status.child('hostIPs'), gates),
     ...lists.flatMap((list) =>
-      each(current[list], status.child(list), ({ user }, at) => validateContainerUser(user, at.child('user', 'linux'), spec.os?.name)),
+      each(current[list], status.child(list), ({ user }, at) =>
+        validateContainerUser(user, at.child('user', 'linux'), gates, spec.os?.name),
+      ),
     ),
     ...each(current.containerStatuses, status.child('containerStatuses'), (item, at) =>
       validateAllocatedResources(item, spec.containers, at),
@@ -203,12 +206,12 @@ function validateAddresses(list: Addresses, old: Addresses, path: FieldPath, gat
   ]
 }
 
-function validateContainerUser(user: ContainerStatus['user'], path: FieldPath, os = 'linux'): FieldError[] {
+function validateContainerUser(user: ContainerStatus['user'], path: FieldPath, { kubernetesVersion }: Gates, os = 'linux'): FieldError[] {
   const linux = user?.linux
   if (!linux) return []
   if (os === 'windows') return [forbiddenField(path, 'cannot be set for a windows pod')]
   return [
-    ...inRange(linux.uid ?? 0, path.child('uid'), 0, idMax),
+    ...inRange(linux.uid ?? 0, path.child('uid'), 0, minorOf(kubernetesVersion) < 37 ? idMax : 2 ** 32 - 1),
     ...inRange(linux.gid ?? 0, path.child('gid'), 0, idMax),
     ...each(linux.supplementalGroups, path.child('supplementalGroups'), (id, at) => inRange(id, at, 0, idMax)),
   ]

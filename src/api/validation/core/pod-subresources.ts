@@ -44,7 +44,7 @@ export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gat
   if (isStatic(old)) return [forbiddenField(field('[]'), 'static pods cannot be resized')]
   if (previous.os?.name === 'windows') return [forbiddenField(field('[]'), 'windows pods cannot be resized')]
   const { errors } = validatePodUpdateCommon(pod, old, gates)
-  if ((old.status?.qosClass || qosClassOf(previous)) !== qosClassOf(spec))
+  if ((old.status?.qosClass || qosClassOf(previous, gates)) !== qosClassOf(spec, gates))
     errors.push(invalid(specPath, pod.status?.qosClass ?? '', 'Pod QOS Class may not change as a result of resizing'))
   if (!nodeSupportsResize(old)) errors.push(forbiddenField(specPath, 'Pod running on node without support for resize'))
   const rest = cloneJson(spec)

@@ -1,4 +1,5 @@
 /** Validates a Pod's volumes. The sources that PersistentVolumes also have are in volume-sources.ts. */
+import { minorOf } from '../../../base/kubernetes-version.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { ObjectMeta } from '../../meta/object.js'
 import type {
@@ -152,7 +153,7 @@ function sources(
     csi: validateCsi,
     ephemeral: (source, at) => validateEphemeral(source, at, path, meta?.name && name ? { pod: meta.name, volume: name } : undefined),
     image: ({ reference, pullPolicy }, at) => [
-      ...(options.isPod && !reference ? [required(at.child('reference'))] : []),
+      ...((options.isPod || minorOf(options.gates.kubernetesVersion) >= 37) && !reference ? [required(at.child('reference'))] : []),
       ...requiredOneOf(pullPolicy, at.child('pullPolicy'), pullPolicies),
     ],
   }

@@ -2,6 +2,7 @@
  * Matches a request against the rules and selectors of a webhook or policy, and picks the API version to present
  * (apiserver/pkg/admission/plugin/webhook/predicates and generic/webhook.go ShouldCallHook).
  */
+import { type Gates, isGateOn } from '../../../api/gates/history.js'
 import type { Kind } from '../../../api/kind.js'
 import { type LabelQuery, type Labels, matchesLabels } from '../../../api/meta/labels.js'
 import { ApiError, notFound } from '../../../api/meta/status.js'
@@ -12,10 +13,12 @@ import type { Attributes } from '../attributes.js'
 import { namespaceOf } from './subject.js'
 
 const namespaces = { group: '', resource: 'namespaces' }
+const reviewGroups = ['authentication.k8s.io', 'authorization.k8s.io']
 
-/** Admission configuration is exempt from webhooks. Otherwise a bad webhook could block its own repair. */
-export function isExempt({ kind }: Attributes): boolean {
-  return kind.group === 'admissionregistration.k8s.io'
+/** Admission configuration is exempt from webhooks. Otherwise a bad webhook could block its own repair. From 1.37 on, so are reviews. */
+export function isExempt({ kind }: Attributes, gates: Gates): boolean {
+  if (kind.group === 'admissionregistration.k8s.io') return true
+  return reviewGroups.includes(kind.group) && isGateOn('ExcludeAdmissionWebhookVirtualResources', gates)
 }
 
 export interface RuleSet {

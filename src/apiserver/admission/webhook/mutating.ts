@@ -23,7 +23,7 @@ export function mutatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
     handlesUnstored: true,
     admit(attributes, context, round) {
       const hooks = hooksOf(context.lookup, 'mutatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes)) return
+      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes, context.gates)) return
       return mutate({ attributes, context, round, ports }, hooks)
     },
   }

@@ -16,7 +16,7 @@ export function validatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
     handlesUnstored: true,
     validate(attributes, context) {
       const hooks = hooksOf(context.lookup, 'validatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes)) return
+      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes, context.gates)) return
       return validate(hooks, attributes, context, ports)
     },
   }

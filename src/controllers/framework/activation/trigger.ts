@@ -1,9 +1,12 @@
 /** A trigger describes, as data, objects that give a controller work. Each controller's definition.ts lists its triggers. */
+import type { KubernetesVersion } from '../../../base/kubernetes-version.js'
 import type { ListOptions } from '../../../client/client.js'
 import type { ApiObject, ResourceType } from '../../../client/resources.js'
 
 export interface Watched {
   readonly resource: ResourceType
+  /** The first release that serves the resource by default, unless all do. */
+  readonly since?: KubernetesVersion
   /** Evaluated by the API server. Triggers with the same resource and selection share one watch. */
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector'>
 }
