@@ -1,7 +1,9 @@
-/** `npm run oracle`: compares Troupe with the kube-apiserver in TROUPE_UPSTREAM_BIN. docs/contributing.md has the options. */
+/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN. docs/contributing.md has the options. */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
 import { compare, type Score } from './compare.js'
+import { startPlanes } from './controllers/planes.js'
+import { compareControllers, namesOf, sequenceNamed } from './controllers/sequences.js'
 import { caseNamed, casesOf } from './seeded/cases.js'
 import { knownReasonOf } from './seeded/known.js'
 import { compareMutations } from './seeded/mutations.js'
@@ -11,12 +13,27 @@ import { noOracle, Servers } from './servers.js'
 
 type Scores = Record<string, Score>
 
-const allParts = ['recorded', 'mutations', 'sequences']
+type Options = ReturnType<typeof parseOptions>
+interface Result {
+  readonly release: string
+  readonly scores: Scores
+}
+
+const allParts = ['recorded', 'mutations', 'sequences', 'controllers']
+/** These parts wait for running components, whose results can vary. */
+const liveParts = ['controllers']
 
 function parseOptions() {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { json: { type: 'boolean' }, seed: { type: 'string' }, count: { type: 'string' }, case: { type: 'string', multiple: true } },
+    options: {
+      json: { type: 'boolean' },
+      seed: { type: 'string' },
+      count: { type: 'string' },
+      case: { type: 'string', multiple: true },
+      self: { type: 'boolean' },
+      quick: { type: 'boolean' },
+    },
   })
   const unknown = positionals.find((part) => !allParts.includes(part))
   if (unknown) throw new Error(`"${unknown}" is not one of ${allParts.join(', ')}`)
@@ -24,15 +41,30 @@ function parseOptions() {
   if (values.case && (values.seed || values.count)) throw new Error('--case cannot be combined with --seed or --count')
   if (String(positionals) === 'recorded' && (values.case || values.seed || values.count))
     throw new Error('the recorded requests have no --case, --seed or --count')
-  return { ...values, parts: positionals.length > 0 ? positionals : allParts }
+  const parts = positionals.length > 0 ? positionals : allParts
+  if ((values.self || values.quick) && !parts.every((part) => liveParts.includes(part)))
+    throw new Error(`--self and --quick apply only to ${liveParts.join(' and ')}`)
+  return { ...values, parts }
+}
+
+async function runControllers(servers: Servers, options: Options): Promise<Result> {
+  const sequences = (options.case ?? namesOf(options.seed ?? '1', Number(options.count ?? 100))).map(sequenceNamed)
+  const { release, upstream, troupe, stop } = await startPlanes(servers)
+  const onResult = (name: string, text?: string): void =>
+    console.error(`${name} ${text ? `differs: ${text.split('\n').at(-1).slice(0, 200)}` : 'agrees'}`)
+  const planes = [upstream, options.self ? upstream : troupe]
+  const controllers = await compareControllers(planes, sequences, { isQuick: options.quick || options.self, onResult }).finally(stop)
+  servers.check()
+  return { release, scores: { controllers } }
 }
 
 /** Each part gets new servers, because the recorded requests leave webhooks and default classes behind. */
-async function runPart(part: string, options: ReturnType<typeof parseOptions>): Promise<{ release: string; scores: Scores }> {
+async function runPart(part: string, options: Options): Promise<Result> {
   const servers = new Servers()
   const interrupt = (): void => void servers.stop().finally(() => process.exit(2))
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
   try {
+    if (part === 'controllers') return await runControllers(servers, options)
     const { release, version, ...both } = await servers.start()
     if (part === 'recorded') return { release, scores: await compare(both) }
     const samples = samplesOf(version)
@@ -47,20 +79,21 @@ async function runPart(part: string, options: ReturnType<typeof parseOptions>): 
   }
 }
 
-function print(release: string, scores: Scores): void {
+function print(release: string, scores: Scores, candidate: string): void {
   for (const [area, { different }] of Object.entries(scores))
     for (const { name, text } of different) {
       const reason = knownReasonOf(text)
       console.log(`${area}: ${name}${reason ? ` (known: ${reason})` : ''}\n${text.replace(/^(.{0,600}).*/gm, '    $1')}`)
     }
-  console.log(`\nThe same as kube-apiserver ${release} (differences above are upstream → Troupe):`)
+  console.log(`\nThe same as Kubernetes ${release} (differences above are upstream → ${candidate}):`)
   for (const [area, { compared, different }] of Object.entries(scores)) {
     const same = compared - different.length
-    if (compared > 0) console.log(`${area.padEnd(10)} ${same} of ${compared} (${Math.floor((1000 * same) / compared) / 10} %)`)
+    if (compared > 0) console.log(`${area.padEnd(11)} ${same} of ${compared} (${Math.floor((1000 * same) / compared) / 10} %)`)
   }
 }
 
-function hasFailed({ status, message, invalid, valid, panic, sequences }: Scores): boolean {
+function hasFailed({ status, message, invalid, valid, panic, sequences, controllers }: Scores): boolean {
+  if (controllers?.different.length > 0) return true
   if (status && (status.different.length > 0 || message.different.length > message.compared * 0.005)) return true
   return [invalid, valid, panic, sequences].some((score) => score?.different.some(({ text }) => !knownReasonOf(text)))
 }
@@ -75,7 +108,7 @@ try {
   const scores: Scores = Object.assign({}, ...results.map((result) => result.scores))
   if (Object.values(scores).every(({ compared }) => compared === 0)) throw new Error('a kind that is not stored has no sequences')
   if (options.json) console.log(JSON.stringify({ release, ...scores }))
-  else print(release, scores)
+  else print(release, scores, options.self ? 'upstream' : 'Troupe')
   process.exitCode = hasFailed(scores) ? 1 : 0
 } catch (error) {
   console.error(`Cannot compare: ${(error as Error).message}`)

@@ -1,0 +1,69 @@
+/** Endpoints, EndpointSlices and their mirroring. */
+import { brokenImage } from '../kubelet.js'
+import {
+  container,
+  create,
+  createPod,
+  edit,
+  type Family,
+  hurried,
+  labels,
+  nodeNames,
+  onNodes,
+  patch,
+  podEvent,
+  remove,
+  type Step,
+} from '../steps.js'
+
+export const service: Family = {
+  // Upstream writes a Service's slices at most once a second.
+  quietMs: 1_400,
+  hasNodes: true,
+  generate(random) {
+    const [web, other] = [
+      { name: 'x', port: 80, targetPort: 'web' },
+      { name: 'y', port: 81, protocol: 'UDP', appProtocol: 'dns' },
+    ]
+    const ports = (): object[] => random.pick([[{ port: 80 }], [web], [web, other]])
+    const createService = (): Step => {
+      const kind = random.pick([{}, {}, { clusterIP: 'None' }, { selector: undefined }])
+      return create('Service', 'a', { metadata: { labels: { team: 'a' } }, spec: { selector: labels, ports: ports(), ...kind } })
+    }
+    function pod(name: string): Step {
+      const named = random.pick([undefined, [{ name: 'web', containerPort: 8080 }], [{ name: 'web', containerPort: 8081 }]])
+      const host = random.chance(0.3) && { hostname: name, subdomain: 'a' }
+      const image = random.pick(['v1', 'v1', brokenImage])
+      return hurried(random, createPod(name, { ...onNodes([random.pick(nodeNames)]), ...container({ image, ports: named }), ...host }))
+    }
+    const subsets = (): object[] => [
+      { [random.pick(['addresses', 'notReadyAddresses'])]: [{ ip: `10.1.0.${random.between(1, 3)}` }], ports: [{ port: 80 }] },
+    ]
+    return {
+      first: random.shuffle([createService(), pod('p'), pod('q')]),
+      next: [
+        () => pod(random.pick(['r', 's'])),
+        () => hurried(random, podEvent(random)),
+        () => hurried(random, podEvent(random)),
+        () => patch('Service', 'a', { metadata: { labels: { team: random.pick(['b', null]) } } }),
+        () => edit('Service', { ports: ports() }),
+        () => edit('Service', { selector: random.pick([labels, { app: 'b' }, null]) }),
+        () =>
+          edit(
+            'Service',
+            random.pick([
+              { publishNotReadyAddresses: random.chance(0.7) },
+              { trafficDistribution: random.pick(['PreferClose', 'PreferSameNode', null]) },
+            ]),
+          ),
+        () => random.pick([create('Endpoints', 'a', { subsets: subsets() }), remove('Endpoints', 'a')]),
+        () =>
+          random.pick([
+            remove('Service', 'a'),
+            createService(),
+            edit('Service', { type: 'ExternalName', externalName: 'a.test', internalTrafficPolicy: null }),
+          ]),
+      ],
+    }
+  },
+}
