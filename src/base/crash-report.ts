@@ -1,4 +1,5 @@
-/** The text that reports crashes to a user. */
+/** The text that reports crashes to a user, and the log record that counts as one. */
+import type { Logger, LogRecord } from './log.js'
 
 const crashesShownMax = 5
 const stackLinesMax = 8
@@ -27,4 +28,15 @@ export function describeCrashes(crashes: readonly Crash[]): string {
   ])
   if (distinct.size > crashesShownMax) lines.push(`(${distinct.size - crashesShownMax} more)`)
   return ['Crashes that no kill or fault caused:', ...lines.map((line) => `  ${line}`)].join('\n')
+}
+
+/** Logs that the API server found the status that the built-in `controller` wrote invalid. */
+export function logRefusedStatus(log: Logger, controller: string, message: string): void {
+  log.error(message, { refusedStatusOf: controller })
+}
+
+/** Returns what logRefusedStatus() logged. It is reported with the crashes, because it is a bug that retries would hide. */
+export function refusedStatusOf({ at, message, fields }: LogRecord): (Crash & { type: 'status-refused'; at: number }) | undefined {
+  const actor = fields?.['refusedStatusOf']
+  return typeof actor === 'string' ? { actor, at, type: 'status-refused', message } : undefined
 }

@@ -4,7 +4,7 @@ import t from 'tap'
 import { internals } from '../../src/cluster/cluster.js'
 import { createSuite } from '../../src/runners/suite.js'
 import { WorkerClusters } from '../../src/runners/worker-clusters.js'
-import { startCluster, until } from '../support/cluster.js'
+import { apiOf, startCluster, until } from '../support/cluster.js'
 import { expectCrash } from '../support/crashes.js'
 import { processes } from '../support/troupe.js'
 
@@ -119,4 +119,33 @@ t.test('startCluster() fails a test on a crash that it did not declare', async (
   const cluster = await startCluster({ teardown: (end) => (teardown = end) }, small)
   t.intercept(cluster, 'crashes', { value: () => [{ actor: 'dns', type: 'hung', message: 'blocked' }] })
   await t.rejects(teardown(), { state: /dns hung: blocked/ })
+})
+
+t.test("a controller's invalid status is recorded once, and one that a policy refuses is not", async (t) => {
+  expectCrash(/^job-controller status-refused/)
+  const logged = []
+  const cluster = await startCluster(t, { nodes: 0, runtime: 'sim', replicas: 1, onLog: (record) => logged.push(record) })
+  const failures = (name) => logged.filter(({ actor, fields }) => actor === 'job-controller' && fields?.key === `default/${name}`)
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } }
+  const jobOf = (name, spec) => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: { template, ...spec } })
+  const policy = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: 'frozen' } }
+  const resourceRules = [{ apiGroups: ['batch'], apiVersions: ['v1'], resources: ['jobs/status'], operations: ['UPDATE'] }]
+  const validations = [{ expression: 'object.metadata.name != "frozen"' }]
+  await cluster.apply([
+    { ...policy, kind: 'ValidatingAdmissionPolicy', spec: { matchConstraints: { resourceRules }, validations } },
+    { ...policy, kind: 'ValidatingAdmissionPolicyBinding', spec: { policyName: 'frozen', validationActions: ['Deny'] } },
+  ])
+  await cluster.settled()
+  await cluster.apply([jobOf('frozen'), jobOf('forged', { completionMode: 'Indexed', completions: 3 })])
+  await until('the policy refuses', () => failures('frozen').length > 0)
+  t.strictSame(cluster.crashes(), [])
+
+  // The controller counts the succeeded indexes itself, and may not lower this count.
+  const api = apiOf(cluster.kubeconfig)
+  t.teardown(api.close)
+  const path = '/apis/batch/v1/namespaces/default/jobs/forged/status'
+  await api.request('PATCH', path, { status: { succeeded: 2 } }, { 'content-type': 'application/merge-patch+json' })
+  await until('the write is retried', () => failures('forged').length > 2)
+  t.match(cluster.crashes(), [{ actor: 'job-controller', type: 'status-refused', message: /"forged" is invalid: status.succeeded/ }])
+  t.equal(cluster.crashes().length, 1)
 })

@@ -18,6 +18,7 @@ import { controllerNames } from '../../src/controllers/catalog.js'
 import { deviceEviction } from '../../src/controllers/device-taint-eviction/reconcile.js'
 import type { Loose } from '../support/resource-harness.js'
 import { playScenarios, podOf, type Tools } from '../support/simulated-cluster.js'
+import { isTestedSince } from '../support/version.js'
 
 t.setTimeout(120_000)
 
@@ -25,7 +26,7 @@ const spec = { devices: { requests: [{ name: 'one', exactly: { deviceClassName: 
 const result = { request: 'one', driver: 'gpu.example.com', pool: 'node', device: 'gpu-0' }
 const allocation = { devices: { results: [result] } }
 const finalizers = ['resource.kubernetes.io/delete-protection']
-/** Feature gates that are off by default, enabled on every component. */
+/** Feature gates that are off by default, enabled on every component. They came with 1.36. */
 const gates = { 'feature-gates': 'DRADeviceTaintRules=true,DRAWorkloadResourceClaims=true' }
 const components = componentSettings(
   {
@@ -135,6 +136,8 @@ async function limitedDevices(t, { hand, client, create, get, remove, settled, g
   await settled(pods, 'late', 'running', isRunning)
   const claim = await get(claims, (await get(pods, 'late')).status.resourceClaimStatuses[0].resourceClaimName)
   t.match(claim, { metadata: { finalizers }, status: { reservedFor: [{ resource: 'pods', name: 'late' }] } })
+  // Device taints and extended resources are off by default before 1.36.
+  if (!isTestedSince(36)) return
   // Tainting a device evicts its pod and no other.
   const slice = await get(resourceSlices, 'cards')
   const bad = claim.status.allocation.devices.results[0].device
@@ -257,12 +260,19 @@ async function deviceQuota(t, { create, remove, settled, refused }: Tools) {
 }
 
 t.test('ResourceClaims', async (t) => {
-  const scenarios = [claimFromTemplate, sharedClaim, preboundPod, limitedDevices, taintRules, groupClaim, deviceQuota]
+  const scenarios = [
+    claimFromTemplate,
+    sharedClaim,
+    preboundPod,
+    limitedDevices,
+    ...(isTestedSince(36) ? [taintRules, groupClaim] : []),
+    deviceQuota,
+  ]
   await playScenarios(
     'devices',
     scenarios.map((scenario) => (tools) => scenario(t, tools)),
     1,
-    components,
+    isTestedSince(36) ? components : undefined,
   )
 })
 

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const suites = [
-  ...['quick', 'gate', 'simulation', 'cluster', 'workloads', 'chaos', 'hunt'],
+  ...['quick', 'gate', 'simulation', 'versions', 'cluster', 'workloads', 'chaos', 'hunt'],
   ...['containers', 'images', 'hosts', 'etcd', 'upstream', 'addons', 'browser', 'docs', 'package', 'clients', 'windows', 'stock-linux'],
 ]
 

@@ -17,6 +17,7 @@ import { type Controller, type ControllerPorts, runController } from '../../src/
 import type { Context } from '../../src/kernel/context.js'
 import { createMemoryApi, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
 import type { Loose } from './resource-harness.js'
+import { testedVersion } from './version.js'
 
 export interface TestActor {
   readonly context: Context
@@ -113,7 +114,7 @@ export function createControllerHarness(
         context: one.context,
         client: one.client,
         ...(writes ? { writes } : {}),
-        ...(settings ? { settings } : {}),
+        settings: { kubernetesVersion: testedVersion, ...settings },
         ...(ports ? { ports } : {}),
       })
       return one

@@ -3,6 +3,7 @@
  * way, in any process, the runner sets TROUPE_CRASH_LOG and checks that file afterwards.
  */
 import { appendFileSync } from 'node:fs'
+import { createLogger, type Logger } from '../../src/base/log.js'
 import { Crashes } from '../../src/cluster/handle/crashes.js'
 
 const declared: RegExp[] = []
@@ -17,6 +18,12 @@ export function expectCrash(pattern: RegExp): void {
 /** For a harness that starts actors without a cluster: adds the exit to the crash log if it is a crash. */
 export function recordExit(name: string, reason): void {
   new Crashes().observe({ type: 'ended', name, at: Date.now(), reason })
+}
+
+/** For an API server without a cluster: adds the statuses that it refuses to the crash log. */
+export function recordingLogger(): Logger {
+  const crashes = new Crashes()
+  return createLogger('apiserver', Date.now, (record) => crashes.observeLog(record))
 }
 
 export function unexpectedCrashes(crashes, patterns = declared) {

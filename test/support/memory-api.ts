@@ -1,7 +1,7 @@
 /**
  * An in-memory Kubernetes API for client and controller tests. It supports resourceVersions, optimistic concurrency, finalizers, graceful
- * deletion, the status subresource, patches, and watches with a compactable history. It sets no defaults and validates nothing. Its behaviour
- * depends only on the requests, the clock and the seed. Prefer workload-harness.ts, which runs the real API.
+ * deletion, the status subresource, patches, and watches with a compactable history. It sets no defaults, and validates only the status of
+ * Jobs, whose rules are the intricate ones. Its behaviour depends only on the requests, the clock and the seed. Prefer workload-harness.ts, which runs the real API.
  */
 
 import { disabledTables } from '../../src/api/generated/disabled.js'
@@ -9,16 +9,21 @@ import { ApiError, alreadyExists, conflict, expired, forbidden, notFound, object
 import { applyMergePatch } from '../../src/api/patch/merge-patch.js'
 import { applyStrategicMerge } from '../../src/api/patch/strategic-merge.js'
 import { builtinRegistry } from '../../src/api/registry.js'
+import { validateJobStatusUpdate } from '../../src/api/validation/batch/job-status.js'
+import { invalidObject } from '../../src/api/validation/field-path.js'
 import type { ApiRequest, ApiResponse } from '../../src/apiserver/protocol.js'
 import type { Clock } from '../../src/base/clock.js'
 import { sleep } from '../../src/base/clock.js'
+import { logRefusedStatus } from '../../src/base/crash-report.js'
 import { CodedError } from '../../src/base/errors.js'
 import type { Random } from '../../src/base/random.js'
 import type { ApiObject } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { matcherOf } from '../../src/controllers/framework/selector.js'
+import { recordingLogger } from './crashes.js'
 import type { Loose } from './resource-harness.js'
+import { testedVersion } from './version.js'
 
 interface Target {
   readonly resource: string
@@ -204,6 +209,7 @@ export function createMemoryApi({
         if (body.metadata.resourceVersion && body.metadata.resourceVersion !== old.metadata.resourceVersion)
           throw conflict(resourceOf(name), target.name, objectWasModified)
         if (body.metadata.uid && body.metadata.uid !== old.metadata.uid) throw conflict(resourceOf(name), target.name, 'the UID is another')
+        if (name === 'jobs.batch' && target.subresource === 'status') checkJobStatus(merged(old, body, 'status'), old)
         return replace(name, old, merged(old, body, target.subresource))
       }
       case 'PATCH': {
@@ -413,4 +419,12 @@ function selects({ namespace, query }: Target, { metadata }: ApiObject): boolean
     !labels ||
     matcherOf({ matchLabels: Object.fromEntries(labels.split(',').map((pair) => pair.split('=') as [string, string])) })(metadata.labels)
   )
+}
+
+function checkJobStatus(job: Loose, old: Loose): void {
+  const errors = validateJobStatusUpdate(job, old, undefined, { kubernetesVersion: testedVersion })
+  if (errors.length === 0) return
+  const error = invalidObject({ group: 'batch', kind: 'Job' }, job.metadata.name, errors)
+  logRefusedStatus(recordingLogger(), 'job-controller', error.message)
+  throw error
 }

@@ -11,12 +11,11 @@ import type { ApiCall, HandlerResult, ServedEvent, User } from '../../src/apiser
 import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'
 import { createResources, type Resources, type ResourcesOptions } from '../../src/apiserver/resource/resources.js'
 import { createIds } from '../../src/base/ids.js'
-import { silentLogger } from '../../src/base/log.js'
 import { createMetrics } from '../../src/base/metrics.js'
 import type { Address } from '../../src/kernel/address.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
-import { recordExit } from './crashes.js'
+import { recordExit, recordingLogger } from './crashes.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
 
 /** Untyped response JSON. A test that reads a missing field fails anyway. */
@@ -103,7 +102,7 @@ export async function createResourceHarness(
     clock: timeline.clock,
     random,
     ids: createIds(random),
-    log: silentLogger,
+    log: recordingLogger(),
     metrics: createMetrics(),
     signal: stopping.signal,
     actor: (name) => {

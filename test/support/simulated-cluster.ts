@@ -6,6 +6,7 @@ import { nextTurn } from '../../src/kernel/thread/platform.js'
 import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from './resource-harness.js'
+import { testedVersion } from './version.js'
 
 /** Returns common helpers for scenarios. Objects are untyped, as in YAML, and are in the `default` namespace. */
 export function tools(hand: ScenarioContext) {
@@ -53,12 +54,15 @@ export async function playScenarios(
 ): Promise<void> {
   // All simulated actors share one thread, and each may add any number of listeners to its signals.
   setMaxListeners(0)
-  const { ok, message } = await simulate({ seed, turn: nextTurn, nodes, replicas: 1, components }, async (hand) => {
-    await hand.until('the service account', async () =>
-      Boolean(await hand.client.get(serviceAccounts, 'default', { namespace: 'default' })),
-    )
-    for (const scenario of scenarios) await scenario(tools(hand))
-  })
+  const { ok, message } = await simulate(
+    { seed, turn: nextTurn, nodes, replicas: 1, components, kubernetesVersion: testedVersion },
+    async (hand) => {
+      await hand.until('the service account', async () =>
+        Boolean(await hand.client.get(serviceAccounts, 'default', { namespace: 'default' })),
+      )
+      for (const scenario of scenarios) await scenario(tools(hand))
+    },
+  )
   if (!ok) throw new Error(`seed ${seed}: ${message}`)
 }
 

@@ -22,6 +22,7 @@ import { keyOf, registryPrefix } from './keys.js'
 import { dedupOwnerReferences, ensureNamespace, prepareForUpdate, type UpdateRules } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
+import { reportRefusedStatus } from './refused-status.js'
 import { requestAttributes } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
 import { storedText } from './wire-form.js'
@@ -79,6 +80,7 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
       if (item) await scope.converter.prepare(kind, [item])
       outcome = await updateOnce(scope, request, item)
     } catch (error) {
+      if (current && item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
       if (current || !(error instanceof ApiError) || error.status.code === 504) throw error
       await refresh()
       continue

@@ -1,4 +1,6 @@
 /** The crashes that no kill or injected fault caused. A restart recovers from them, so only this record shows that they happened. */
+import { refusedStatusOf } from '../../base/crash-report.js'
+import type { LogRecord } from '../../base/log.js'
 import type { SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { appendToCrashLog } from './drivers/crash-log.js'
 
@@ -7,7 +9,8 @@ export interface ActorCrash {
   readonly actor: string
   /** Milliseconds since 1970. */
   readonly at: number
-  readonly type: 'crashed' | 'hung' | 'out-of-memory'
+  /** With `status-refused` the actor goes on: it is a built-in controller that wrote a status which the API server found invalid. */
+  readonly type: 'crashed' | 'hung' | 'out-of-memory' | 'status-refused'
   readonly message: string
   readonly stack?: string
 }
@@ -23,6 +26,12 @@ export class Crashes {
     if (reason.type === 'killed' && !reason.stack) return
     const { message, stack } = reason
     this.add({ actor: name, at, type: reason.type === 'killed' ? 'crashed' : reason.type, message, ...(stack ? { stack } : {}) })
+  }
+
+  /** Records a refused status, but not the retries of its write. */
+  observeLog(record: LogRecord): void {
+    const refused = refusedStatusOf(record)
+    if (refused && !this.#recent.some(({ actor, message }) => actor === refused.actor && message === refused.message)) this.add(refused)
   }
 
   add(crash: ActorCrash): void {

@@ -44,6 +44,7 @@ export class Journal {
   #count = 0
 
   log(record: LogRecord): void {
+    this.crashes.observeLog(record)
     this.#add({ kind: 'log', ...record })
   }
 

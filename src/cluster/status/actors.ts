@@ -24,7 +24,7 @@ function failureOf({ state, degraded, lastExit = 'shutdown' }: ActorInfo): strin
 }
 
 function crashLoopOf(name: string, crashes: readonly ActorCrash[], now: number): string | undefined {
-  const recent = crashes.filter(({ actor, at }) => actor === name && now - at < crashLoop.windowMs)
+  const recent = crashes.filter(({ actor, type, at }) => actor === name && type !== 'status-refused' && now - at < crashLoop.windowMs)
   const last = recent.at(-1)
   if (!last || recent.length < crashLoop.count || now - last.at > crashLoop.quietMs) return undefined
   return `It crashed ${recent.length} times in the last minute: ${last.message}`
