@@ -30,6 +30,7 @@ export interface CountedResource {
  * deletion grace period counts as terminated.
  */
 export function quotaUsage({ group, plural }: CountedResource, object: ApiObject, now = 0): Amounts {
+  if (plural === 'events' && (group === '' || group === 'events.k8s.io')) return new Map()
   const usage: Amounts = new Map([[`count/${plural}${group ? `.${group}` : ''}`, one]])
   if (group === 'resource.k8s.io' && plural === 'resourceclaims') return new Map([...usage, ...deviceAmounts(object)])
   if (group !== '') return usage
@@ -51,11 +52,16 @@ function podUsage({ spec, status }: Pod, usage: Amounts): Amounts {
   usage.set('pods', one)
   if (!spec) return usage
   for (const [name, amount] of podAmounts(spec, 'requests', status)) {
-    usage.set(`requests.${name}`, amount)
+    if (isComputeName(name) || isExtendedName(name)) usage.set(`requests.${name}`, amount)
     if (isComputeName(name)) usage.set(name, amount)
   }
   for (const [name, amount] of podAmounts(spec, 'limits', status)) if (isComputeName(name)) usage.set(`limits.${name}`, amount)
   return usage
+}
+
+/** Whether a quota can limit the requests of this resource as those of an extended one. */
+export function isExtendedName(name: string): boolean {
+  return name.startsWith('deviceclass.resource.kubernetes.io/') || (name.includes('/') && !name.includes('kubernetes.io/'))
 }
 
 function isComputeName(name: string): boolean {

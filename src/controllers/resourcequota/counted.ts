@@ -1,5 +1,6 @@
 /** Maps a name in a quota's spec.hard to the API resource that must be listed for it (MatchingResources in pkg/quota/v1/evaluator/core). */
 import { devicesOfClass } from '../../api/quota/device-amounts.js'
+import { isExtendedName } from '../../api/quota/usage.js'
 
 /** A plural resource name and its API group, which is '' for the core group. */
 export interface GroupResource {
@@ -39,8 +40,7 @@ export function countedFor(name: string): GroupResource | undefined {
   if (name === 'services.loadbalancers' || name === 'services.nodeports') return core('services')
   if (name === 'requests.storage' || ofStorageClass.test(name)) return core('persistentvolumeclaims')
   const [, list, resource = ''] = /^(?:(requests|limits)[.])?(.+)$/.exec(name) ?? []
-  const isExtended =
-    resource.startsWith('deviceclass.resource.kubernetes.io/') || (resource.includes('/') && !resource.includes('kubernetes.io/'))
-  const isOfPods = compute.has(resource) || (list !== 'limits' && resource.startsWith('hugepages-')) || (list === 'requests' && isExtended)
+  const isOfPods =
+    compute.has(resource) || (list !== 'limits' && resource.startsWith('hugepages-')) || (list === 'requests' && isExtendedName(resource))
   return isOfPods ? core('pods') : undefined
 }
