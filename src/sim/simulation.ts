@@ -1,6 +1,7 @@
 /** Starts a simulated cluster on one thread, under one seed, and runs a scenario against it. */
 
 import type { ApiServerSettings } from '../apiserver/protocol.js'
+import { refusedStatusOf } from '../base/crash-report.js'
 import { messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { createRandom } from '../base/random.js'
@@ -127,6 +128,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   const fail = (message: string): void => {
     over ??= { ok: false, message }
   }
+  let refused: ReturnType<typeof refusedStatusOf>
   const host = createSimHost({
     timeline,
     wire: createWire(timeline, options.wire),
@@ -143,7 +145,10 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
       const failure = watch.exited(name, reason)
       if (failure !== undefined) fail(failure)
     },
-    ...(onLog ? { onLog } : {}),
+    onLog(record) {
+      refused ??= refusedStatusOf(record)
+      onLog?.(record)
+    },
     // The teardown is not part of the trace.
     ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
     ...(!trace && options.observer ? { trace: options.observer } : {}),
@@ -170,6 +175,9 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     ok: false,
     message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline)}`}`,
   }
+  // The controller goes on, so this does not end the run. It is often the cause of another failure.
+  if (refused)
+    over = { ok: false, message: `${over.ok ? '' : `${over.message}\n  `}${refused.actor} wrote an invalid status: ${refused.message}` }
   const crashes = watch.crashes()
   const { ok, message } = over
   if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)

@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events'
 import { ApiError } from '../../src/api/meta/status.js'
 import { openApiV3 } from '../../src/api/openapi/v3.js'
-import type { HandlerResult, ServedEvent } from '../../src/apiserver/pipeline/request.js'
+import type { HandlerResult, Sender, ServedEvent } from '../../src/apiserver/pipeline/request.js'
 import { sleep } from '../../src/base/clock.js'
 import { createIds } from '../../src/base/ids.js'
 import { silentLogger } from '../../src/base/log.js'
@@ -20,6 +20,7 @@ import { loadController } from '../../src/controllers/loader.js'
 import type { Context } from '../../src/kernel/context.js'
 import { type NodesOptions, startFakeNodes } from './fake-nodes.js'
 import { createResourceHarness, type ResourceHarness } from './resource-harness.js'
+import { testedVersion } from './version.js'
 
 export interface WorkloadHarness {
   readonly client: Client
@@ -49,21 +50,19 @@ const scriptMsMax = 4 * 3_600_000
 
 /** Runs `script` in a new fixture. Rejects if the script or a controller throws. */
 export async function withWorkload(options: WorkloadOptions, script: (workload: WorkloadHarness) => Promise<void>): Promise<void> {
-  const harness = await createResourceHarness({
-    gates: { gatesOn: options.gatesOn, kubernetesVersion: options.settings?.kubernetesVersion },
-  })
+  const settings = { kubernetesVersion: testedVersion, ...options.settings }
+  const harness = await createResourceHarness({ gates: { gatesOn: options.gatesOn, kubernetesVersion: settings.kubernetesVersion } })
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
-  const transport = transportTo(harness, options.elsewhere)
   let crash: (error: unknown) => void = () => {}
   const crashed = new Promise<never>((_, reject) => {
     crash = (error) => (stopping.signal.aborted ? undefined : reject(error))
   })
-  const actor = (name: string): { context: Context; client: Client } => {
+  const actor = (name: string, role = 'test'): { context: Context; client: Client } => {
     const random = harness.timeline.random.fork(name)
     const context: Context = {
       ...harness.context,
-      self: { role: 'controller', name, incarnation: 1 },
+      self: { role, name, incarnation: 1 },
       random,
       ids: createIds(random),
       log: silentLogger,
@@ -72,6 +71,7 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
       spawn: (_label, run) => void run().catch(crash),
       crash,
     }
+    const transport = transportTo(harness, context.self, options.elsewhere)
     return { context, client: createClient({ transport, clock: context.clock, userAgent: name }) }
   }
   const controllers = await Promise.all(options.controllers.map(loadController))
@@ -99,8 +99,7 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
     await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }).catch(() => {})
     await client.create(serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } })
     await startFakeNodes(actor('nodes'), options)
-    for (const controller of controllers)
-      runController(controller, { ...actor(controller.name), ...(options.settings ? { settings: options.settings } : {}) })
+    for (const controller of controllers) runController(controller, { ...actor(controller.name, 'controller'), settings })
     await script(workload)
   }
   try {
@@ -112,10 +111,10 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
 }
 
 /** A client transport that calls the resource handlers directly, as the handler chain would, and encodes responses as JSON. */
-function transportTo(harness: ResourceHarness, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
+function transportTo(harness: ResourceHarness, sender: Sender, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
   const encoder = new TextEncoder()
   const answerTo = ({ method, path, body, headers = {} }: ApiRequest, signal: AbortSignal | undefined): Promise<HandlerResult> =>
-    harness.resources.handler(harness.call(method, path, body, { headers, ...(signal ? { signal } : {}) }))
+    harness.resources.handler({ ...harness.call(method, path, body, { headers, ...(signal ? { signal } : {}) }), sender })
   const whole = (status: number, text: string): ApiResponse => ({ status, headers: {}, body: encoder.encode(text) })
   return {
     async request(request, { signal } = {}) {
