@@ -3,7 +3,7 @@ import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import * as api from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
-import { playTests, podOf } from '../support/simulated-cluster.js'
+import { playScenarios, playTests, podOf } from '../support/simulated-cluster.js'
 
 const namespace = 'default'
 const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }) => ({ ownerReferences: [{ apiVersion, kind, name, uid }] })
@@ -34,6 +34,9 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
         settled(api.resourceQuotas, 'q', `counts ${count}`, ({ status }) => status.used['count/things.example.com'] === count)
       await create(api.resourceQuotas, { metadata: { name: 'q' }, spec: { hard } })
       t.strictSame((await settled(api.resourceQuotas, 'q', 'counts', ({ status }) => status.used)).status.used, { pods: '0' })
+      const event = { metadata: { name: 'e' }, involvedObject: { namespace } }
+      const resources = { limits: { 'kubernetes.io/unknown': '1' } }
+      t.ok([await create(api.events, event), await create(api.pods, podOf('unknown', { resources }))], 'what is not counted is not refused')
       const names = { kind: 'Thing', plural: 'things' }
       const spec = { group: 'example.com', scope: 'Namespaced', names, versions: [versionOf('v1alpha1', true)] }
       await create(api.customResourceDefinitions, { metadata: { name: 'things.example.com' }, spec })
@@ -143,6 +146,29 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
         '(selector: &LabelSelector{MatchLabels:map[string]string{app: bare,},MatchExpressions:[]LabelSelectorRequirement{LabelSelectorRequirement{Key:k,Operator:NotIn,Values:[a b],},},})',
       )
     },
+    async "a StatefulSet's revisions have the names that kube-controller-manager 1.34.3 gave them"(t, { create, settled }) {
+      const container = { name: 'c', image: 'db:1' }
+      const odd = {
+        metadata: { labels: { app: 'odd', 9: 'a', 10: 'b' }, annotations: { note: 'a<b && ü' } },
+        spec: {
+          securityContext: { runAsUser: 1_000_000_000 },
+          volumes: [{ name: 'v', emptyDir: {} }],
+          containers: [{ ...container, resources: { limits: { cpu: '0.5' } }, readinessProbe: { httpGet: { port: 80 } } }],
+        },
+      }
+      const plain = { metadata: { labels: { app: 'plain' } }, spec: { containers: [container] } }
+      for (const [template, revision] of [
+        [plain, 'plain-69c65f9469'],
+        [odd, 'odd-68b7d7cf4d'],
+      ]) {
+        const name = template.metadata.labels.app
+        await create(api.statefulSets, { metadata: { name }, spec: { replicas: 0, selector: { matchLabels: { app: name } }, template } })
+        t.equal(
+          (await settled(api.statefulSets, name, 'has a revision', ({ status }) => status.updateRevision)).status.updateRevision,
+          revision,
+        )
+      }
+    },
     async 'a Job and a ReplicaSet without an owner shed the pod that became ready last'(t, { create, settled, client, hand }) {
       const template = (app) => ({ metadata: { labels: { app } }, spec: podOf('', {}, { schedulerName: 'none' }).spec })
       const job = template('job')
@@ -180,3 +206,14 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
     },
   }),
 )
+
+t.test("a simulated run fails if the API server finds a controller's status invalid", { timeout: 300_000 }, async (t) => {
+  const forge = async ({ create, settled, client, hand }) => {
+    const { spec } = podOf('', {}, { restartPolicy: 'Never', schedulerName: 'none' })
+    await create(api.jobs, { metadata: { name: 'forged' }, spec: { completionMode: 'Indexed', completions: 3, template: { spec } } })
+    await settled(api.jobs, 'forged', 'runs', ({ status }) => status.active)
+    await client.patch(api.jobs, 'forged', 'merge', { status: { succeeded: 2 } }, { namespace, subresource: 'status' })
+    await sleep(hand.context.clock, 2000)
+  }
+  await t.rejects(playScenarios('forged', [forge], 0), /job-controller wrote an invalid status: .*cannot decrease the succeeded counter/)
+})

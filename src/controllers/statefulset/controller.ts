@@ -21,7 +21,7 @@ import { pace } from '../framework/pace.js'
 import { availabilityTime } from '../framework/pods.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
 import { matcherOf } from '../framework/selector.js'
-import { templateHash } from '../framework/template-hash.js'
+import { revisionHash } from '../framework/template-hash.js'
 import { statefulSetDefinition } from './definition.js'
 import { ordinalOf, revisionOf } from './identity.js'
 import { applyStage, type Caches } from './members.js'
@@ -122,7 +122,7 @@ async function resolveRevisions(
   let collisionCount = set.status?.collisionCount ?? 0
   let update = same && (same === newest ? same : await renumberRevision(kit, keyOf(set), revisions, same, next))
   while (!update) {
-    const hash = templateHash(template, collisionCount)
+    const hash = revisionHash(template, collisionCount)
     update = await createRevision(kit, revisions, { owner: set, template, revision: next, hash, hashLabel })
     if (!update) collisionCount++
   }
