@@ -17,13 +17,13 @@ export async function ensureImage(
   record: (reason: string, message: string) => void,
 ): Promise<PulledImage> {
   const { runtime, context } = parts
+  const configs = await dockerConfigs(parts, pod)
   const name = parseImage(image)
   if (!name)
     throw new CodedError(
       'InvalidImageName',
       `Failed to apply default image tag "${image}": couldn't parse image name "${image}": invalid reference format${capitalsProblem(image)}`,
     )
-  const configs = await dockerConfigs(parts, pod)
   const policy = imagePullPolicy ?? (name.tag === 'latest' ? 'Always' : 'IfNotPresent')
   const present = policy === 'Always' ? undefined : await runtime.pullImage(image, command, { policy: 'Never' }).catch(ignoreAbsent)
   if (present) {

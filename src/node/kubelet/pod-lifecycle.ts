@@ -181,7 +181,7 @@ function beginTermination(
 ): void {
   state.restartingAll = false
   const known = state.ending
-  if (!known) state.ending = { ...ending, since: now }
+  if (!known) state.ending = { ...ending, since: now, awaitedSidecar: awaitsSidecar(state) }
   else {
     const left = known.graceMs - (now - known.since)
     const graceMs = Math.min(Math.max(left, 0), ending.graceMs)
@@ -189,6 +189,7 @@ function beginTermination(
       ...(ending.type === 'deleted' ? { ...ending, reason: known.reason, message: known.message } : known),
       graceMs,
       since: now,
+      awaitedSidecar: known.awaitedSidecar,
     }
     if (graceMs >= left) return
   }
@@ -285,7 +286,8 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
   if (!isComplete(state)) {
     if (restartAll(state, now, actions)) return
     for (const record of state.containers)
-      if (record.exit && willRestart(state, record)) queueRestart(state, record, record.exit, now, actions)
+      if (record.exit && willRestart(state, record) && !(record.role === 'main' && awaitsSidecar(state)))
+        queueRestart(state, record, record.exit, now, actions)
     return startContainers(state, now, actions)
   }
   // The main containers are done. Stop the remaining ones, with sidecars in reverse start order.
@@ -310,6 +312,13 @@ function ensureVolumesAndSandbox(state: PodState, now: number, actions: PodActio
     actions.push({ type: 'run-sandbox', attempt: state.sandboxAttempt })
   }
   return state.sandbox === 'ready'
+}
+
+/** While no main container runs, upstream starts none unless the last init container is done. A sidecar must be running for that. */
+function awaitsSidecar({ containers }: PodState): boolean {
+  const last = containers.findLast(({ role }) => role === 'init' || role === 'sidecar')
+  const runs = ({ role, phase }: ContainerRecord) => role === 'main' && phase !== 'waiting' && phase !== 'exited'
+  return last?.role === 'sidecar' && !last.started && !containers.some(runs)
 }
 
 /** Reports whether all main containers have exited, or an init container has failed, with no restart to come. */
@@ -383,7 +392,7 @@ function startContainers(state: PodState, now: number, actions: PodAction[]): vo
     state.initialized = true
   }
   for (const record of state.containers) {
-    if (record.role !== 'main' && record.role !== 'sidecar') continue
+    if (record.role !== 'sidecar' && (record.role !== 'main' || awaitsSidecar(state))) continue
     startIfDue(state, record, now, actions)
     // A postStart hook holds back the containers listed after it. Service meshes rely on that to start their proxy first.
     if (record.hookPending || (record.phase === 'starting' && containerSpec(state.pod, record.name)?.lifecycle?.postStart)) return

@@ -86,6 +86,8 @@ interface Ending {
   readonly message: string
   graceMs: number
   readonly since: number
+  /** When termination began, the main containers were waiting for the last sidecar. */
+  readonly awaitedSidecar?: boolean | undefined
 }
 
 /** Why a resize is not admitted: Deferred may fit later, and Infeasible never will. */

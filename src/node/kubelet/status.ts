@@ -118,6 +118,8 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
 function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   if (record.phase === 'running' || record.phase === 'stopping') return { running: { startedAt: formatTime(record.startedAt ?? 0) } }
   if (record.exit) return { terminated: terminatedState(state, record.exit) }
+  // Upstream never shows why a sidecar that exited with 0 is waiting.
+  if (record.role === 'sidecar' && record.last?.code === 0) return { terminated: terminatedState(state, record.last) }
   // Upstream forgets a pending restart when the pod is deleted, but not when the kubelet fails the pod.
   if (state.terminal && record.last && !state.terminal.reason) return { terminated: terminatedState(state, record.last) }
   if (state.terminal && wasDue(state, record))
@@ -128,8 +130,6 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
         message: 'The container could not be located when the pod was terminated',
       },
     }
-  // Upstream never shows why a sidecar that exited with 0 is waiting.
-  if (record.role === 'sidecar' && record.last?.code === 0) return { terminated: terminatedState(state, record.last) }
   if (record.waiting && !(state.terminal && !state.terminal.reason))
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
   // While the next run is starting, show the previous run's termination.
@@ -139,9 +139,10 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
 }
 
 /** Whether the pod had come as far as this container when it ended. The first init container is always due. */
-function wasDue({ containers, initialized }: PodState, record: ContainerRecord): boolean {
+function wasDue({ containers, initialized, ending }: PodState, record: ContainerRecord): boolean {
   if (record.role === 'ephemeral') return false
-  if (record.role === 'main') return initialized
+  if (record.role === 'main')
+    return initialized && (!ending?.awaitedSidecar || containers.some((one) => one.role === 'main' && hasRun(one)))
   const index = containers.indexOf(record)
   return index === 0 || containers.slice(index).some(({ role, exit, last }) => (role === 'init' || role === 'sidecar') && (exit ?? last))
 }

@@ -384,6 +384,15 @@ t.test("a sidecar's new image waits for its startup probe, and a failed pull doe
   t.strictSame(pod.status().initContainerStatuses[0].lastState, {}, 'its only run is shown once')
 })
 
+t.test('while the last sidecar is down, a main container that has exited waits for it', async (t) => {
+  const pod = drive({ initContainers: [sidecar('s')], containers: [container('a')] })
+  pod.prepare()
+  for (const name of ['s', 'a']) pod.run(name)
+  t.same(names(pod.exit('s', 1)), ['start-container s'])
+  t.same(names(pod.exit('a', 1)), [])
+  t.same(names(pod.run('s')), ['start-container a'])
+})
+
 t.test('an older kubelet forgets the init containers of an earlier sandbox', async (t) => {
   for (const forgetsInit of [false, true]) {
     const pod = drive({ initContainers: [container('i'), container('j')], containers: [container('a')] })
