@@ -5,6 +5,7 @@ import { inRelease } from '../../api/meta/promoted.js'
 import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
 import { asHeartbeat, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
 import { podLogsOf } from '../runtime/node-layout.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
@@ -50,7 +51,8 @@ export interface PodSetup {
   readonly removed: AbortSignal
 }
 
-const hookMinimumMs = 2_000
+/** However short the grace period, a container gets this long between the stop signal and SIGKILL. */
+const stopMinimumMs = 2_000
 
 export function podDirectory({ config }: KubeletParts, { pod }: PodState): string {
   return `${config.directory}/pods/${pod.metadata.uid ?? ''}`
@@ -105,7 +107,7 @@ export async function setUpVolumes(
 ): Promise<void> {
   if (!volumes.length) return
   const sources = sourcesOf(parts, state, setup)
-  const failures: string[] = []
+  const failures: VolumeError[] = []
   for (const volume of volumes) {
     let persistent: PersistentVolume | undefined
     try {
@@ -119,10 +121,10 @@ export async function setUpVolumes(
     } catch (error) {
       if (error instanceof AttachLimitError) throw error
       const step = persistent?.spec?.volumeMode === 'Block' ? 'MapVolume.MapPodDevice' : 'MountVolume.SetUp'
-      failures.push(messageOf(error instanceof VolumeError ? error : VolumeError.at(step, (persistent?.metadata ?? volume).name, error)))
+      failures.push(error instanceof VolumeError ? error : VolumeError.at(step, (persistent?.metadata ?? volume).name, error))
     }
   }
-  if (failures.length) throw new VolumeError(failures.join('; '))
+  if (failures.length) throw new AggregateError(failures, failures.map(messageOf).join('; '))
 }
 
 async function mountVolume(
@@ -219,8 +221,8 @@ export async function startContainer(
   // Listing the whole node is costly, and a first run has no predecessors.
   const runs =
     attempt > 0 ? (await runtime.list()).containers.filter((each) => each.podUid === state.pod.metadata.uid && each.name === name) : []
-  dispatch({ type: 'container-created', name, id, imageId: image.id })
-  recordEvent('Created', 'Container created')
+  dispatch({ type: 'container-created', name, id, image: spec.image, imageId: image.id })
+  recordEvent('Created', namesContainers(parts) ? `Created container: ${name}` : 'Container created')
   await removeOldRuns(runtime, runs)
   return runContainer(parts, state, setup, spec, { id, attempt }, dispatch)
 }
@@ -250,13 +252,24 @@ async function runContainer(
   }
   // Housekeeping makes up for a failure.
   void linkLog(parts, { id, name, logPath: logPath(parts, state, name, attempt) }).catch(() => {})
-  parts.recorder.event(containerReference(state, name), 'Normal', 'Started', 'Container started')
+  const started = namesContainers(parts) ? `Started container ${name}` : 'Container started'
+  parts.recorder.event(containerReference(state, name), 'Normal', 'Started', started)
   const hook = spec.lifecycle?.postStart
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
   if (!hook) return undefined
   if (hook.sleep) await sleepInHook(parts, state, setup, sleepMsOf(parts, hook.sleep))
   const { ok, message } = await runHandler(hook, { container: spec, containerId: id, podIp: state.ip ?? '' }, parts, 0)
-  return ok ? { type: 'hook-done', name, id } : { type: 'hook-failed', name, id, message: `PostStartHook failed: ${message}` }
+  if (ok) return { type: 'hook-done', name, id }
+  logHookFailure(parts, state, name, 'postStart', message)
+  return { type: 'hook-failed', name, id, message }
+}
+
+/** Whether the events Created and Started have the container's name in their message. */
+const namesContainers = ({ config }: KubeletParts): boolean => minorOf(config.kubernetesVersion) < 35
+
+/** A hook's output can hold secrets, so its event does not quote it. */
+function logHookFailure({ context }: KubeletParts, { pod }: PodState, container: string, hook: string, error: string): void {
+  context.log.info('lifecycle hook failed', { pod: keyOf(pod), container, hook, error })
 }
 
 function sleepMsOf({ config }: KubeletParts, { seconds }: SleepAction): number {
@@ -322,7 +335,7 @@ export async function stopContainer(
   parts: KubeletParts,
   state: PodState,
   setup: PodSetup,
-  { name, id, graceMs, runPreStop }: Extract<PodAction, { type: 'stop-container' }>,
+  { name, id, graceMs, runPreStop, isUrgent }: Extract<PodAction, { type: 'stop-container' }>,
 ): Promise<void> {
   const { clock } = parts.context
   const sidecars = state.ending ? state.containers.filter(({ role }) => role === 'sidecar') : []
@@ -340,7 +353,10 @@ export async function stopContainer(
   // The container can end during its hook, and a pod that a reset restores takes over its id.
   if (hook && state.containers.some((each) => each.id === id && each.phase === 'exited')) return
   const hasWaited = hook !== undefined || sidecars.some((each) => each.name === name)
-  await parts.runtime.stopContainer(id, hasWaited ? Math.max(hookMinimumMs, deadline - clock.monotonic()) : graceMs)
+  await parts.runtime.stopContainer(
+    id,
+    Math.max(isUrgent && !hasWaited ? 0 : stopMinimumMs, hasWaited ? deadline - clock.monotonic() : graceMs),
+  )
 }
 
 /** Starts the container's preStop hook if it has not started yet. Returns undefined if there is no hook. Never rejects. */
@@ -359,7 +375,9 @@ function preStop(
   const run = async () => {
     if (hook.sleep) return sleepInHook(parts, state, setup, Math.min(sleepMsOf(parts, hook.sleep), graceMs))
     const { ok, message } = await runHandler(hook, { container, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
-    if (!ok) parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', `PreStopHook failed: ${message}`)
+    if (ok) return
+    logHookFailure(parts, state, name, 'preStop', message)
+    parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', 'PreStopHook failed')
   }
   if (preStops.get(name)?.id !== id) preStops.set(name, { id, done: run() })
   return preStops.get(name)?.done

@@ -135,11 +135,23 @@ t.test('an invalid image, variable or medium is reported as upstream does', asyn
   const unresolved = await outcomeOf({ env })
   t.equal(unresolved.state.waiting.message, 'container other not found')
   t.ok(unresolved.events.at(-1).count < 15, 'the retries leave room for later events')
-  const volumes = [{ name: 'v', emptyDir: { medium: 'Tape' } }]
-  t.match((await outcomeOf({}, { spec: { volumes } })).messages, [/unknown storage medium "Tape"$/])
+  const volumes = ['Tape', 'HugePages'].map((medium, i) => ({ name: `v${i}`, emptyDir: { medium } }))
+  t.match((await outcomeOf({}, { spec: { volumes } })).messages, [/"v0" : unknown storage medium "Tape"$/, /"v1" : .*no resource request/])
   const secret = { secretName: 'present', items: [{ key: 'other', path: 'file' }] }
   t.match((await outcomeOf({}, { spec: { volumes: [{ name: 'v', secret }] } })).messages, [/ : references non-existent secret key: other$/])
   t.match((await outcomeOf({}, { spec: { imagePullSecrets: [{ name: 'absent' }] } })).messages[0], 'image pull secrets (absent)')
+})
+
+t.test("events have the wording of the cluster's version", async (t) => {
+  const messagesOn = async (kubernetesVersion: string) =>
+    (await outcomeOf({ image: 'nginx:1' }, { config: { kubernetesVersion } })).messages
+  t.match(await messagesOn('1.34'), [/on machine$/, 'Created container: c', 'Started container c'])
+  t.match(await messagesOn('1.35'), [/accessed by the pod$/, 'Container created', 'Container started'])
+})
+
+t.test('a container gets time to stop even with a grace period of 0', async (t) => {
+  const spec = { terminationGracePeriodSeconds: 0, restartPolicy: 'Never' }
+  t.equal((await outcomeOf({ livenessProbe: { exec: { command: ['false'] } } }, { spec })).state.terminated.exitCode, 0)
 })
 
 t.test('a termination message comes from the annotation, the command or the log', async (t) => {
