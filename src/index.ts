@@ -33,7 +33,7 @@ export type { ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './c
 export type { ObjectEvent } from './cluster/handle/list-watch.js'
 export type { CallOptions, ManifestSource, NamespaceOptions } from './cluster/handle/options.js'
 export type { ExecOptions, ExecResult, LogOptions } from './cluster/handle/pod-streams.js'
-export type { ClusterPods, CrashOptions } from './cluster/handle/pods.js'
+export type { ClusterPods, CrashOptions, FinishOptions } from './cluster/handle/pods.js'
 export type { PortForward } from './cluster/handle/port-forward.js'
 export type { RawOptions } from './cluster/handle/raw-request.js'
 export type { ApiResource } from './cluster/handle/resource-mapper.js'

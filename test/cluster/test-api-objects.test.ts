@@ -32,6 +32,19 @@ t.test('a crashed container restarts, and keeps its previous log', async (t) => 
   t.equal(await client.logs('crash', { container: 'side', previous: true }), 'side of crash started\none\ntwo\nthree\n')
 })
 
+t.test('a test sets the termination message', async (t) => {
+  const fallback = container('main', { terminationMessagePolicy: 'FallbackToLogsOnError' })
+  await cluster.apply(['given', 'logged', 'result'].map((name) => pod(name, { restartPolicy: 'Never', containers: [fallback] })))
+  const messageOf = async (name) => (await statusOf(name)).state.terminated.message
+  await pods.crash('given', { message: `${'x'.repeat(5000)}end` })
+  t.match(await messageOf('given'), /^x{4093}end$/)
+  await pods.writeLog('logged', 'line\n'.repeat(100))
+  await pods.crash('logged')
+  t.equal(await messageOf('logged'), 'line\n'.repeat(80))
+  await pods.finish('result', { message: '42' })
+  t.equal(await messageOf('result'), '42')
+})
+
 t.test('readiness overrides a probe, until the container restarts', async (t) => {
   await cluster.apply(
     pod('probed', { containers: [container('main', { readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 20 } })] }),

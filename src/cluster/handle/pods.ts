@@ -19,6 +19,13 @@ export interface CrashOptions extends ContainerOptions {
   readonly exitCode?: number
   /** Default 'Error'. */
   readonly reason?: 'Error' | 'OOMKilled'
+  /** The termination message. The status has its last 4 KiB. */
+  readonly message?: string
+}
+
+export interface FinishOptions extends NamespaceOptions {
+  /** The termination message of each main container. The status has its last 4 KiB. */
+  readonly message?: string
 }
 
 /**
@@ -33,7 +40,7 @@ export interface ClusterPods {
   /** Appends lines to a container's log: up to 1 MiB per call, and 10 MiB per run of the container. */
   writeLog(ref: AnyRef, text: string, options?: ContainerOptions): Promise<void>
   /** Makes a pod's containers exit with 0; its restartPolicy must not be Always. For 'job/NAME', finishes pods until it is Complete. */
-  finish(ref: AnyRef, options?: NamespaceOptions): Promise<void>
+  finish(ref: AnyRef, options?: FinishOptions): Promise<void>
 }
 
 const pollMs = 25
@@ -78,7 +85,7 @@ export function createPods(connection: Connection, runtime: string, changed: (ui
         const reason = options.reason ?? 'Error'
         const code = options.exitCode ?? (reason === 'OOMKilled' ? 137 : 1)
         if (!Number.isInteger(code) || code < 1 || code > 255) throw invalid('exitCode must be from 1 to 255; for 0, use finish()')
-        return editor.change(asPod(object), options.container, { type: 'exit', code, reason })
+        return editor.change(asPod(object), options.container, { type: 'exit', code, reason, message: messageOf(options) })
       }),
     setReady: (ref, ready, options = {}) =>
       call('set the readiness of', ref, options, (editor, object) => {
@@ -93,9 +100,16 @@ export function createPods(connection: Connection, runtime: string, changed: (ui
       }),
     finish: (ref, options = {}) =>
       call('finish', ref, options, (editor, object) =>
-        object.apiVersion === 'batch/v1' && object.kind === 'Job' ? editor.finishJob(object as Job) : editor.finishPod(asPod(object)),
+        object.apiVersion === 'batch/v1' && object.kind === 'Job'
+          ? editor.finishJob(object as Job, messageOf(options))
+          : editor.finishPod(asPod(object), messageOf(options)),
       ),
   }
+}
+
+function messageOf({ message }: FinishOptions): string | undefined {
+  if (message && message.length > logCharsMax) throw invalid('message must have at most 1,048,576 characters')
+  return message
 }
 
 function asPod(object: Unstructured): Pod {
@@ -141,16 +155,16 @@ class PodEditor {
     })
   }
 
-  async finishPod(given: Pod): Promise<void> {
+  async finishPod(given: Pod, message: string | undefined): Promise<void> {
     if ((given.spec?.restartPolicy ?? 'Always') === 'Always') throw invalid('its restartPolicy is Always, so it cannot finish')
     await this.#untilPod(given, 'The pod has not succeeded.', async (pod) => {
       if (!pod || pod.status?.phase === 'Failed') throw new CodedError('BadRequest', pod ? 'the pod has failed' : 'the pod was deleted')
-      await this.#succeed(pod)
+      await this.#succeed(pod, message)
       return hasEnded(pod)
     })
   }
 
-  async finishJob({ metadata: { name, namespace = '', uid } }: Job): Promise<void> {
+  async finishJob({ metadata: { name, namespace = '', uid } }: Job, message: string | undefined): Promise<void> {
     const { client, clock } = this.#connection
     const signal = this.#signal
     this.step = 'The Job is not Complete.'
@@ -159,16 +173,17 @@ class PodEditor {
       if (hasCondition(this.last, 'Complete')) return
       if (hasCondition(this.last, 'Failed')) throw new CodedError('BadRequest', 'the Job has failed')
       for (const pod of (await listAll(this.#connection, pods, { namespace, signal })).items)
-        if (!hasEnded(pod) && pod.metadata.ownerReferences?.some((owner) => owner.uid === uid)) await this.#succeed(pod)
+        if (!hasEnded(pod) && pod.metadata.ownerReferences?.some((owner) => owner.uid === uid)) await this.#succeed(pod, message)
       await sleep(clock, pollMs, signal)
     }
   }
 
   /** Ends the containers that run now, including an init container. The kubelet stops the sidecars. */
-  async #succeed(pod: Pod): Promise<void> {
+  async #succeed(pod: Pod, message: string | undefined): Promise<void> {
     const { containers = [], initContainers = [] } = pod.spec ?? {}
-    for (const { name } of [...initContainers.filter(({ restartPolicy }) => restartPolicy !== 'Always'), ...containers])
-      await this.#send(pod, statusOf(pod, name), { type: 'exit', code: 0, reason: 'Completed' })
+    const exit = { type: 'exit', code: 0, reason: 'Completed' } as const
+    for (const { name, restartPolicy } of initContainers) if (restartPolicy !== 'Always') await this.#send(pod, statusOf(pod, name), exit)
+    for (const { name } of containers) await this.#send(pod, statusOf(pod, name), { ...exit, message })
   }
 
   /** Resolves to false if that run of the container has not started, or is over. */

@@ -76,10 +76,10 @@ const groups: { readonly [Name in Group]: Signatures<Cluster[Name]> } = {
     raw: ['rejects', 'value', { ...call, method: oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE'), body, headers: anyObject }],
   },
   pods: {
-    crash: ['rejects', 'value', { ...container, exitCode: number, reason: oneOf('Error', 'OOMKilled') }],
+    crash: ['rejects', 'value', { ...container, exitCode: number, reason: oneOf('Error', 'OOMKilled'), message: string }],
     setReady: ['rejects', 'value', 'value', container],
     writeLog: ['rejects', 'value', 'value', container],
-    finish: ['rejects', 'value', namespaced],
+    finish: ['rejects', 'value', { ...namespaced, message: string }],
   },
   clock: { now: ['throws'], advance: ['rejects', 'value', call] },
   nodes: {
