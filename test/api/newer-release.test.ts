@@ -1,6 +1,8 @@
 /** What the API server does in Kubernetes 1.37 and not in 1.36. test/clients/round-trip.test.ts checks the schemas. */
+
 import t from 'tap'
 import { storageVersionHash } from '../../src/api/discovery/storage-version-hash.js'
+import { compileOpenApi } from '../../src/api/openapi/compile.js'
 import { builtinRegistry } from '../../src/api/registry.js'
 import { isExempt } from '../../src/apiserver/admission/webhook/match.js'
 import { servedApis } from '../../src/cluster/config/runtime-config.js'
@@ -52,6 +54,18 @@ t.test('four kinds get a default v1, and are stored as before', async (t) => {
     await newer.must(201, 'POST', path, sample)
     t.match(await newer.must(200, 'GET', `${path}/sample`), { apiVersion: `${group}/v1`, kind })
   }
+})
+
+t.test('the OpenAPI documents have the new kinds and fields', async (t) => {
+  const { v2, v3 } = compileOpenApi(builtinRegistry({ kubernetesVersion: '1.37' }), '{}')
+  const { definitions, paths } = JSON.parse(new TextDecoder().decode(v2.json))
+  t.ok(paths['/apis/resource.k8s.io/v1/devicetaintrules/{name}/status'])
+  t.ok(definitions['io.k8s.api.scheduling.v1alpha3.WorkloadPodGroupSchedulingPolicy'])
+  t.strictSame(
+    Object.keys(definitions).filter((name) => /v1beta/.test(name)),
+    [],
+  )
+  t.ok(v3.some(([path]) => path === 'apis/storagemigration.k8s.io/v1'))
 })
 
 t.test('optional versions come and go', async (t) => {
