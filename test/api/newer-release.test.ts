@@ -24,6 +24,7 @@ t.teardown(() => {
   for (const harness of harnesses) harness.stop()
 })
 const [, newer] = harnesses
+const samples = await newerSamples()
 const core = '/api/v1/namespaces/default'
 const named = (name, rest = {}) => ({ metadata: { name }, ...rest })
 /** Sends the request to 1.36 and to 1.37, and returns what `read` finds in each response. */
@@ -49,7 +50,7 @@ t.test('four kinds get a default v1, and are stored as before', async (t) => {
   )
   for (const { group, kind, plural, namespaced, storedAs, storageVersionHash: hash } of added) {
     t.equal(hash, storageVersionHash({ ...storedAs, kind }))
-    const sample = (await newerSamples()).find((one) => one.kind === kind)
+    const sample = samples.find((one) => one.kind === kind)
     const path = `/apis/${group}/v1${namespaced ? '/namespaces/default' : ''}/${plural}`
     await newer.must(201, 'POST', path, sample)
     t.match(await newer.must(200, 'GET', `${path}/sample`), { apiVersion: `${group}/v1`, kind })
@@ -81,7 +82,7 @@ t.test('optional versions come and go', async (t) => {
 
 t.test('a PodCertificateRequest keeps the fields that v1 lacks', async (t) => {
   const { key, proof } = await podCertificates('pod-uid', Date.now())
-  const { stubPKCS10Request: _, ...spec } = (await newerSamples())[1].spec
+  const { stubPKCS10Request: _, ...spec } = samples[1].spec
   const path = (version) => `/apis/certificates.k8s.io/${version}/namespaces/default/podcertificaterequests`
   await newer.must(201, 'POST', path('v1beta1'), named('old', { spec: { ...spec, pkixPublicKey: key, proofOfPossession: proof } }))
   const patched = await newer.must(200, 'PATCH', `${path('v1')}/old`, { metadata: { labels: { a: 'b' } } }, patchHeaders('merge'))
@@ -105,7 +106,7 @@ t.test('a kubelet requests certificates only from the signers that its pod mount
       podUID: await uidOf('POST', `${core}/pods`, named('p', { spec: podSpec({ nodeName: 'n', volumes }) })),
       serviceAccountUID: await uidOf('GET', `${core}/serviceaccounts/default`),
     }
-    const { spec } = (await newerSamples())[1]
+    const { spec } = samples[1]
     const user = { name: 'system:node:n', groups: ['system:nodes'] }
     const path = '/apis/certificates.k8s.io/v1beta1/namespaces/default/podcertificaterequests'
     const request = (name) =>

@@ -69,14 +69,15 @@ t.test('a bound claim reports whether a pod needs it', async (t) => {
 })
 
 t.test('a parallel StatefulSet replaces broken pods beyond maxUnavailable', async (t) => {
-  const fate = (pod) => (pod.spec.containers[0].image === 'bad' ? 'unready' : 'ready')
+  const fate = () => 'unready' as const
   await withWorkload({ controllers: ['statefulset-controller'], settings, fate }, async ({ client, until }) => {
     await create(client, statefulSets, { replicas: 3, podManagementPolicy: 'Parallel', selector, template: template('bad') })
     const status = async () => (await client.get(statefulSets, 'a', { namespace })).status
     await until('the pods exist', async () => (await status()).replicas === 3)
     await client.patch(statefulSets, 'a', 'merge', { spec: { template: template() } }, { namespace })
-    await until('all are ready', async () => (await status()).readyReplicas === 3)
-    t.equal((await status()).updatedReplicas, 3)
+    const images = async () => (await client.list(pods, { namespace })).items.map(({ spec }) => spec.containers[0].image).join()
+    await until('all are replaced', async () => (await images()) === 'good,good,good')
+    t.notOk((await status()).readyReplicas)
   })
 })
 
