@@ -243,16 +243,23 @@ function leaveDeadSandbox(state: PodState, now: number, actions: PodAction[]): b
 export function repeatInitContainers(state: PodState): void {
   if (isComplete(state)) return
   state.initialized = !state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
-  for (const record of state.containers)
-    if ((record.role === 'init' || record.role === 'sidecar') && record.exit) {
-      record.last = record.exit
+  for (const record of state.containers) {
+    if (record.role !== 'init' && record.role !== 'sidecar') continue
+    const { exit } = record
+    if (exit) {
+      record.last = exit
       record.phase = 'waiting'
       record.exit = undefined
       record.restartCount++
-      // Upstream removes the old runs, but has already counted the first container's restart.
-      if (state.forgetsInit)
-        record.forgotten = { runs: record === state.containers[0] ? 0 : record.restartCount, id: record.last.containerId }
+    } else if (record.waiting?.reason === 'CrashLoopBackOff') {
+      // Upstream removes the old runs. That ends a back-off, and the next one is no longer than it.
+      record.retryAt = 0
+      record.backoffMs = Math.max(backoff.firstMs, record.backoffMs / 2)
     }
+    // The first container's restart is counted before the removal.
+    const runs = exit && record === state.containers[0] ? 0 : record.restartCount
+    if (state.forgetsInit && record.last) record.forgotten = { runs, id: record.last.containerId }
+  }
 }
 
 /** Appends the actions that the current state calls for. */

@@ -80,8 +80,8 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
   const active = state.terminal === undefined || record.phase === 'running' || record.phase === 'stopping'
   const current = stateOf(state, record)
   // A restart counts once it has happened, not during the back-off before it.
-  const restarts = record.restartCount - (isWaiting(record) && record.last ? 1 : 0)
-  const isOnlyRun = restarts === 0 && current.terminated?.containerID !== undefined
+  const restarts = record.restartCount - (isWaiting(record) && record.last ? 1 : 0) - (record.forgotten?.runs ?? 0)
+  const isOnlyRun = restarts <= 0 && current.terminated?.containerID !== undefined
   return {
     name: record.name,
     state: current,
@@ -93,7 +93,7 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
       record.role === 'init'
         ? record.exit?.code === 0
         : record.role !== 'ephemeral' && record.ready && active && (record.phase === 'running' || record.phase === 'stopping'),
-    restartCount: Math.max(0, restarts - (record.forgotten?.runs ?? 0)),
+    restartCount: Math.max(0, restarts),
     image: record.id ? qualifiedImage(record.runImage ?? record.image) : record.image,
     imageID: record.imageId ?? '',
     ...(record.id ? { containerID: containerIdOf(state, record.id) } : {}),

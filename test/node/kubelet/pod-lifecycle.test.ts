@@ -393,6 +393,17 @@ t.test('while the last sidecar is down, a main container that has exited waits f
   t.same(names(pod.run('s')), ['start-container a'])
 })
 
+t.test("a new sandbox ends an init container's back-off", async (t) => {
+  const pod = drive({ initContainers: [container('i')], containers: [container('a')] })
+  pod.prepare()
+  for (let run = 0; run < 2; run++) {
+    pod.run('i')
+    pod.exit('i', 1)
+  }
+  pod.step({ type: 'sandbox-lost' })
+  t.same(names(pod.prepare()), ['start-container i'])
+})
+
 t.test('an older kubelet forgets the init containers of an earlier sandbox', async (t) => {
   for (const forgetsInit of [false, true]) {
     const pod = drive({ initContainers: [container('i'), container('j')], containers: [container('a')] })
