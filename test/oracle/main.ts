@@ -4,6 +4,7 @@ import { noReference } from '../api/reference.js'
 import { compare, type Score } from './compare.js'
 import { startPlanes } from './controllers/planes.js'
 import { compareControllers, namesOf, sequenceNamed } from './controllers/sequences.js'
+import { runPods } from './pods/part.js'
 import { caseNamed, casesOf } from './seeded/cases.js'
 import { knownReasonOf } from './seeded/known.js'
 import { compareMutations } from './seeded/mutations.js'
@@ -19,9 +20,9 @@ interface Result {
   readonly scores: Scores
 }
 
-const allParts = ['recorded', 'mutations', 'sequences', 'controllers']
+const allParts = ['recorded', 'mutations', 'sequences', 'controllers', 'pods']
 /** These parts wait for running components, whose results can vary. */
-const liveParts = ['controllers']
+const liveParts = ['controllers', 'pods']
 
 function parseOptions() {
   const { values, positionals } = parseArgs({
@@ -60,6 +61,7 @@ async function runControllers(servers: Servers, options: Options): Promise<Resul
 
 /** Each part gets new servers, because the recorded requests leave webhooks and default classes behind. */
 async function runPart(part: string, options: Options): Promise<Result> {
+  if (part === 'pods') return runPods(options)
   const servers = new Servers()
   const interrupt = (): void => void servers.stop().finally(() => process.exit(2))
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
@@ -92,10 +94,12 @@ function print(release: string, scores: Scores, candidate: string): void {
   }
 }
 
-function hasFailed({ status, message, invalid, valid, panic, sequences, controllers }: Scores): boolean {
+function hasFailed({ status, message, invalid, valid, panic, sequences, controllers, pods, simulated, cleanup }: Scores): boolean {
   if (controllers?.different.length > 0) return true
   if (status && (status.different.length > 0 || message.different.length > message.compared * 0.005)) return true
-  return [invalid, valid, panic, sequences].some((score) => score?.different.some(({ text }) => !knownReasonOf(text)))
+  return [invalid, valid, panic, sequences, pods, simulated, cleanup].some((score) =>
+    score?.different.some(({ text }) => !knownReasonOf(text)),
+  )
 }
 
 try {

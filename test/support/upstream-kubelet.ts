@@ -5,7 +5,7 @@ import type { Host } from './hosts.js'
 const upstream = process.env['TROUPE_UPSTREAM_BIN']
 export const missingUpstream = !upstream && 'TROUPE_UPSTREAM_BIN is not set: micromamba install -c conda-forge kubernetes-server'
 
-export function startUpstreamKubelet(host: Host, cluster, token: string) {
+export function startUpstreamKubelet(host: Host, cluster, token: string, settings: object = {}) {
   const bootstrap = JSON.parse(cluster.kubeconfig)
   bootstrap.users[0].user = { token }
   const config = {
@@ -19,6 +19,7 @@ export function startUpstreamKubelet(host: Host, cluster, token: string) {
     enforceNodeAllocatable: [],
     localStorageCapacityIsolation: false,
     evictionHard: { 'memory.available': '1Mi' },
+    ...settings,
   }
   for (const [name, value] of Object.entries({ config, bootstrap })) writeFileSync(`${host.dir}/${name}`, JSON.stringify(value))
   return host.spawn([

@@ -16,6 +16,11 @@ const known: Readonly<Record<string, RegExp>> = {
     /^response: 500 failed to convert new object.*: field not declared in schema\n +→ 20[01] $/m,
   'upstream counts a generation for empty bytes that no client can see': /caBundle="".*\n\w+\.metadata\.generation: \d+ → \d+$/,
   'upstream makes up node ports in a dry run': /dryRun=All.*\nreturned\.spec\.healthCheckNodePort: -?\d+ → 30000$/,
+  'upstream leaves a pending pod without a sandbox for good':
+    /^- restartPolicy Never\n(.*\n)*\d\. kill the sandbox\nconditions\.PodReadyToStartContainers\.status: "False" → "True"/,
+  'upstream starts an init container of a pod that has completed':
+    /^- restartPolicy OnFailure\n(.*\n)*\d\. kill the sandbox\ncontainers\.\w+\.restartCount: (1 → 0|2 → 1|3 → 2)$/,
+  'upstream applies a deadline to a rejected pod': /\nmessage: "Pod was active on the node .* → "Pod was rejected/,
 }
 
 export const knownReasonOf = (text: string): string | undefined => Object.keys(known).find((reason) => known[reason].test(text))
