@@ -55,6 +55,16 @@ t.test('repeating an apply with an empty list writes nothing, and a change still
   }
 })
 
+t.test('of several applies that race to create an object, the later ones update it', async (t) => {
+  const apply = (manager: string) => {
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'raced' }, data: { [manager]: 'set' } }
+    return harness.ask('PATCH', `/api/v1/namespaces/default/configmaps/raced?fieldManager=${manager}`, body, patchHeaders('apply'))
+  }
+  const responses = await Promise.all(['a', 'b', 'c'].map(apply))
+  t.strictSame(responses.map(({ code }) => code).sort(), [200, 200, 201])
+  t.strictSame((await harness.ask('GET', '/api/v1/namespaces/default/configmaps/raced')).body.data, { a: 'set', b: 'set', c: 'set' })
+})
+
 t.test('the generation follows the rule of each kind', async (t) => {
   const afterTwo = async (title: string, first: object, second = first): Promise<number> => {
     const { apply } = subject(title)

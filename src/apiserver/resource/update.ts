@@ -80,6 +80,11 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
       if (item) await scope.converter.prepare(kind, [item])
       outcome = await updateOnce(scope, request, item)
     } catch (error) {
+      // Another request has created the object meanwhile, so this one updates it.
+      if (!item && error instanceof ApiError && error.status.reason === 'AlreadyExists') {
+        await refresh()
+        if (item) continue
+      }
       if (current && item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
       if (current || !(error instanceof ApiError) || error.status.code === 504) throw error
       await refresh()
