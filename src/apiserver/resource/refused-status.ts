@@ -5,14 +5,21 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { logRefusedStatus } from '../../base/crash-report.js'
-import { prepareForUpdate } from './prepare.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
+import { prepareForUpdate, type UpdateRules } from './prepare.js'
 import type { RequestScope } from './request-scope.js'
-import type { UpdateRequest } from './update.js'
+
+interface RefusedUpdate {
+  readonly call: ApiCall
+  readonly target: ResourceTarget
+  readonly rules: UpdateRules
+  make(old: KubeObject): KubeObject | Promise<KubeObject>
+}
 
 const isInvalid = (error: unknown): error is ApiError => error instanceof ApiError && error.status.code === 422
 
 /** `refusal` is the error that the update of `old` ended with. */
-export async function reportRefusedStatus(scope: RequestScope, request: UpdateRequest, old: KubeObject, refusal: unknown): Promise<void> {
+export async function reportRefusedStatus(scope: RequestScope, request: RefusedUpdate, old: KubeObject, refusal: unknown): Promise<void> {
   const { call, target, rules } = request
   if (!isInvalid(refusal) || call.sender?.role !== 'controller' || target.subresource?.name !== 'status') return
   try {
