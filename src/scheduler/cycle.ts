@@ -81,7 +81,11 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
     if ('code' in nodes) return nodes
     const { framework, pod, among, diagnosis, stopsAtNominated } = attempt
     const nominated = nodes.length > 0 ? among.get(pod.pod.status?.nominatedNodeName ?? '') : undefined
-    const feasible = nominated && filter(attempt, nominated).code === 'Success' ? [nominated] : []
+    const onNominated = nominated && filter(attempt, nominated)
+    const feasible = nominated && onNominated?.code === 'Success' ? [nominated] : []
+    // Upstream also names the plugin that has rejected the nominated node.
+    if (onNominated?.plugin && isRejected(onNominated) && diagnosis.excluded)
+      diagnosis.absent = leftOutBy([...new Set([...diagnosis.rejectors, onNominated.plugin])].sort())
     if (feasible.length > 0 && stopsAtNominated) return feasible
     const wanted = feasibleNodesToFind(nodes.length, profilePercentages?.get(framework.schedulerName) ?? percentageOfNodesToScore)
     for (let i = 0; i < nodes.length && feasible.length < wanted; i++) {
@@ -161,11 +165,13 @@ function preFilter({ framework, pod, snapshot, among, state, diagnosis }: Attemp
     return []
   }
   if (!only) return among.nodes
-  diagnosis.absent = unresolvable(`node(s) didn't satisfy plugin(s) [${narrowedBy.join(' ')}]`)
+  diagnosis.absent = leftOutBy(narrowedBy)
   const left = [...only].flatMap((name) => among.get(name) ?? [])
   diagnosis.excluded = { plugin: narrowedBy.join(', '), count: among.nodes.length - left.length }
   return left
 }
+
+const leftOutBy = (plugins: readonly string[]): Status => unresolvable(`node(s) didn't satisfy plugin(s) [${plugins.join(' ')}]`)
 
 function filter({ framework, state, pod, extraFilter }: Attempt, node: NodeInfo): Status {
   const status = framework.filterWithNominated(state, pod, node)

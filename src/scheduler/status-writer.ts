@@ -54,7 +54,8 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
         pods,
         name,
         'strategic',
-        { metadata: { uid }, status },
+        // The pod may be bound while this request is on its way.
+        { metadata: { uid, resourceVersion: pod.pod.metadata.resourceVersion }, status },
         { namespace, subresource: 'status', signal: context.signal },
       )
       queue.forget(key)

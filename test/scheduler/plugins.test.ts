@@ -128,6 +128,10 @@ t.test('NodeResourcesBalancedAllocation: nodes that the pod balances score highe
   t.strictSame(scores.score(pod('p', { cpu: '0', memory: '2000' })), { even: 62, odd: 87 })
   t.strictSame(scores.score(pod('p', { cpu: '1', memory: '1000' })), { even: 75, odd: 75 }, 'a balanced pod scores the same everywhere')
   t.equal(scores.score(pod('p')), undefined, 'a pod without requests is not scored')
+  const older = harnessFor('NodeResourcesBalancedAllocation', nodes, [at('a', 'odd', { cpu: '2', memory: '0' })], {
+    gates: { kubernetesVersion: '1.35' },
+  })
+  t.strictSame(older.score(pod('p', { cpu: '1', memory: '1000' })), { even: 100, odd: 75 }, 'before 1.36, the resulting balance counts')
   t.end()
 })
 

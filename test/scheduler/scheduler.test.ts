@@ -423,3 +423,35 @@ t.test('the seed determines the whole run', async (t) => {
   }
   t.strictSame(await run(), await run())
 })
+
+t.test('a late report of a failed attempt does not mark a bound pod as unschedulable', async (t) => {
+  const harness = createSchedulerHarness('late', { delayMs: 200, watchDelayMs: () => 1 })
+  harness.addNode('small', { pods: '0' })
+  harness.schedule()
+  await harness.run(5000)
+  const names = Array.from({ length: 8 }, (_, i) => `p${i}`)
+  for (const name of names) harness.addPod(name)
+  await harness.run(5)
+  harness.addNode('large')
+  await harness.until('all are bound', () => names.every((name) => harness.nodeOf(name)))
+  await harness.run(5000)
+  t.strictSame(new Set(names.map((name) => condition(harness, name).status)), new Set(['True']))
+  harness.stop()
+})
+
+t.test("the plugin that rejects a pod's nominated node is named with the one that left other nodes out", async (t) => {
+  const harness = createSchedulerHarness('narrowed')
+  for (const name of ['named', 'other']) harness.addNode(name, { cpu: '1' })
+  harness.schedule()
+  const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['named'] }] }]
+  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
+  harness.addPod('victim', { cpu: '1', affinity })
+  await harness.until('the victim is bound', () => harness.nodeOf('victim'))
+  harness.addPod('boss', { cpu: '1', affinity, priority: 10 })
+  await harness.until('it is nominated', () => harness.pod('boss').status?.nominatedNodeName)
+  t.match(condition(harness, 'boss').message, 'plugin(s) [NodeAffinity].')
+  harness.addNode('third')
+  await harness.until('it is tried again', () => condition(harness, 'boss').message.startsWith('0/3'), 400_000)
+  t.match(condition(harness, 'boss').message, 'plugin(s) [NodeAffinity NodeResourcesFit].')
+  harness.stop()
+})

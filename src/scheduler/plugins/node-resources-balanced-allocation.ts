@@ -3,11 +3,14 @@
  * while much of the other is free (plugins/noderesources/balanced_allocation.go).
  */
 
+import { minorOf } from '../../base/kubernetes-version.js'
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
 import { isScored, resourcesOrDefault } from '../framework/resource-scores.js'
 import { skip, success } from '../framework/status.js'
 
-export const nodeResourcesBalancedAllocation: PluginFactory = ({ args }) => {
+export const nodeResourcesBalancedAllocation: PluginFactory = ({ args, gates }) => {
+  // Before 1.36 the score is the resulting balance, and not its improvement.
+  const scoresChange = minorOf(gates.kubernetesVersion) >= 36
   const balanced = resourcesOrDefault(args?.NodeResourcesBalancedAllocation?.resources).map(({ name }) => name)
   return {
     name: 'NodeResourcesBalancedAllocation',
@@ -23,6 +26,7 @@ export const nodeResourcesBalancedAllocation: PluginFactory = ({ args }) => {
         before.push(Math.min(1, used / capacity))
         after.push(Math.min(1, (used + (requests.get(name) ?? 0)) / capacity))
       }
+      if (!scoresChange) return evenness(after)
       return scoreMax / 2 + Math.trunc((scoreMax / 2 + evenness(after) - evenness(before)) / 2)
     },
   }
