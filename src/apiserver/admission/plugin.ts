@@ -18,12 +18,13 @@ export interface AdmissionContext {
   readonly findKind: (kind: GroupVersionKind) => Kind | undefined
   readonly gates: Gates
   /**
-   * Prepares a cached object for a write within another write's transaction. Returns its key, its encoded value and the revision to
-   * compare.
+   * Prepares a cached object for a write within another write's transaction, with `status` if that is given. Returns its key, its encoded
+   * value and the revision to compare.
    */
   readonly rewrite: (
     resource: GroupResource,
     object: KubeObject,
+    status?: object,
   ) => { readonly key: string; readonly value: () => Uint8Array; readonly revision: number }
 }
 

@@ -71,7 +71,7 @@ function charge(attributes: Attributes, context: AdmissionContext, quota: KubeOb
     )
   }
   const changed = { ...used, ...Object.fromEntries([...next].map(([resource, amount]) => [resource, String(amount)])) }
-  const { key, value, revision } = context.rewrite(quotas, { ...quota, status: { ...quota.status, used: changed } })
+  const { key, value, revision } = context.rewrite(quotas, quota, { ...quota.status, used: changed })
   attributes.companions.compare.push({ key, target: 'modRevision', is: '=', value: revision })
   attributes.companions.operations.push({ type: 'put', key, value: value() })
 }

@@ -59,6 +59,17 @@ export function writeCondition(scope: RequestScope, ref: ObjectRef, condition: C
   return changeObject(scope, ref, change, 'status')
 }
 
+/** Returns a copy of `old` with this status, whose changes belong to the server's own field manager. */
+export function withOwnStatus(
+  { registry, context }: Pick<RequestScope, 'registry' | 'context'>,
+  kind: Kind,
+  old: KubeObject,
+  status: object,
+): KubeObject {
+  const tracked = { registry, kind, subresource: 'status', manager: 'kube-apiserver', now: context.clock.now() }
+  return trackWrite(tracked, { ...cloneJson(old), status }, old)
+}
+
 /** Throws ApiError, CodedError. */
 export async function removeObject(scope: RequestScope, ref: ObjectRef): Promise<void> {
   const target = targetOf(scope, ref, 'delete')

@@ -58,7 +58,7 @@ import { compactRegularly } from './compaction.js'
 import { expireEvents } from './expiry.js'
 import { withFencing } from './fencing.js'
 import { createHandler } from './handler.js'
-import { changeObject, type ObjectRef } from './internal-writes.js'
+import { changeObject, type ObjectRef, withOwnStatus } from './internal-writes.js'
 import { keyOf, type StorageOf } from './keys.js'
 import { ignoreNoSpace } from './no-space.js'
 import type { AccessCheck, ResourceSettings, TokenClaims } from './options.js'
@@ -244,7 +244,7 @@ function createAdmission(
       authorize,
       findKind: (kind) => registry.findKind(kind),
       gates: registry.gates,
-      rewrite: (resource, object) => rewritten(registry, resource, object),
+      rewrite: (resource, object, status) => rewritten({ registry, context }, resource, object, status),
     },
     createAdmissionTimer(context),
     [
@@ -291,16 +291,17 @@ function* objectCounts({ registry, watchCache }: RequestScope): Generator<Stored
 const encoder = new TextEncoder()
 
 function rewritten(
-  registry: Registry,
+  scope: Pick<RequestScope, 'registry' | 'context'>,
   { group, resource }: GroupResource,
   object: KubeObject,
+  status: object | undefined,
 ): { key: string; value: () => Uint8Array; revision: number } {
   const { version = 'v1' } = parseApiVersion(object.apiVersion) ?? {}
-  const kind = defined(registry.findResource({ group, version, resource }), `${resource} are served`)
+  const kind = defined(scope.registry.findResource({ group, version, resource }), `${resource} are served`)
   const { namespace = '', name, resourceVersion } = object.metadata
   return {
     key: keyOf(kind, namespace, name),
-    value: () => encoder.encode(storedText(object, kind.schema)),
+    value: () => encoder.encode(storedText(status ? withOwnStatus(scope, kind, object, status) : object, kind.schema)),
     revision: Number(resourceVersion),
   }
 }

@@ -2,18 +2,20 @@
  * pods/eviction: deletes a Pod if its PodDisruptionBudget allows it (registry/core/pod/storage/eviction.go). The budget is decremented with
  * a compare-and-swap before the Pod is deleted. Pods that are not running bypass the budget.
  */
-import { setCondition } from '../../api/meta/conditions.js'
+import { findCondition, setCondition } from '../../api/meta/conditions.js'
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import { ApiError, badRequest, forbidden, internalError, type Status, tooManyRequests } from '../../api/meta/status.js'
+import { ApiError, badRequest, forbidden, type Status, tooManyRequests } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
-import type { Eviction, PodDisruptionBudget } from '../../api/types/policy-v1.js'
+import type { Eviction, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { deleteObject } from '../resource/delete.js'
 import { validateDeleteOptions } from '../resource/delete-options.js'
+import { withOwnStatus } from '../resource/internal-writes.js'
 import { keyOf } from '../resource/keys.js'
 import { present } from '../resource/present.js'
 import type { RequestScope } from '../resource/request-scope.js'
@@ -72,12 +74,8 @@ function budgetOf(scope: RequestScope, { metadata }: Pod & KubeObject): PodDisru
     .list<PodDisruptionBudget>(budgets, metadata.namespace ?? '')
     .filter(({ spec }) => matchesLabels(labelSelectorQuery(spec?.selector), metadata.labels))
   if (found.length > 1)
-    throw internalErrorOf('This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
+    throw new ApiError(500, '', 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
   return found[0]
-}
-
-function internalErrorOf(message: string): ApiError {
-  return new ApiError(500, 'InternalError', `Internal error occurred: ${message}`, internalError(message).status.details)
 }
 
 /** Applies spec.unhealthyPodEvictionPolicy: an unready Pod can be evicted under AlwaysAllow, or while the budget is met. */
@@ -114,11 +112,11 @@ async function charge(scope: RequestScope, call: ApiCall, { budget, pod, dryRun 
     creates: false,
     isInternal: true,
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
-    make: (old) => charged(old as KubeObject, pod, formatTime(scope.context.clock.now())),
+    make: (old) => withOwnStatus(scope, kind, old as KubeObject, chargedStatus(scope, old as KubeObject, pod)),
   })
 }
 
-function charged(old: KubeObject, pod: string, now: string): KubeObject {
+function chargedStatus({ context, registry }: RequestScope, old: KubeObject, pod: string): PodDisruptionBudgetStatus {
   const { name } = old.metadata
   const { status = {}, metadata } = old as PodDisruptionBudget
   const disruptedPods = status.disruptedPods ?? {}
@@ -127,17 +125,27 @@ function charged(old: KubeObject, pod: string, now: string): KubeObject {
   if (Object.keys(disruptedPods).length > disruptedPodsMax)
     throw forbidden(budgets, name, 'DisruptedPods map too big - too many evictions not confirmed by PDB controller')
   if (!status.disruptionsAllowed) {
-    const message =
-      status.desiredHealthy && status.currentHealthy !== undefined && status.currentHealthy > status.desiredHealthy
-        ? `The disruption budget ${name} does not allow evicting pods currently because it failed sync`
-        : `The disruption budget ${name} needs ${status.desiredHealthy ?? 0} healthy pods and has ${status.currentHealthy ?? 0} currently`
+    const message = `The disruption budget ${name} ${refusalOf(status, minorOf(registry.kubernetesVersion))}`
     throw new ApiError(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {
       causes: [{ reason: 'DisruptionBudget', message }],
     })
   }
-  const object = cloneJson(old)
-  object.status = { ...status, disruptionsAllowed: status.disruptionsAllowed - 1, disruptedPods: { ...disruptedPods, [pod]: now } }
-  return object
+  const now = formatTime(context.clock.now())
+  const charged = { ...status, disruptionsAllowed: status.disruptionsAllowed - 1, disruptedPods: { ...disruptedPods, [pod]: now } }
+  if (charged.disruptionsAllowed > 0) return charged
+  const { observedGeneration } = status
+  const exhausted = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '', observedGeneration }
+  return { ...charged, conditions: [...setCondition(status.conditions, exhausted, now)] }
+}
+
+/** Why a budget allows no disruption. Since 1.35 it can quote the budget's condition. */
+function refusalOf({ conditions, desiredHealthy = 0, currentHealthy = 0 }: PodDisruptionBudgetStatus, minor: number): string {
+  const { status, reason, message } = findCondition(conditions, 'DisruptionAllowed') ?? {}
+  const isExplained = minor >= 35 && status === 'False' && Boolean(message)
+  const refusal = 'does not allow evicting pods currently'
+  if (isExplained && reason === 'SyncFailed') return `${refusal} because it failed sync: ${message}`
+  if (minor < 35 || currentHealthy <= desiredHealthy) return `needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
+  return isExplained ? `${refusal} (${reason}): ${message}` : refusal
 }
 
 function budgetIsBehind(name: string): ApiError {
