@@ -72,8 +72,8 @@ export function createEventRecorder({ context, client, component, host }: Record
         lastTimestamp: formatTime(now),
         count: series.count,
         type,
-        reportingComponent: component,
-        reportingInstance: host ?? '',
+        // client-go leaves these out of a combined event.
+        ...(found.message === message && { reportingComponent: component, reportingInstance: host ?? '' }),
       }
       const { name, namespace, count } = series
       const repeat = { count, lastTimestamp: event.lastTimestamp, message: event.message }

@@ -277,6 +277,7 @@ t.test('identical events are counted, similar ones are combined, and floods are 
   const failed = harness.api.all('events').filter(({ reason }) => reason === 'Failed')
   t.equal(failed.length, 10, 'nine separate events and one combined event')
   t.match(failed.at(-1), { count: 5, message: '(combined from similar events): failure 13' })
+  t.strictSame([failed[0].reportingComponent, failed.at(-1).reportingComponent], ['tester', undefined])
   for (let i = 0; i < 100; i++) recorder.event(subject, 'Normal', `Reason${i}`, 'x')
   await harness.run(1000)
   t.equal(harness.api.all('events').length, 11 + 25 - 3, 'the burst of 25 Normal events is used up')

@@ -179,6 +179,27 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
   harness.stop()
 })
 
+t.test('the pods of a node that falls silent after it has reported NotReady stay Ready', async (t) => {
+  const harness = createControllerHarness('sick')
+  harness.start(nodeLifecycleController)
+  for (const name of ['a', 'b']) writeWithStatus(harness.api, 'nodes', node(name))
+  const timer = harness.clock.every(10_000, () => beat(harness, 'b'))
+  harness.api.put('pods', {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'p', namespace: 'default' },
+    spec: { containers: [], nodeName: 'a' },
+  })
+  writePod(harness.api, readyPod(harness.api.get('pods', 'default/p'), harness.clock.now()))
+  await harness.run(10_000)
+  harness.api.putStatus('nodes', node('a', { Ready: 'False' }))
+  await harness.until('it is Unknown', () => harness.api.get('nodes', 'a').status.conditions[0].status === 'Unknown')
+  await harness.run(20_000)
+  t.equal(harness.api.get('pods', 'default/p').status.conditions[0].status, 'True')
+  timer.cancel()
+  harness.stop()
+})
+
 t.test('NoExecute taints are lifted while every node is unreachable', async (t) => {
   const harness = createControllerHarness('blackout')
   harness.start(nodeLifecycleController)

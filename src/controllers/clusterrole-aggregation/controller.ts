@@ -28,7 +28,7 @@ export const clusterRoleAggregationController: Controller = {
       // Server-side apply makes this controller the manager of the rules and of no other field.
       const applied = await kit.client.apply(
         clusterRoles,
-        { apiVersion, kind, metadata: { name: metadata.name }, rules },
+        { apiVersion, kind, metadata: { name: metadata.name }, ...(rules?.length && { rules }) },
         { fieldManager: name, force: true },
       )
       kit.writes.wrote(key, roles, applied)

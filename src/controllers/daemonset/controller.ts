@@ -3,6 +3,7 @@
  * manages the revisions. The scheduler binds the pods.
  */
 
+import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { because } from '../../client/causes.js'
@@ -76,21 +77,29 @@ export const daemonSetController: Controller = {
     pods.addHandler(dependentHandler<DaemonSet, Pod>(options))
     // Ignore a new revision that has a controller: this controller created it, or it belongs to another owner.
     revisions.addHandler({ ...ofRevisions, add: (revision) => (controllerOf(revision) ? undefined : ofRevisions.add?.(revision)) })
-    const all = () => {
-      for (const set of sets.cache.list()) options.enqueue(set)
+    const enqueueIf = (isAffected: (set: DaemonSet) => boolean): void => {
+      for (const set of sets.cache.list()) if (isAffected(set)) options.enqueue(set)
     }
+    const mayRunOn = (node: Node): void => enqueueIf((set) => nodeShouldRunPod(set, node).stay)
     nodes.addHandler({
-      add: all,
-      delete: all,
+      add: mayRunOn,
+      delete: mayRunOn,
       update(old, node) {
-        for (const set of sets.cache.list()) {
-          const [before, after] = [nodeShouldRunPod(set, old), nodeShouldRunPod(set, node)]
-          if (before.start !== after.start || before.stay !== after.stay) options.enqueue(set)
-        }
+        if (!semanticallyEqual([old.metadata.labels, old.spec?.taints], [node.metadata.labels, node.spec?.taints]))
+          enqueueIf((set) => isAffectedByChange(state, set, old, node))
       },
     })
     return (key, kit) => reconcile(kit, state, key)
   },
+}
+
+/** As upstream, a NoSchedule taint on a node that has the pod changes the counts only when something else causes a reconcile. */
+function isAffectedByChange({ pods }: State, set: DaemonSet, old: Node, node: Node): boolean {
+  const [before, after] = [nodeShouldRunPod(set, old), nodeShouldRunPod(set, node)]
+  const hasPod = (): boolean => pods.cache.byIndex('claim', set.metadata.uid ?? '').some((pod) => nodeOf(pod) === node.metadata.name)
+  if (before.stay !== after.stay) return true
+  if (set.status?.numberMisscheduled) return before.start !== after.start || hasPod()
+  return before.start !== after.start && !hasPod()
 }
 
 async function reconcile(kit: ControllerKit, state: State, key: string): Promise<ReconcileResult | undefined> {

@@ -230,7 +230,7 @@ function rescale(draft: Draft): void {
   const only = active.length > 1 ? undefined : (active[0] ?? newSet ?? [...old].sort(compareCreation).at(-1))
   if (only) {
     // Update the desired-replicas annotation even if the size is right, or isScaling() would stay true forever.
-    if (!resize(draft, only, desired) && replicasOf(only) > 0) annotateReplicas(deployment, only)
+    if (!resize(draft, only, desired) && !deployment.spec?.paused && replicasOf(only) > 0) annotateReplicas(deployment, only)
     return
   }
   if (newSet && isSaturated(deployment, newSet)) {

@@ -5,7 +5,6 @@
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import type { LabelSelector } from '../../api/types/meta-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
@@ -15,7 +14,7 @@ import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { pace } from '../framework/pace.js'
-import { matcherOf } from '../framework/selector.js'
+import { goSelector, matcherOf } from '../framework/selector.js'
 import { computeStatus, expectationOf, failedStatus, needsScale, staleDisruptionMs } from './budget.js'
 import { disruptionDefinition } from './definition.js'
 import { scalesOf } from './scales.js'
@@ -46,19 +45,18 @@ export const disruptionController: Controller = {
       }),
     }
     const changed = (pod: Pod) => {
-      for (const budget of caches.budgets.cache.byIndex('namespace', pod.metadata.namespace ?? ''))
-        if (matcherOf(budget.spec?.selector)(pod.metadata.labels)) kit.queue.add(keyOf(budget))
+      const { namespace = '', name, labels } = pod.metadata
+      const budgets = caches.budgets.cache.byIndex('namespace', namespace).filter(({ spec }) => matcherOf(spec?.selector)(labels))
+      for (const budget of budgets) kit.queue.add(keyOf(budget))
+      if (budgets.length > 1) {
+        const message = `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${budgets[0]?.metadata.name}" arbitrarily.`
+        kit.events.event(pod, 'Warning', 'MultiplePodDisruptionBudgets', message)
+      }
       if (staleDisruptionMs(pod, kit.now()) !== undefined) kit.queue.add(podPrefix + keyOf(pod))
     }
     caches.budgets.addHandler(enqueueSelf(kit.queue))
-    caches.pods.addHandler({
-      add: changed,
-      delete: changed,
-      update(old, pod) {
-        if (!semanticallyEqual(old.metadata.labels, pod.metadata.labels)) changed(old)
-        changed(pod)
-      },
-    })
+    // As upstream, a budget does not notice that a pod's labels have stopped matching until something else changes.
+    caches.pods.addHandler({ add: changed, update: (_old, pod) => changed(pod), delete: changed })
     return (key, kit) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
   },
 }
@@ -135,15 +133,4 @@ async function clearStaleDisruption(kit: ControllerKit, { pods }: Caches, key: s
   const updated = await kit.client.patch(podsResource, name, 'strategic', patch, { namespace, subresource: 'status' })
   kit.writes.wrote(key, pods, updated)
   return undefined
-}
-
-/** Prints a selector as Go's generated String method does. */
-function goSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): string {
-  const labels = Object.keys(matchLabels)
-    .sort()
-    .map((key) => `${key}: ${matchLabels[key]},`)
-  const expressions = matchExpressions.map(
-    ({ key, operator, values = [] }) => `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
-  )
-  return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`
 }

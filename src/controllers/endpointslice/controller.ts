@@ -175,10 +175,16 @@ async function writeSlices(
   trigger: number | undefined,
 ): Promise<void> {
   const added = trigger === undefined ? {} : { [triggerTimeAnnotation]: formatTime(trigger) }
-  const annotated = (slice: EndpointSlice): EndpointSlice => ({
-    ...slice,
-    metadata: { ...slice.metadata, annotations: { ...slice.metadata.annotations, ...added } },
-  })
+  function annotated({ endpoints, ports, ...slice }: EndpointSlice): EndpointSlice {
+    const old = slices.cache.get(keyOf(slice))
+    return {
+      ...slice,
+      // A list that stays empty must not become a managed field. Upstream's controllers send protobuf, which has no empty lists.
+      ...((endpoints?.length || old?.endpoints?.length) && { endpoints }),
+      ...((ports?.length || old?.ports?.length) && { ports }),
+      metadata: { ...slice.metadata, annotations: { ...slice.metadata.annotations, ...added } },
+    }
+  }
   for (const slice of plan.create) await createDependent(kit, key, slices, annotated(slice))
   for (const slice of plan.update) kit.writes.wrote(key, slices, await kit.client.update(endpointSlices, annotated(slice)))
   for (const slice of plan.remove) await deleteDependent(kit, key, slices, slice)

@@ -28,3 +28,14 @@ export function matcherOfPairs(pairs: Readonly<Record<string, string>>): Matches
   const wanted = Object.entries(pairs)
   return (labels = {}) => wanted.every(([key, value]) => labels[key] === value)
 }
+
+/** Prints a selector as Go's generated String method does. */
+export function goSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): string {
+  const labels = Object.keys(matchLabels)
+    .sort()
+    .map((key) => `${key}: ${matchLabels[key]},`)
+  const expressions = matchExpressions.map(
+    ({ key, operator, values = [] }) => `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+  )
+  return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`
+}

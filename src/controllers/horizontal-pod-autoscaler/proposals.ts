@@ -1,4 +1,5 @@
 /** Computes a replica count for each metric of an autoscaler and takes the highest (horizontal.go computeReplicasForMetrics). */
+
 import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
@@ -15,6 +16,7 @@ import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { resourceOfKind } from '../framework/scale-target.js'
+import { goSelector } from '../framework/selector.js'
 import type { ConditionUpdate } from './behavior.js'
 import { meanOf, propose, proposeByRatio, proposeByShare, requestsOf, type Target, type Tolerance, utilizationOf } from './calculator.js'
 import { externalUsage, objectUsage, podsUsage, resourceUsage } from './metrics.js'
@@ -163,14 +165,16 @@ async function proposeFrom(request: MetricsRequest, selector: string, spec: Metr
   }
   if (external) {
     const { metric, target } = external
-    const usage = await externalUsage(kit.client, namespace, metric).catch(unable(`external metric ${namespace}/${metric.name}`))
+    const usage = await externalUsage(kit.client, namespace, metric).catch(
+      unable(`external metric ${namespace}/${metric.name}/${selectorOf(metric)}`),
+    )
     const { replicas, current } = fromTotal(request, usage, target)
-    return { replicas, metric: `external metric ${describe(metric)}`, status: { type, external: { metric, current } } }
+    return { replicas, metric: `external metric ${metric.name}(${selectorOf(metric)})`, status: { type, external: { metric, current } } }
   }
   throw new CodedError('InvalidMetric', `unknown metric source type ${JSON.stringify(type)}`)
 }
 
-const describe = ({ name, selector }: MetricIdentifier): string => `${name}(${selector ? JSON.stringify(selector) : 'nil'})`
+const selectorOf = ({ selector }: MetricIdentifier): string => (selector ? goSelector(selector) : 'nil')
 
 const unable =
   (what: string, where = '') =>

@@ -43,6 +43,8 @@ interface State {
   /** For each zone, when one of its nodes last got a NoExecute taint. */
   readonly lastEviction: Map<string, number>
   readonly zones: Zones
+  /** The names of the silent nodes whose pods must be marked as not Ready. */
+  readonly lost: Set<string>
 }
 
 export const nodeLifecycleController: Controller = {
@@ -63,6 +65,7 @@ export const nodeLifecycleController: Controller = {
       heartbeats: new Map(),
       lastEviction: new Map(),
       zones: new Zones(),
+      lost: new Set(),
     }
     state.nodes.addHandler(enqueueSelf(kit.queue))
     state.nodes.addHandler({
@@ -73,6 +76,7 @@ export const nodeLifecycleController: Controller = {
       update: (old, node) => updateZones(kit, state, old, node),
       delete(node) {
         updateZones(kit, state, node, undefined)
+        state.lost.delete(node.metadata.name)
         state.heartbeats.delete(node.metadata.uid ?? '')
         recordNodeEvent(kit, node, 'RemovingNode', `Removing Node ${node.metadata.name} from Controller`)
       },
@@ -115,6 +119,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const isFirstCheck = !state.heartbeats.has(node.metadata.uid ?? '')
   const unresponsive = isUnresponsive(kit, state, node)
   if (unresponsive) {
+    if (readyBefore === 'True') state.lost.add(key)
     const conditions = unknownConditions(node, kit.now())
     if (conditions) {
       // Silence is the cause, and no event.
@@ -126,9 +131,10 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const readyNow = nodeCondition(node, 'Ready')?.status
   if (readyBefore === 'True' && readyNow !== 'True')
     kit.events.event(nodeReference(node), 'Normal', 'NodeNotReady', `Node ${key} status is now: NodeNotReady`)
-  // A kubelet that still reports owns the readiness of its pods, even on a NotReady node.
-  if ((unresponsive || isFirstCheck) && readyNow !== undefined && readyNow !== 'True')
-    await markPodsNotReady(dueToReadiness(kit, node), state, node)
+  // A kubelet that still reports owns the readiness of its pods. As upstream, they stay Ready if it falls silent after reporting NotReady.
+  if (isFirstCheck && readyNow === 'Unknown') state.lost.add(key)
+  if (readyNow !== 'Unknown') state.lost.delete(key)
+  if (state.lost.has(key) || (isFirstCheck && readyNow === 'False')) await markPodsNotReady(dueToReadiness(kit, node), state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
   if (readyNow === readyBefore) await updateTaints(kit, state, node)
   const silentMs = kit.context.clock.monotonic() - (state.heartbeats.get(node.metadata.uid ?? '')?.at ?? 0)

@@ -50,7 +50,7 @@ export const persistentVolumeBinderController: Controller = {
       add: ({ metadata }) => kit.queue.add(`volume ${metadata.name}`),
       update: (old, volume) => {
         // A bound claim takes its volume back, or is lost.
-        if (old.spec?.claimRef?.uid !== volume.spec?.claimRef?.uid) enqueueClaimOf(old)
+        if (old.spec?.claimRef?.uid !== volume.spec?.claimRef?.uid && !volume.metadata.deletionTimestamp) enqueueClaimOf(old)
         kit.queue.add(`volume ${volume.metadata.name}`)
         if (volume.status?.phase === 'Available' && old.metadata.resourceVersion !== volume.metadata.resourceVersion) enqueueWaiting()
       },

@@ -7,6 +7,7 @@ import type { Pod, PodResourceClaim, PodResourceClaimStatus } from '../../api/ty
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
 import type { ControllerKit } from '../framework/controller.js'
@@ -71,10 +72,16 @@ export async function createClaim(
     throw new CodedError('Unsupported', 'admin access is requested, but the feature is disabled')
   if (requests.some(({ firstAvailable }) => firstAvailable?.length) && !isGateOn('DRAPrioritizedList', kit.settings))
     throw new CodedError('Unsupported', 'template includes a prioritized list of subrequests, but the feature is disabled')
-  return (await createDependent(kit, key, claims, claimOf(owner, name, template))).metadata.name
+  const blocks = minorOf(kit.settings.kubernetesVersion) < 35
+  return (await createDependent(kit, key, claims, claimOf(owner, name, template, blocks))).metadata.name
 }
 
-function claimOf({ apiVersion, kind, metadata }: ApiObject, claimName: string, { spec }: ResourceClaimTemplate): ResourceClaim {
+function claimOf(
+  { apiVersion, kind, metadata }: ApiObject,
+  claimName: string,
+  { spec }: ResourceClaimTemplate,
+  blockOwnerDeletion: boolean,
+): ResourceClaim {
   const { name, namespace, uid = '' } = metadata
   const { labels, annotations } = spec.metadata ?? {}
   return {
@@ -86,7 +93,7 @@ function claimOf({ apiVersion, kind, metadata }: ApiObject, claimName: string, {
       namespace,
       annotations: { ...annotations, [claimAnnotation]: claimName },
       ...(labels ? { labels } : {}),
-      ownerReferences: [{ apiVersion, kind, name, uid, controller: true }],
+      ownerReferences: [{ apiVersion, kind, name, uid, controller: true, ...(blockOwnerDeletion && { blockOwnerDeletion }) }],
     },
     spec: spec.spec,
   }

@@ -3,6 +3,7 @@
 import type { ControllerRevision, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, persistentVolumeClaims, pods as podsResource } from '../../client/resources.js'
@@ -52,7 +53,13 @@ export function applyStage(kit: ControllerKit, caches: Caches, set: StatefulSet,
 async function create(kit: ControllerKit, caches: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
   await withEvent(kit, set, 'Create', pod, async () => {
     await createClaims(kit, caches, set, pod, ordinal)
-    const created = await createDependent(because(kit, `ordinal ${ordinal} had no pod`), keyOf(set), caches.pods, pod)
+    const created = await createDependent(because(kit, `ordinal ${ordinal} had no pod`), keyOf(set), caches.pods, pod).catch(
+      async (error: unknown) => {
+        // The retention policy also applies to the claims of a pod that was refused.
+        if (!isAlreadyExists(error)) await setOwners(kit, caches, set, pod, ordinal)
+        throw error
+      },
+    )
     await setOwners(kit, caches, set, created, ordinal)
   })
 }
@@ -62,7 +69,7 @@ async function create(kit: ControllerKit, caches: Caches, set: StatefulSet, pod:
  * terminating.
  */
 async function withEvent(kit: ControllerKit, set: StatefulSet, verb: Verb, pod: Pod, run: () => Promise<void>): Promise<void> {
-  const subject = `${verb} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
+  const subject = `${spelled(kit, verb)} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
   try {
     await run()
   } catch (error) {
@@ -71,6 +78,9 @@ async function withEvent(kit: ControllerKit, set: StatefulSet, verb: Verb, pod: 
   }
   kit.events.event(set, 'Normal', `Successful${verb}`, `${subject} successful`)
 }
+
+/** Upstream's messages begin with a capital letter since 1.35. */
+const spelled = ({ settings }: ControllerKit, verb: Verb): string => (minorOf(settings.kubernetesVersion) < 35 ? verb.toLowerCase() : verb)
 
 /** Creates the pod's missing claims. Throws one error that lists every claim that is terminating or could not be created. */
 async function createClaims(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
@@ -83,7 +93,7 @@ async function createClaims(kit: ControllerKit, { claims }: Caches, set: Statefu
     const subject = `Claim ${name} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`
     try {
       await createDependent(because(kit, `ordinal ${ordinal} had no claim`), keyOf(set), claims, claim)
-      kit.events.event(set, 'Normal', 'SuccessfulCreate', `Create ${subject} success`)
+      kit.events.event(set, 'Normal', 'SuccessfulCreate', `${spelled(kit, 'Create')} ${subject} success`)
     } catch (error) {
       failures.push(`failed to create PVC ${name}: ${messageOf(error)}`)
       if (!isAlreadyExists(error))
@@ -91,7 +101,7 @@ async function createClaims(kit: ControllerKit, { claims }: Caches, set: Statefu
           set,
           'Warning',
           'FailedCreate',
-          `Create Claim ${name} for Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} failed error: ${messageOf(error)}`,
+          `${spelled(kit, 'Create')} Claim ${name} for Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} failed error: ${messageOf(error)}`,
         )
     }
   }

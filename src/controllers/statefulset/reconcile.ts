@@ -34,6 +34,7 @@ export type Step =
   /** Creates a pod and its missing claims. */
   | { readonly type: 'create'; readonly pod: Pod; readonly ordinal: number }
   | { readonly type: 'delete'; readonly pod: Pod }
+  | { readonly type: 'keep' }
   /** Creates the missing claims of a pending pod. */
   | { readonly type: 'claims'; readonly pod: Pod; readonly ordinal: number }
   /** Corrects a pod's labels and volumes, and the owners of its claims. */
@@ -109,11 +110,12 @@ function planOrdered(observed: Observed, members: readonly Member[], surplus: re
 
 function planParallel(observed: Observed, members: readonly Member[], surplus: readonly ExistingMember[]): Stages {
   const steps: Step[][] = [
-    members.flatMap((member) => planMember(observed, member)),
+    // The batches of a slow start also count the members that need nothing, which decides how many are tried when one fails.
+    members.map((member) => planMember(observed, member)[0] ?? { type: 'keep' }),
     surplus.filter(({ pod, ordinal }) => hasWrongOwners(observed, pod, ordinal)).map((one) => ({ type: 'release', ...one })),
     surplus.filter(({ pod }) => !pod.metadata.deletionTimestamp).map(({ pod }) => ({ type: 'delete', pod })),
   ]
-  return { steps: steps.filter(({ length }) => length > 0), settled: true }
+  return { steps: steps.filter((stage) => stage.some(({ type }) => type !== 'keep')), settled: true }
 }
 
 /** Returns the steps that one member needs, regardless of the others. */
