@@ -51,8 +51,9 @@ class Pair {
       return refusal ? mask(space, `${refusal.status} ${refusal.message}`) : 'accepted'
     })
     if (responses[0] !== responses[1]) return differences(responses[0], responses[1], 'response')
-    // If only one side gets there, the comparison shows it.
-    if (step.isDone) await until(step.text, () => this.#spaces.every(step.isDone), delayedMs).catch(() => {})
+    const isDone = (): boolean[] => this.#spaces.map((space) => step.isDone?.(space) ?? true)
+    if (!(await until(step.text, () => isDone().every(Boolean), delayedMs).catch(() => false)))
+      return problem(`finishes: ${isDone().join(' → ')}`)
     for (let actions = 0; ; actions++) {
       const found = await this.#agree(objectsOf)
       if (found.length > 0) return found

@@ -1,9 +1,10 @@
 /** The steps that several families of sequences use. A step does not depend on the steps before it, so that any can be left out. */
+import { messageOf } from '../../../src/base/errors.js'
 import type { Random } from '../../../src/base/random.js'
 import type { Loose } from '../../apiserver/golden/replay.js'
 import { endPod, hostLabel, isActive, podsOf, runPod } from './kubelet.js'
 import { sorted } from './snapshot.js'
-import type { Space } from './space.js'
+import { type Space, unlessRefused } from './space.js'
 
 export interface Step {
   readonly text: string
@@ -53,7 +54,12 @@ const brief = (body: object): string =>
 
 export const create = (kind: string, name: string, body: object = {}): Step => ({
   text: `create ${kind}/${name} ${brief(body)}`,
-  run: (space) => space.create(kind, name, body),
+  run: (space) =>
+    space.create(kind, name, body).catch((error: unknown) => {
+      // Both sides would agree, without any work for their controllers.
+      if ([400, 422].includes(unlessRefused(error).status)) throw new Error(`a generated ${kind} is invalid: ${messageOf(error)}`)
+      throw error
+    }),
 })
 
 export const createPod = (name: string, spec: object = {}, metadata: object = {}): Step =>
