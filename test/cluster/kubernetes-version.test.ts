@@ -143,11 +143,12 @@ await t.test('a snapshot carries its version, and a joined node takes that of it
 
 await t.test('a simulated cluster has the version of its scenario', async (t) => {
   let minor: string | undefined
-  const run = async ({ client, clock }) => {
+  const run = async ({ client, context: { clock } }) => {
     // An injected fault can fail the request.
     while (!(minor = (await client.raw({ method: 'GET', path: '/version' }).catch(() => ({}))).minor)) await sleep(clock, 100)
   }
   t.match(await simulate({ kubernetesVersion: '1.35', replicas: 1, run }), { ok: true })
   t.equal(minor, '35')
+  t.match(await simulate({ kubernetesVersion: '1.37', topology: 'cluster', replicas: 1, run: (sim) => sim.settled() }), { ok: true })
   await t.rejects(simulate({ kubernetesVersion: '1.38', run }), { code: 'InvalidScenario' })
 })

@@ -26,7 +26,8 @@ export const trustBundlePublisherController: Controller = {
     bundles.addHandler({ add: enqueue, update: enqueue, delete: enqueue })
     enqueue()
     return async (key, kit) => {
-      if (!trustBundle) return undefined
+      // The simulator's CA is a placeholder, which the API server would refuse.
+      if (!trustBundle?.includes('-----BEGIN')) return undefined
       const digest = (await kit.crypto()).digest(trustBundle).subarray(0, hashBytes)
       const name = `${signerName.replace('/', ':')}:${Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
       const current = bundles.cache.get(name)
