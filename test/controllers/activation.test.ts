@@ -6,6 +6,15 @@ import { limits } from '../../src/base/limits.js'
 import * as api from '../../src/client/resources.js'
 import { idleCheckMs } from '../../src/controllers/framework/activation/actor.js'
 import { playScenarios, playTests, podOf } from '../support/simulated-cluster.js'
+import { isTestedSince } from '../support/version.js'
+
+const alwaysActive = [
+  'activator',
+  'garbage-collector-controller',
+  ...(isTestedSince(37) ? ['kube-apiserver-serving-clustertrustbundle-publisher-controller'] : []),
+  'node-lifecycle-controller',
+  'serviceaccount-controller',
+]
 
 const workers = (node) => (node.type === 'worker' ? [node] : node.children.flatMap(workers))
 const info = (hand, name) => workers(hand.supervisor.tree()).find((one) => one.name === name)
@@ -53,7 +62,7 @@ await playTests(t, 'activation', {
         .filter(({ dormant }) => !dormant)
         .map(({ name }) => name)
         .sort(),
-      ['activator', 'garbage-collector-controller', 'node-lifecycle-controller', 'serviceaccount-controller'],
+      alwaysActive,
     )
     t.same(
       controllers.filter(({ state, incarnation, restarts, lastExit }) => state !== 'running' || incarnation !== 1 || restarts || lastExit),

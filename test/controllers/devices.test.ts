@@ -18,7 +18,7 @@ import { controllerNames } from '../../src/controllers/catalog.js'
 import { deviceEviction } from '../../src/controllers/device-taint-eviction/reconcile.js'
 import type { Loose } from '../support/resource-harness.js'
 import { playScenarios, podOf, type Tools } from '../support/simulated-cluster.js'
-import { isTestedSince } from '../support/version.js'
+import { isTestedSince, testedVersion } from '../support/version.js'
 
 t.setTimeout(120_000)
 
@@ -26,7 +26,7 @@ const spec = { devices: { requests: [{ name: 'one', exactly: { deviceClassName: 
 const result = { request: 'one', driver: 'gpu.example.com', pool: 'node', device: 'gpu-0' }
 const allocation = { devices: { results: [result] } }
 const finalizers = ['resource.kubernetes.io/delete-protection']
-/** Feature gates that are off by default, enabled on every component. They came with 1.36. */
+/** Feature gates that are off by default, enabled on every component. Only 1.36 serves these versions of their APIs. */
 const gates = { 'feature-gates': 'DRADeviceTaintRules=true,DRAWorkloadResourceClaims=true' }
 const components = componentSettings(
   {
@@ -265,14 +265,14 @@ t.test('ResourceClaims', async (t) => {
     sharedClaim,
     preboundPod,
     limitedDevices,
-    ...(isTestedSince(36) ? [taintRules, groupClaim] : []),
+    ...(testedVersion === '1.36' ? [taintRules, groupClaim] : []),
     deviceQuota,
   ]
   await playScenarios(
     'devices',
     scenarios.map((scenario) => (tools) => scenario(t, tools)),
     1,
-    isTestedSince(36) ? components : undefined,
+    testedVersion === '1.36' ? components : undefined,
   )
 })
 
