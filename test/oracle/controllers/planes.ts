@@ -21,12 +21,13 @@ const controllerFlags = {
   'horizontal-pod-autoscaler-downscale-stabilization': '1ms',
 }
 
-/** Refuses to create the objects of the resource that the namespace's label `refuse` names. */
+/** Does not let a controller create the objects of the resource that the namespace's label `refuse` names. */
 const policy = {
   matchConstraints: {
     namespaceSelector: { matchExpressions: [{ key: 'refuse', operator: 'Exists' }] },
     resourceRules: [{ apiGroups: ['', 'apps', 'batch'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['*'], scope: 'Namespaced' }],
   },
+  matchConditions: [{ name: 'controllers', expression: "request.userInfo.username.startsWith('system:')" }],
   validations: [{ expression: 'request.resource.resource != namespaceObject.metadata.labels.refuse', message: 'not today' }],
 }
 
