@@ -142,6 +142,14 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
       const [{ metadata }] = (await client.list(api.replicaSets, { labelSelector: 'app=web' })).items
       t.equal(metadata.annotations['deployment.kubernetes.io/max-replicas'], '2')
     },
+    async 'a Deployment that is being deleted still copies its annotations'(t, { client, hand, remove }) {
+      const patch = (metadata) => client.patch(api.deployments, 'web', 'merge', { metadata }, { namespace })
+      await patch({ finalizers: ['example.com/hold'] })
+      await remove(api.deployments, 'web')
+      await patch({ annotations: { late: 'true' } })
+      await hand.settled()
+      t.equal((await client.list(api.replicaSets, { labelSelector: 'app=web' })).items[0].metadata.annotations.late, 'true')
+    },
     async 'a NoSchedule taint shows in the status of a DaemonSet at its next reconcile'(t, { create, settled, client, hand, get }) {
       const [node] = (await client.list(api.nodes)).items
       const taint = (taints) => client.patch(api.nodes, node.metadata.name, 'merge', { spec: { taints } })

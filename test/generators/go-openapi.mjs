@@ -67,7 +67,9 @@ class Deriver {
   #fieldsOf(folder, type) {
     const { fields, alias } = this.typesOf(folder).get(type)
     if (alias) return this.#fieldsOf(...this.#locate(alias, folder))
-    return fields.flatMap((field) => (field.inline ? this.#fieldsOf(...this.#locate(field.type.replace('*', ''), folder)) : { ...field, folder }))
+    return fields.flatMap((field) =>
+      field.inline ? this.#fieldsOf(...this.#locate(field.type.replace('*', ''), folder)) : { ...field, folder },
+    )
   }
 
   #schemaOf(given, here) {

@@ -68,5 +68,8 @@ function merged(name) {
   return old.properties ? { ...old, properties: { ...old.properties, ...added.properties, ...old.properties } } : old
 }
 const names = new Set([...Object.keys(published), ...Object.keys(definitions)])
-writeFileSync(join(scratch, 'both.json'), JSON.stringify({ definitions: Object.fromEntries([...names].map((name) => [name, merged(name)])) }))
+writeFileSync(
+  join(scratch, 'both.json'),
+  JSON.stringify({ definitions: Object.fromEntries([...names].map((name) => [name, merged(name)])) }),
+)
 run('.', 'api-types.mjs', join(scratch, 'both.json'))

@@ -23,7 +23,9 @@ t.test("the controllers and the scheduler behave as upstream's", { skip: noOracl
   const involved = (space) => ({ kind: 'ConfigMap', namespace: space.namespace, name: 'a' })
   const differing = [
     planted('object', (space, isOurs) => space.patch('ConfigMap', 'a', { data: { side: String(isOurs) } })),
-    planted('event', (space, isOurs) => space.create('Event', 'e', { involvedObject: involved(space), reason: isOurs ? 'Ours' : 'Theirs' })),
+    planted('event', (space, isOurs) =>
+      space.create('Event', 'e', { involvedObject: involved(space), reason: isOurs ? 'Ours' : 'Theirs' }),
+    ),
     planted('manager', (space, isOurs) =>
       space.plane.request('PATCH', `${path(space)}?fieldManager=${isOurs}`, { data: { a: 'b' } }, 'merge-patch+json'),
     ),

@@ -86,8 +86,8 @@ export function planDeployment(observed: Observed): Plan {
     revision: undefined,
   }
   if (deployment.metadata.deletionTimestamp) {
-    if (draft.newSet) syncRevision(draft, draft.newSet)
-    return { actions: [], status: baseStatus(deployment, allReplicaSets(draft), draft.newSet, now) }
+    adoptNewSet(draft)
+    return finish(draft, baseStatus(draft.deployment, allReplicaSets(draft), draft.newSet, now))
   }
   checkPaused(draft)
   if (deployment.spec?.paused || isScaling(draft)) {

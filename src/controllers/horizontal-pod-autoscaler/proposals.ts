@@ -14,6 +14,7 @@ import type {
 } from '../../api/types/autoscaling-v2.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { resourceOfKind } from '../framework/scale-target.js'
 import { goSelector } from '../framework/selector.js'
@@ -211,7 +212,11 @@ async function fromResource(
       return { replicas: proposal.replicas, metric: `${resource} resource`, current }
     }
     const wanted = averageUtilization ?? 80
-    const requests = requestsOf(pods, resource, container)
+    // Before 1.35, a pod without the container only lacks metrics.
+    const hasContainer = ({ spec }: Pod): boolean =>
+      [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ name }) => name === container)
+    const isLenient = container !== undefined && minorOf(kit.settings.kubernetesVersion) < 35
+    const requests = requestsOf(isLenient ? pods.filter(hasContainer) : pods, resource, container)
     const proposal = propose(usages, {
       ...targetOf(request, resource),
       ratioOf: (some) => utilizationOf(some, requests) / wanted,

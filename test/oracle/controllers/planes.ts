@@ -25,7 +25,9 @@ const controllerFlags = {
 const policy = {
   matchConstraints: {
     namespaceSelector: { matchExpressions: [{ key: 'refuse', operator: 'Exists' }] },
-    resourceRules: [{ apiGroups: ['', 'apps', 'batch'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['*'], scope: 'Namespaced' }],
+    resourceRules: [
+      { apiGroups: ['', 'apps', 'batch'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['*'], scope: 'Namespaced' },
+    ],
   },
   matchConditions: [{ name: 'controllers', expression: "request.userInfo.username.startsWith('system:')" }],
   validations: [{ expression: 'request.resource.resource != namespaceObject.metadata.labels.refuse', message: 'not today' }],
