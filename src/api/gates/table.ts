@@ -4,7 +4,7 @@ import { featureGates } from '../generated/feature-gates.js'
 type KnownGate = keyof typeof featureGates
 export type GateName = KnownGate | keyof typeof addedGates
 
-interface GateEntry {
+export interface GateEntry {
   /** The changes, oldest first, as in '1.31 Alpha off, 1.33 Beta on, 1.36 GA on locked'. */
   readonly history: string
   /** The first served release that has the gate, unless all have it. The history may start earlier, to describe the behaviour before it. */
