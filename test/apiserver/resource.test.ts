@@ -293,7 +293,7 @@ t.test('deleted system objects are recreated while the server runs', async (t) =
   const path = '/api/v1/namespaces/default/services/kubernetes'
   const { spec } = await harness.must(200, 'GET', path)
   await harness.must(200, 'DELETE', path)
-  await harness.must(200, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
+  await harness.must(404, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes')
   t.equal((await harness.ask('GET', path)).code, 404)
   await harness.pass(11_000)
   t.same((await harness.must(200, 'GET', path)).spec.clusterIP, spec.clusterIP, 'the Service keeps its cluster IP')
