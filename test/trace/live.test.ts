@@ -67,7 +67,8 @@ t.test('an outside client is recorded', { timeout }, async (t) => {
   await api.request('GET', '/readyz', undefined, kubectl)
   const controller = { metadata: { name: 'web' }, spec: { replicas: 1, template } }
   await api.request('POST', `${core}/replicationcontrollers`, controller, kubectl)
-  const isCreation = ({ actor, detail }) => actor.endsWith('-controller') && detail === `POST ${core}/pods`
+  const isCreation = ({ actor, detail }) =>
+    actor.endsWith('-controller') && detail === `POST ${core}/pods?fieldManager=kube-controller-manager`
   const isEvent = ({ actor, detail }) => actor.startsWith('operator') && detail?.includes('MODIFIED pods/default/web-')
   await until('the pod is bound', () => [isCreation, isBinding, isEvent].every((is) => recorded.some(is)))
   const isWatched = ({ actor, type, detail }) => actor === 'scheduler' && type === 'item' && detail?.startsWith('ADDED pods/default/web-')
