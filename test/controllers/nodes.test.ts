@@ -220,3 +220,62 @@ t.test('NoExecute taints are lifted while every node is unreachable', async (t) 
   }
   harness.stop()
 })
+
+/** Runs taint eviction for one pod that tolerates the taints `first` and `second` for 300 s. */
+function withTolerantPod(t) {
+  const harness = createControllerHarness('tolerant')
+  t.teardown(() => harness.stop())
+  harness.start(taintEvictionController)
+  const tolerations = ['first', 'second'].map((key) => ({ key, operator: 'Exists', tolerationSeconds: 300 }))
+  const metadata = { name: 'p', namespace: 'default' }
+  harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [], nodeName: 'a', tolerations } })
+  return {
+    harness,
+    pod: () => harness.api.get('pods', 'default/p'),
+    events: () => harness.api.all('events').map(({ message, count }) => `${message.split(' ')[0]} ${count}`),
+    taint(key, ms = 5_000) {
+      harness.api.put('nodes', node('a', {}, { spec: { taints: [{ key, effect: 'NoExecute' }] } }))
+      return harness.run(ms)
+    },
+    remove(gracePeriodSeconds) {
+      const body = new TextEncoder().encode(JSON.stringify({ gracePeriodSeconds }))
+      void harness.api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/p', body })
+      return harness.run(5_000)
+    },
+  }
+}
+
+t.test('a terminating pod is marked once for each change of the taints', async (t) => {
+  const { harness, pod, events, taint, remove } = withTolerantPod(t)
+  await remove(30)
+  await taint('untolerated')
+  t.match(pod().status?.conditions, [{ type: 'DisruptionTarget', reason: 'DeletionByTaintManager' }])
+  const other = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', lastTransitionTime: formatTime(0) }
+  harness.api.putStatus('pods', { ...pod(), status: { conditions: [other] } })
+  await harness.run(5_000)
+  t.strictSame(pod().status.conditions, [other], "another writer's reason stays")
+  await taint('another')
+  t.match(pod().status.conditions, [{ ...other, reason: 'DeletionByTaintManager' }])
+  t.strictSame(events(), ['Marking 2'])
+})
+
+t.test('a taint that replaces another does not extend the toleration', async (t) => {
+  const { pod, events, taint, harness } = withTolerantPod(t)
+  await taint('first', 200_000)
+  await taint('second', 90_000)
+  t.notOk(pod().metadata.deletionTimestamp)
+  await harness.run(20_000)
+  t.ok(pod().metadata.deletionTimestamp)
+  t.strictSame(events(), ['Marking 1'])
+})
+
+t.test('a pending eviction is cancelled by a deletion, and by an eviction at once', async (t) => {
+  const deleted = withTolerantPod(t)
+  await deleted.taint('first')
+  await deleted.remove(0)
+  t.strictSame(deleted.events(), ['Cancelling 1'])
+  const evicted = withTolerantPod(t)
+  await evicted.taint('first')
+  await evicted.taint('untolerated')
+  t.strictSame(evicted.events(), ['Cancelling 1', 'Marking 1'])
+})

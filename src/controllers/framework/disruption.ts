@@ -7,6 +7,7 @@ import { pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import type { ControllerKit } from './controller.js'
+import { podCondition } from './pods.js'
 
 export interface Disruption {
   readonly reason: string
@@ -24,12 +25,13 @@ export async function markDisruptionTarget(
   phase?: 'Failed',
 ): Promise<void> {
   const { name, namespace, uid, generation: observedGeneration } = pod.metadata
+  const earlier = podCondition(pod, 'DisruptionTarget')
   const condition = disruption && {
     type: 'DisruptionTarget',
     status: 'True',
     ...disruption,
     observedGeneration,
-    lastTransitionTime: formatTime(now()),
+    lastTransitionTime: (earlier?.status === 'True' && earlier.lastTransitionTime) || formatTime(now()),
   }
   const status = { ...(phase ? { phase, observedGeneration } : {}), ...(condition ? { conditions: [condition] } : {}) }
   try {

@@ -11,6 +11,8 @@ export interface TimedEviction {
   readonly messages: (key: string) => { readonly marked: string; readonly cancelled: string }
   /** The DisruptionTarget condition to set before the deletion. */
   readonly disruption: Disruption
+  /** Whether a pending eviction is also reported as cancelled when someone else deletes the pod. */
+  readonly reportsDeleted?: boolean
 }
 
 /**
@@ -19,21 +21,23 @@ export interface TimedEviction {
  */
 export function createTimedEviction(
   pods: Informer<Pod>,
-  { eventReason, messages, disruption }: TimedEviction,
+  { eventReason, messages, disruption, reportsDeleted }: TimedEviction,
 ): (kit: ControllerKit, key: string, at: number | undefined) => Promise<{ readonly requeueAfterMs: number } | undefined> {
-  /** Keys of the pods with a pending eviction. */
-  const marked = new Set<string>()
+  /** The pods with a pending eviction, by key. */
+  const marked = new Map<string, Pod>()
   return async (kit, key, at) => {
     const pod = pods.cache.get(key)
     if (!pod || at === undefined) {
-      if (marked.delete(key) && pod && !pod.metadata.deletionTimestamp)
-        kit.events.event(pod, 'Normal', eventReason, messages(key).cancelled)
+      const spared = marked.get(key)
+      marked.delete(key)
+      if (spared && (reportsDeleted || (pod && !pod.metadata.deletionTimestamp)))
+        kit.events.event(spared, 'Normal', eventReason, messages(key).cancelled)
       if (!pod) kit.writes.forget(key)
       return undefined
     }
     const left = at - kit.now()
     if (left > 0) {
-      marked.add(key)
+      marked.set(key, pod)
       return { requeueAfterMs: left }
     }
     marked.delete(key)

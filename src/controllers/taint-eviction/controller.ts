@@ -8,9 +8,7 @@ import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { createTimedEviction } from '../framework/timed-eviction.js'
 import { trimPod } from '../framework/trim-pod.js'
 import { taintEvictionDefinition } from './definition.js'
-import { evictingTaint, evictionTime } from './reconcile.js'
-
-const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }
+import { disruption, type Eviction, evictingTaint, evictionTime, planEviction } from './reconcile.js'
 
 export const taintEvictionController: Controller = {
   name: taintEvictionDefinition.name,
@@ -24,7 +22,7 @@ export const taintEvictionController: Controller = {
       indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
       trim(pod) {
         const tolerations = pod.spec?.tolerations
-        trimPod(pod, 'PodScheduled')
+        trimPod(pod, 'PodScheduled', 'DisruptionTarget')
         if (pod.spec) pod.spec.tolerations = tolerations
       },
     })
@@ -32,6 +30,7 @@ export const taintEvictionController: Controller = {
       eventReason: 'TaintManagerEviction',
       messages: (key) => ({ marked: `Marking for deletion Pod ${key}`, cancelled: `Cancelling deletion of Pod ${key}` }),
       disruption,
+      reportsDeleted: true,
     })
     /** When each node was first seen with each of its taints, in milliseconds since the epoch. */
     const firstSeen = new Map<string, ReadonlyMap<string, number>>()
@@ -49,14 +48,29 @@ export const taintEvictionController: Controller = {
       delete: ({ metadata }) => firstSeen.delete(metadata.name),
     })
 
+    const evictions = new Map<string, Eviction>()
+
     return async (key, kit) => {
       const pod = pods.cache.get(key)
       const node = pod?.spec?.nodeName ? nodes.cache.get(pod.spec.nodeName) : undefined
+      const taints = node?.spec?.taints ?? []
       const seen = (taint: Taint) => firstSeen.get(node?.metadata.name ?? '')?.get(idOf(taint)) ?? 0
-      const at = pod && node && !pod.metadata.deletionTimestamp ? evictionTime(pod, node.spec?.taints ?? [], seen) : undefined
-      const taint = pod && at !== undefined ? evictingTaint(pod, node?.spec?.taints ?? [], seen) : undefined
+      const due = pod && evictionTime(pod, taints, seen)
+      if (!pod || !node || due === undefined) {
+        evictions.delete(key)
+        return evict(kit, key, undefined)
+      }
+      const earlier = evictions.get(key)
+      const eviction = planEviction(pod, taints, due, earlier)
+      evictions.set(key, eviction)
+      // An eviction at once replaces a pending one, which is reported as cancelled.
+      if (eviction.isDone || eviction.at !== earlier?.at) await evict(kit, key, undefined)
+      if (eviction.isDone) return undefined
+      const taint = evictingTaint(pod, taints, seen)
       const reason = 'it did not tolerate a NoExecute taint any longer'
-      return evict(taint && node ? dueTo(kit, versionOf(nodesResource, node), [taintField(taint)], reason) : kit, key, at)
+      const wait = await evict(taint ? dueTo(kit, versionOf(nodesResource, node), [taintField(taint)], reason) : kit, key, eviction.at)
+      if (!wait) evictions.set(key, { ...eviction, isDone: true })
+      return wait
     }
   },
 }

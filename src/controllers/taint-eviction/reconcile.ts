@@ -1,9 +1,11 @@
-/** A pure function that decides whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
+/** Pure functions that decide whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
 
 import { tolerates } from '../../api/meta/tolerations.js'
 import type { Pod, Taint } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
 import { podCondition } from '../framework/pods.js'
+
+export const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }
 
 /**
  * Returns the eviction time in milliseconds since the epoch, which may be in the past, or undefined if the pod can stay. tolerationSeconds
@@ -31,4 +33,26 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], firstSeen: (tai
 export function evictingTaint(pod: Pod, taints: readonly Taint[], firstSeen: (taint: Taint) => number): Taint | undefined {
   const times = taints.map((taint) => evictionTime(pod, [taint], firstSeen) ?? Number.POSITIVE_INFINITY)
   return taints[times.indexOf(Math.min(...times))]
+}
+
+export interface Eviction {
+  readonly uid: string | undefined
+  readonly at: number
+  /** The NoExecute taints and the tolerations, as JSON. */
+  readonly cause: string
+  readonly isDone: boolean
+}
+
+/**
+ * `due` is from evictionTime(). As upstream, a pending eviction keeps its time while the pod tolerates the taints, even if one taint replaces
+ * another. A terminating pod is evicted too, once for each cause, so that it gets this controller's DisruptionTarget condition.
+ */
+export function planEviction(pod: Pod, taints: readonly Taint[], due: number, earlier: Eviction | undefined): Eviction {
+  const { uid, deletionTimestamp } = pod.metadata
+  const known = earlier?.uid === uid ? earlier : undefined
+  const cause = JSON.stringify([taints.filter(({ effect }) => effect === 'NoExecute'), pod.spec?.tolerations])
+  // After a restart of the controller, only the condition shows that the pod was evicted.
+  const wasEvicted = known ? known.isDone && known.cause === cause : podCondition(pod, 'DisruptionTarget')?.reason === disruption.reason
+  const at = known && !known.isDone && known.at > 0 && due > 0 ? known.at : due
+  return { uid, at, cause, isDone: deletionTimestamp !== undefined && wasEvicted }
 }
