@@ -197,13 +197,19 @@ function applyProbe(state: PodState, record: ContainerRecord, event: Extract<Pod
     return updateReadiness(state, record)
   }
   const restart = record.role === 'sidecar' || restartPolicyOf(state, record) !== 'Never'
-  const isAlive = (other: ContainerRecord) => other.role === 'main' && (other.phase !== 'exited' || willRestart(state, other))
+  const isAlive = (other: ContainerRecord) => other.role === 'main' && !isEnding(state, other)
   // With nothing left to run, upstream stops the pod instead, with the pod's grace period.
   if (!restart && state.containers.every((other) => other === record || !isAlive(other)))
     return killContainer(state, record, actions, { message: `Stopping container ${record.name}`, restart, graceMs: graceOf(state) })
   const seconds = containerSpec(state.pod, record.name)?.[`${event.probe}Probe`]?.terminationGracePeriodSeconds
   const graceMs = seconds === undefined ? graceOf(state) : Number(seconds) * 1000
   replaceContainer(state, record, actions, { cause: `failed ${event.probe} probe`, restart, graceMs })
+}
+
+/** Whether the container has exited or is being stopped, and will not run again. */
+function isEnding(state: PodState, record: ContainerRecord): boolean {
+  if (record.phase === 'stopping') return !record.restartAnyway && restartPolicyOf(state, record) === 'Never'
+  return record.phase === 'exited' && !willRestart(state, record)
 }
 
 /** A container without probes is started and ready once it runs and its postStart hook has finished. */

@@ -18,6 +18,10 @@ export interface ProbeResult {
   readonly isUnknown?: boolean
   /** The probe could not be run at all. Such a result is also unknown. */
   readonly isError?: boolean
+  /** The server responded to an HTTPS request without TLS. */
+  readonly isPlainHttp?: boolean
+  /** The host and port of an HTTPS hook that succeeded over HTTP instead. */
+  readonly httpFallback?: string
 }
 
 export interface HttpRequest {
@@ -92,12 +96,22 @@ export async function runHandler(
 ): Promise<ProbeResult> {
   try {
     if (handler.exec) return await runExec(handler.exec.command ?? [], timeoutMs, target, ports)
-    if (handler.httpGet) return await ports.prober.http({ ...httpRequest(handler.httpGet, target, timeoutMs || 30_000), isHook: true })
+    if (handler.httpGet)
+      return await runHttpHook(ports.prober, { ...httpRequest(handler.httpGet, target, timeoutMs || 30_000), isHook: true })
     // The API accepts a tcpSocket handler for compatibility, but no kubelet runs it.
     return handler.tcpSocket ? errored('Cannot run handler: invalid handler: tcpSocket') : { ok: true, message: '' }
   } catch (error) {
     return errored(error)
   }
+}
+
+/** Old kubelets ignored a hook's scheme, so upstream repeats the request over HTTP, without its credentials. */
+async function runHttpHook(prober: Prober, request: HttpRequest): Promise<ProbeResult> {
+  const result = await prober.http(request)
+  if (!result.isPlainHttp) return result
+  const headers = request.headers.filter(({ name }) => name.toLowerCase() !== 'authorization')
+  const retried = await prober.http({ ...request, scheme: 'http', headers })
+  return retried.ok ? { ...retried, httpFallback: `${request.host}:${request.port}` } : result
 }
 
 async function runExec(

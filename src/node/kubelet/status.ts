@@ -187,7 +187,7 @@ function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodSt
   const initialized: { status: boolean; reason?: string; message?: string } =
     phase === 'Succeeded'
       ? { status: true, reason: 'PodCompleted' }
-      : staysInitialized(state) || !incomplete.length || phase === 'Running'
+      : !incomplete.length || (state.initialized ? staysInitialized(state) : phase === 'Running')
         ? { status: true }
         : { status: false, reason: 'ContainersNotInitialized', message: `containers with incomplete status: [${incomplete.join(' ')}]` }
   return [
@@ -214,8 +214,10 @@ function wasDeletedPending(state: PodState): boolean {
   return ending?.type === 'deleted' && !terminal?.reason && !initFailed && containers.some((one) => one.role === 'main' && !hasRun(one))
 }
 
-function staysInitialized({ initialized, forgetsInit, containers }: PodState): boolean {
-  return initialized && (!forgetsInit || containers.some((record) => record.role === 'main' && hasRun(record)))
+/** With `forgetsInit`, a stopped sidecar withdraws the condition unless a main container is shown as running or terminated. */
+function staysInitialized({ forgetsInit, containers, terminal }: PodState): boolean {
+  const wasDeleted = terminal !== undefined && !terminal.reason
+  return !forgetsInit || containers.some((record) => record.role === 'main' && hasRun(record) && (wasDeleted || !record.waiting))
 }
 
 function canRestartAll({ spec }: Pod): boolean {

@@ -93,6 +93,37 @@ t.test('failed volume and sandbox setup is retried', async (t) => {
   t.same(names(pod.step({ type: 'timer' })), ['run-sandbox'])
 })
 
+t.test('the last container to fail its probe stops a pod that never restarts', async (t) => {
+  const pod = drive({ restartPolicy: 'Never', containers: ['a', 'b'].map((name) => container(name, { startupProbe: {} })) })
+  pod.prepare()
+  for (const name of ['a', 'b']) pod.run(name)
+  const messages = pod.state.containers.map(
+    ({ name, id }) => pod.step({ type: 'probe', name, id, probe: 'startup', healthy: false })[0].message,
+  )
+  t.strictSame(messages, ['Container a failed startup probe', 'Stopping container b'])
+})
+
+t.test('before 1.36, a pod with a sidecar that fails in a back-off is no longer Initialized', async (t) => {
+  for (const [forgetsInit, expected] of [
+    [true, 'False'],
+    [false, 'True'],
+  ]) {
+    const pod = drive({ initContainers: [container('s', { restartPolicy: 'Always' })], containers: [container('a')] })
+    pod.state.forgetsInit = forgetsInit
+    pod.prepare()
+    pod.run('s')
+    for (const code of [1, 2]) {
+      pod.run('a')
+      pod.exit('a', code)
+    }
+    t.equal(conditionOf(pod.status(), 'Initialized').status, 'True')
+    pod.step({ type: 'fail', reason: 'DeadlineExceeded', message: '' })
+    pod.exit('s', 0)
+    pod.step({ type: 'cleaned' })
+    t.equal(conditionOf(pod.status(), 'Initialized').status, expected)
+  }
+})
+
 t.test('restart policies', async (t) => {
   const table: [string, number, string, string][] = [
     ['Always', 0, 'starting', 'Running'],

@@ -1,5 +1,7 @@
 /** Tests a kubelet with the process runtime on an in-memory API. Pods run as real processes, from creation to cleanup. */
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -88,6 +90,27 @@ t.test('the node registers itself with its CSINode and renews its lease', async 
   t.match(await until('a lease', () => api.get('leases.coordination.k8s.io', 'kube-node-lease/n1')), {
     spec: { holderIdentity: 'n1', leaseDurationSeconds: 40 },
   })
+})
+
+t.test('an HTTPS hook falls back to HTTP without its credentials, and a missing probe program restarts nothing', async (t) => {
+  const received = []
+  const plain = createServer(({ headers }, response) => {
+    received.push([headers['x-kept'], headers.authorization])
+    response.end()
+  }).listen(0, '127.0.0.1')
+  t.teardown(() => plain.close())
+  await once(plain, 'listening')
+  const httpHeaders = ['Authorization', 'X-Kept'].map((name) => ({ name, value: 'a' }))
+  const lifecycle = { postStart: { httpGet: { scheme: 'HTTPS', host: '127.0.0.1', port: plain.address().port, httpHeaders } } }
+  const livenessProbe = { exec: { command: ['/missing'] }, periodSeconds: 1, failureThreshold: 1 }
+  api.put('pods', pod('hooked', { containers: [shell('trap "exit 0" TERM; sleep 600 & wait', { lifecycle, livenessProbe })] }))
+  const warning = await until('a warning', () => eventsOf('hooked').find((line) => /^(Unhealthy|Failed)/.test(line)))
+  t.match(warning, 'Liveness probe errored and resulted in unknown state')
+  t.match(eventsOf('hooked').join('\n'), /^LifecycleHTTPFallback: .* hook 127.0.0.1:\d+ got HTTP response/m)
+  t.strictSame(received, [['a', undefined]])
+  await remove('hooked')
+  await until('it is gone', () => !read('hooked'))
+  t.notMatch(eventsOf('hooked').join(), 'failed liveness probe')
 })
 
 t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on deletion', async (t) => {

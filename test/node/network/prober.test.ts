@@ -23,6 +23,7 @@ for (const [path, ok, message, more] of [
   ['/endless', true, /^x{10240}$/],
   ['/error', false, 'statuscode: 500'],
   ['/error', true, 'statuscode: 500', { isHook: true }],
+  ['/plain', false, 'http: server gave HTTP response to HTTPS client', { scheme: 'https' }],
   ['/loop', false, 'stopped after 10 redirects'],
   ['/invalid', false, 'Invalid URL'],
   ['/cut', false, 'reset by peer'],

@@ -38,6 +38,7 @@ function probe(random: Random): Trait {
     'connects to an open port': ['passes', { tcpSocket: { port: name } }],
     'connects to a closed port': ['fails', { tcpSocket: { port: 81 } }],
     'gets a page from a closed port': ['fails', { httpGet: { port: 81, path: '/healthz?full=1' } }],
+    'gets a page over HTTPS from a plain server': ['fails', { httpGet: { host: bridgeAddress, port: serverPort, scheme: 'HTTPS' } }],
     'calls gRPC on a closed port': ['fails', { grpc: { port: 81 }, timeoutSeconds: 1 }],
     'gets a page from an unknown port name': ['passes', { httpGet: { port: 'health' } }],
     'connects to an unknown port name': ['passes', { tcpSocket: { port: 'health' } }],
@@ -77,6 +78,7 @@ function hook(random: Random): Trait {
     'runs a missing program': { exec: { command: ['/missing'] } },
     sleeps: { sleep: { seconds: 1 } },
     'gets a page': page(200),
+    'gets a page over HTTPS from a plain server': { httpGet: { ...page(200).httpGet, scheme: 'HTTPS' } },
     'gets a page with status 500': page(500),
     'gets a page from a closed port': { httpGet: { port: 81, path: '/hook' } },
     'gets a page from an unknown port name': { httpGet: { port: 'admin' } },
@@ -84,7 +86,7 @@ function hook(random: Random): Trait {
   })
   return {
     text: `${name}: ${when} hook ${text}`,
-    needsProgram: /missing|closed/.test(text),
+    needsProgram: /missing|closed|HTTPS/.test(text),
     apply(draft) {
       draft.container(name).lifecycle = { ...draft.container(name).lifecycle, [when]: handler }
       if (when === 'postStart' && /fails|missing|port|tcpSocket/.test(text)) draft.instant.add(name)

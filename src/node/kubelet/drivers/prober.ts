@@ -48,6 +48,8 @@ export function createProber(dial: Dial = dialHost, kubernetesVersion = defaultK
     try {
       return await Promise.race([check(connect), timedOut])
     } catch (error) {
+      if (isNotTls(error as Error))
+        return { ok: false, message: `${messages.errorPrefix}http: server gave HTTP response to HTTPS client`, isPlainHttp: true }
       return { ok: false, message: messages.errorPrefix + dialError(error as Error, host, port) }
     } finally {
       clearTimeout(timer)
@@ -154,6 +156,9 @@ async function checkGrpc(
     session.destroy()
   }
 }
+
+/** OpenSSL's reasons for a first record that is not TLS, which depend on its version. During a write, the error's code is only EPROTO. */
+const isNotTls = ({ message }: Error): boolean => /SSL routines:.*(wrong version number|packet length too long)/.test(message)
 
 /** Go's wording of the common connection errors. */
 function dialError(error: Error & { code?: string }, host: string, port: number): string {
