@@ -11,7 +11,7 @@ import { readAll } from '../base/bytes.js'
 import { asWork, type Clock, sleep } from '../base/clock.js'
 import { retryAfterMs } from '../base/retry-after.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
-import { apiErrorOf } from './status-error.js'
+import { apiErrorOf, unexpectedResponse } from './status-error.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
 import { decodeWatch, type WatchEvent } from './watch-stream.js'
 
@@ -349,8 +349,12 @@ function decodeError(code: number, body: Uint8Array): ApiError {
     const status = JSON.parse(text) as Status
     if (status.kind === 'Status') return apiErrorOf({ ...status, code: status.code ?? code })
   } catch {
-    // The body is not JSON. It may come from a proxy, or from a server that is shutting down.
+    // The body is not JSON. It may be for a path that is not served, or come from a proxy or from a server that is shutting down.
   }
+  if (code === 404)
+    return new ApiError(code, 'NotFound', 'the server could not find the requested resource', {
+      causes: [{ reason: unexpectedResponse, message: text.slice(0, 2048) }],
+    })
   return new ApiError(
     code,
     'InternalError',

@@ -26,3 +26,11 @@ export function ignoreNotFound(error: unknown): undefined {
 export function isNamespaceTerminating(error: unknown): boolean {
   return error instanceof ApiError && (error.status.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')
 }
+
+/** client-go's cause for an error response that is not a Status. */
+export const unexpectedResponse = 'UnexpectedServerResponse'
+
+/** Whether a 404 came without a Status, which means that nothing serves the path. */
+export function isNotServed(error: unknown): boolean {
+  return error instanceof ApiError && isNotFound(error) && error.status.details?.causes?.[0]?.reason === unexpectedResponse
+}

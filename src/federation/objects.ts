@@ -15,7 +15,7 @@ export const onAnyChange = <T extends ApiObject>(run: (object: T) => void): Info
   delete: run,
 })
 
-/** Also true for an API group that is not served, whose 404 is plain text without a reason. */
+/** Also true for an API group that is not served. */
 export const isMissing = (error: unknown): error is ApiError => error instanceof ApiError && error.status.code === 404
 
 export function ignoreNotFound(error: unknown): undefined {

@@ -48,6 +48,21 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
       t.equal((await get(api.podDisruptionBudgets, 'db')).status.currentHealthy, 2, 'a pod that no longer matches does not update it')
       await remove(api.statefulSets, 'db')
     },
+    async 'a policy is checked although some of its kinds are not served, and an object in a variable has no type'(t, { create, settled }) {
+      const rule = (group, name) => ({ apiGroups: [group], apiVersions: ['v1'], resources: [name], operations: ['UPDATE'] })
+      const spec = {
+        matchConstraints: { resourceRules: [rule('absent.test', 'things'), rule('coordination.k8s.io', 'leases')] },
+        paramKind: { apiVersion: 'absent.test/v1', kind: 'Thing' },
+        variables: ['spec', 'kind'].map((name) => ({ name, expression: `object.${name}` })),
+        validations: ['variables.spec.absent', 'variables.kind', 'params.a'].map((value) => ({ expression: `${value} == 1` })),
+      }
+      await create(api.validatingAdmissionPolicies, { metadata: { name: 'typed' }, spec })
+      const { status } = await settled(api.validatingAdmissionPolicies, 'typed', 'is checked', (one) => one.status.typeChecking)
+      t.strictSame(
+        status.typeChecking.expressionWarnings.map(({ fieldRef }) => fieldRef),
+        (isTestedSince(36) ? [1] : [1, 2]).map((i) => `spec.validations[${i}].expression`),
+      )
+    },
     async 'a quota is charged as the API server'(t, { create, settled, get, remove }) {
       await create(api.resourceQuotas, { metadata: { name: 'secrets' }, spec: { hard: { secrets: '5' } } })
       await settled(api.resourceQuotas, 'secrets', 'counts', ({ status }) => status.used.secrets === '0')

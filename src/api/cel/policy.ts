@@ -45,6 +45,12 @@ export interface MutatingPolicy extends Common {
   readonly mutations: readonly CompiledMutation[]
 }
 
+/** As upstream, a variable keeps only scalar, list and map types. An object, an optional or a library's type becomes `dyn`. */
+function declaredType(type: Type): Type {
+  if (type.kind === 'struct' || type.kind === 'opaque' || type.kind === 'type') return dynType
+  return type.parameters.length > 0 ? { ...type, parameters: type.parameters.map(declaredType) } : type
+}
+
 /** Compiles variables in order, so that each may use the earlier ones. A variable that fails to compile has type `dyn`. */
 export function compileVariables(variables: readonly Variable[] = [], base: Scope = {}): CompiledVariables {
   const types = new Map<string, Type>()
@@ -52,7 +58,7 @@ export function compileVariables(variables: readonly Variable[] = [], base: Scop
   const byName = new Map<string, Compiled>()
   const list = variables.map(({ name, expression }) => {
     const compiled = compileFor(expression, scope, [])
-    types.set(name, compiled.program?.type ?? dynType)
+    types.set(name, declaredType(compiled.program?.type ?? dynType))
     byName.set(name, compiled)
     return compiled
   })

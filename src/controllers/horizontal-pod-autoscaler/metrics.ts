@@ -6,13 +6,12 @@
 import { parseDuration } from '../../api/meta/duration.js'
 import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
-import { ApiError } from '../../api/meta/status.js'
 import type { CrossVersionObjectReference, MetricIdentifier } from '../../api/types/autoscaling-v2.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
 import type { Client } from '../../client/client.js'
 import { resourceType } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
+import { isNotServed } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
 
 /** One pod's usage over the window that ended at `at`. */
@@ -41,9 +40,9 @@ interface MetricValue {
 
 const milli = (text: string): number => Number(Quantity.parse(text).milliValue())
 
-/** A 404 without a Status means that nothing serves the API. That is the usual mistake, and people search for client-go's words for it. */
+/** A missing metrics API is the usual mistake, and people search for client-go's words for it. */
 function describeFailure(error: unknown, path: string): string {
-  if (!(error instanceof ApiError) || error.status.code !== 404 || isNotFound(error)) return messageOf(error)
+  if (!isNotServed(error)) return messageOf(error)
   const [group, ...rest] = path.split('/')
   if (group === 'custom.metrics.k8s.io') return `no custom metrics API (${group}) registered`
   return `the server could not find the requested resource (get ${decodeURIComponent(rest.at(-1) ?? '')}.${group})`

@@ -6,10 +6,11 @@
 import { type CheckedKind, checkedKind, type PublishedSchemas, typeWarnings } from '../../api/cel/type-check.js'
 import { apiVersionOf, type GroupVersionKind } from '../../api/meta/object.js'
 import type { ValidatingAdmissionPolicy, ValidatingAdmissionPolicySpec } from '../../api/types/admissionregistration-v1.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { Client } from '../../client/client.js'
 import { validatingAdmissionPolicies } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { policyStatusDefinition } from './definition.js'
 
 const { name } = policyStatusDefinition
@@ -24,7 +25,7 @@ export const policyStatusController: Controller = {
       const policy = policies.cache.get(key)
       const generation = policy?.metadata.generation ?? 0
       if (!policy || generation <= (policy.status?.observedGeneration ?? 0)) return undefined
-      const expressionWarnings = await check(policy, kit.client)
+      const expressionWarnings = await check(policy, kit)
       const { apiVersion, kind } = policy
       const status = { observedGeneration: generation, typeChecking: expressionWarnings.length > 0 ? { expressionWarnings } : {} }
       const apply = (fieldManager: string, fields: object): Promise<ValidatingAdmissionPolicy> => {
@@ -40,7 +41,7 @@ export const policyStatusController: Controller = {
   },
 }
 
-async function check({ spec = {} }: ValidatingAdmissionPolicy, client: Client) {
+async function check({ spec = {} }: ValidatingAdmissionPolicy, { client, settings }: ControllerKit) {
   const published = new Map<string, Promise<PublishedSchemas>>()
   const find = async (gvk: GroupVersionKind): Promise<CheckedKind | undefined> => {
     const document = pathOf(gvk)
@@ -55,7 +56,9 @@ async function check({ spec = {} }: ValidatingAdmissionPolicy, client: Client) {
   }
   const { apiVersion = '', kind = '' } = spec.paramKind ?? {}
   const [version = '', group = ''] = apiVersion.split('/').reverse()
-  return typeWarnings(spec, kinds, spec.paramKind && (await find({ group, version, kind })))
+  const params = spec.paramKind && (await find({ group, version, kind }))
+  // Before 1.36, `params` is not declared if its kind has no schema.
+  return typeWarnings(params || minorOf(settings.kubernetesVersion) >= 36 ? spec : { ...spec, paramKind: undefined }, kinds, params)
 }
 
 const pathOf = ({ group, version }: { readonly group: string; readonly version: string }): string =>
