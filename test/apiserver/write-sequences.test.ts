@@ -209,6 +209,31 @@ t.test("autoscaling/v1 has every source of an autoscaler's metric, whatever its 
   t.strictSame(metric, { type: '', object, resource: { name: '', current: { averageValue: '0' } } })
 })
 
+t.test('an empty patch through autoscaling/v1 moves the CPU metric to the end, once', async (t) => {
+  const [v1, v2] = [subject('autoscaler-v1', 'order'), subject('autoscaler', 'order')]
+  const [cpu] = (await v2.create()).spec.metrics
+  const { resourceVersion } = (await v1.patch('merge', {})).metadata
+  t.strictSame((await harness.ask('GET', v2.path)).body.spec.metrics.at(-1), cpu)
+  t.equal((await v1.patch('merge', {})).metadata.resourceVersion, resourceVersion)
+})
+
+t.test("a type warning's fieldRef must parse as JSONPath", async (t) => {
+  const { create, patch } = subject('admission-policy')
+  await create()
+  for (const [fieldRef, error] of Object.entries({
+    'spec.validations[0].expression': undefined,
+    '.a[?(@.b=1)]': undefined,
+    '../a': "unrecognized character in action: U+002F '/'",
+    'a[0': 'unterminated array',
+    '....a': 'invalid multiple recursive descent',
+    '-a': 'cannot parse number -',
+    '"a': 'unterminated quoted string',
+  })) {
+    const { message } = await patch('merge', { status: { typeChecking: { expressionWarnings: [{ fieldRef, warning: 'a' }] } } }, '/status')
+    t.equal(message?.replace(/.*invalid JSONPath: /, ''), error, fieldRef)
+  }
+})
+
 t.test('autoscaling/v1 ignores an annotation of the wrong shape', async (t) => {
   const annotations = { 'autoscaling.alpha.kubernetes.io/metrics': '{}', 'autoscaling.alpha.kubernetes.io/current-metrics': '[1]' }
   const { kind, metadata } = await subject('autoscaler-v1').create({ 'metadata.annotations': annotations })

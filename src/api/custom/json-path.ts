@@ -14,9 +14,9 @@ export type JsonPath = (value: unknown) => readonly unknown[]
 
 type Step = (values: readonly unknown[]) => unknown[]
 
-/** Throws JsonPathError. */
-export function parseJsonPath(text: string): JsonPath {
-  const steps = new Parser(text).steps()
+/** Throws JsonPathError. As in client-go, an unknown identifier or operator fails only when it is applied, unless `isStrict` is set. */
+export function parseJsonPath(text: string, { isStrict = false }: { readonly isStrict?: boolean } = {}): JsonPath {
+  const steps = new Parser(text, isStrict).steps()
   return (value) => follow(steps, [value])
 }
 
@@ -34,10 +34,12 @@ const comparisons: Readonly<Record<string, (a: string | number | boolean, b: str
 
 class Parser {
   readonly #text: string
+  readonly #isStrict: boolean
   #at = 0
 
-  constructor(text: string) {
+  constructor(text: string, isStrict: boolean) {
     this.#text = text
+    this.#isStrict = isStrict
   }
 
   steps(): Step[] {
@@ -47,7 +49,7 @@ class Parser {
   }
 
   #take(pattern: RegExp): RegExpExecArray | undefined {
-    const sticky = new RegExp(pattern.source, 'y')
+    const sticky = new RegExp(pattern.source, `y${pattern.flags}`)
     sticky.lastIndex = this.#at
     const found = sticky.exec(this.#text)
     if (found) this.#at = sticky.lastIndex
@@ -55,25 +57,31 @@ class Parser {
   }
 
   #step(): Step[] {
-    if (this.#take(/[ @$]+/)) return []
-    if (this.#text.startsWith('[?(', this.#at)) return [filter(this.#filter())]
-    if (this.#take(/\.\./)) return [(values) => values.flatMap(descendants), ...this.#name(false)]
-    if (this.#take(/\./)) return this.#name(true)
+    if (this.#take(/[ @$]+|\}[^{]*$/)) return []
+    if (this.#text.startsWith('[?(', this.#at)) return [filter(this.#filter(), this.#isStrict)]
+    if (this.#take(/\.\.[ @$]*\.\./)) throw new JsonPathError('invalid multiple recursive descent')
+    if (this.#take(/\.\./)) {
+      // `..*` is not in client-go, but cluster.wait() accepts it.
+      const hasName = this.#take(/(?=[\p{L}\p{Nd}_])/u) || (this.#isStrict && this.#take(/(?=\*)/))
+      return [(values) => values.flatMap(descendants), ...(hasName ? [this.#name()] : [])]
+    }
+    if (this.#take(/\./)) return [this.#name()]
     const list = this.#take(/\[([^\]\n]*)\]/)
     if (list) return [inBrackets(list[1] ?? '')]
     const quoted = this.#take(/"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'/)
     if (quoted) return [constant((quoted[1] ?? quoted[2] ?? '').replace(/\\(.)/g, '$1'))]
-    const number = this.#take(/[+-]?[\d.]+/)
-    if (number && !Number.isNaN(Number(number[0]))) return [constant(Number(number[0]))]
-    const word = this.#take(/true|false/)
-    if (word) return [constant(word[0] === 'true')]
-    throw new JsonPathError(`unrecognized character in action: ${this.#text.slice(this.#at, this.#at + 1) || 'none'}`)
+    const number = this.#take(/[+\-\d][\d.]*/)?.[0]
+    if (number && Number.isNaN(Number(number))) throw new JsonPathError(`cannot parse number ${number}`)
+    if (number) return [constant(Number(number))]
+    const word = this.#take(/[\p{L}_][^\s.,[\]$@{}]*/u)?.[0]
+    if (word === 'true' || word === 'false') return [constant(word === 'true')]
+    if (word) return [failing(`unrecognized identifier ${word}`, this.#isStrict)]
+    throw new JsonPathError(unexpected(this.#text.codePointAt(this.#at) ?? 0))
   }
 
-  #name(isRequired: boolean): Step[] {
-    const name = this.#take(/(?:\\.|[^\s.,[\]$@{}\\])+/)?.[0]
-    if (name === undefined) return isRequired ? [member('')] : []
-    return [name === '*' ? (values) => values.flatMap(members) : member(name.replaceAll('\\', ''))]
+  #name(): Step {
+    const name = this.#take(/(?:\\.|[^\s.,[\]$@{}\\])+/)?.[0] ?? ''
+    return name === '*' ? (values) => values.flatMap(members) : member(name.replaceAll('\\', ''))
   }
 
   /** Consumes a filter and returns the text between `[?(` and `)]`. Quoted brackets do not end it. */
@@ -81,6 +89,23 @@ class Parser {
     const found = this.#take(/\[\?\(((?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^)"'\n])*)\)\]/)
     if (!found) throw new JsonPathError('unterminated filter')
     return found[1] ?? ''
+  }
+}
+
+/** The error for a character that begins no complete step. */
+function unexpected(code: number): string {
+  const character = String.fromCodePoint(code)
+  if (character === '[') return 'unterminated array'
+  if (character === '"' || character === "'") return 'unterminated quoted string'
+  if (character === '\n' || character === '\r') return 'unclosed action'
+  const shown = /[\p{C}\p{Z}]/u.test(character) ? '' : ` '${character}'`
+  return `unrecognized character in action: U+${code.toString(16).toUpperCase().padStart(4, '0')}${shown}`
+}
+
+function failing(message: string, isStrict: boolean): Step {
+  if (isStrict) throw new JsonPathError(message)
+  return () => {
+    throw new JsonPathError(message)
   }
 }
 
@@ -115,7 +140,7 @@ function inBrackets(text: string): Step {
   const name = /^'([^']*)'$/.exec(text)?.[1]
   if (name !== undefined) return member(name)
   const range = /^(-?\d*)(:-?\d*)?(:\d*)?$/.exec(text)
-  if (!range || text === '') throw new JsonPathError(`invalid array index ${text}`)
+  if (!range) throw new JsonPathError(`invalid array index ${text}`)
   const [, from = '', to, step] = range
   if (to === undefined) return item(Number(from))
   return slice(Number(from || 0), to === ':' ? undefined : Number(to.slice(1)), Number(step?.slice(1) || 1))
@@ -148,15 +173,15 @@ const slice =
           .filter((_item, i) => i % step === 0) ?? [],
     )
 
-function filter(text: string): Step {
+function filter(text: string, isStrict: boolean): Step {
   const [, left = '', operator = '', right = ''] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(text) ?? []
   if (operator === '') {
-    const existence = new Parser(text).steps()
+    const existence = new Parser(text, isStrict).steps()
     return (values) => values.flatMap((value) => (asList(value) ?? []).filter((one) => follow(existence, [one]).length > 0))
   }
   const compare = comparisons[operator]
-  if (!compare) throw new JsonPathError(`unrecognized filter operator ${operator}`)
-  const [leftSteps, rightSteps] = [new Parser(left).steps(), new Parser(right).steps()]
+  if (!compare) return failing(`unrecognized filter operator ${operator}`, isStrict)
+  const [leftSteps, rightSteps] = [new Parser(left, isStrict).steps(), new Parser(right, isStrict).steps()]
   const passes = (one: unknown): boolean => {
     const [a, b] = [follow(leftSteps, [one]), follow(rightSteps, [one])]
     if (a.length === 0 || b.length === 0) return false

@@ -78,13 +78,16 @@ export function toStorage(kind: Kind, object: KubeObject): KubeObject {
   return conversionOf(kind, apiVersionOf(kind), apiVersionOf(kind.storedAs))(object)
 }
 
+/** Whether an object that is unchanged in this version can still change in storage. */
+export const changesInRoundTrip = (kind: Kind): boolean => kind.group === 'autoscaling' && !isStorageVersion(kind)
+
 /**
  * A round trip through autoscaling/v1 reorders metrics, and one through certificates.k8s.io/v1 loses fields. The part that a write cannot
  * change is therefore taken from the stored object.
  */
 export function withUntouchedPart(kind: Kind, isStatusWrite: boolean, converted: KubeObject, stored: KubeObject): KubeObject {
   if (kind.group === 'certificates.k8s.io' && kind.kind === 'PodCertificateRequest') return { ...converted, spec: stored.spec }
-  if (kind.group !== 'autoscaling' || isStorageVersion(kind)) return converted
+  if (!changesInRoundTrip(kind)) return converted
   return isStatusWrite ? { ...converted, spec: stored.spec } : { ...converted, status: stored.status }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reports a status that a built-in controller wrote and the API server's own validation refused. The controller would retry it for ever, so
- * the object is stuck, and one of the two has a bug.
+ * Reports a status that a built-in controller or the scheduler wrote and the API server's own validation refused. The writer would retry it
+ * for ever, so the object is stuck, and one of the two has a bug.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
@@ -21,7 +21,8 @@ const isInvalid = (error: unknown): error is ApiError => error instanceof ApiErr
 /** `refusal` is the error that the update of `old` ended with. */
 export async function reportRefusedStatus(scope: RequestScope, request: RefusedUpdate, old: KubeObject, refusal: unknown): Promise<void> {
   const { call, target, rules } = request
-  if (!isInvalid(refusal) || call.sender?.role !== 'controller' || target.subresource?.name !== 'status') return
+  if (call.sender?.role !== 'controller' && call.sender?.role !== 'scheduler') return
+  if (!isInvalid(refusal) || target.subresource?.name !== 'status') return
   try {
     // A user's webhook or policy can refuse with the same code, or make the object invalid. So the write is checked again without them.
     prepareForUpdate(target.kind, rules, { object: await request.make(old), old, scope, warn: () => {}, denied: [] })

@@ -13,7 +13,7 @@ import type { Attributes } from '../admission/attributes.js'
 import type { ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { type Companions, noCompanions } from './commit.js'
-import { withUntouchedPart } from './conversion.js'
+import { changesInRoundTrip, withUntouchedPart } from './conversion.js'
 import { createObject, dryRunResult } from './create.js'
 import { afterRemoval } from './delete.js'
 import { sameObject } from './equal.js'
@@ -168,7 +168,8 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   // An object encrypted with an old key is rewritten even if it is unchanged. Key rotation depends on that.
   const changes = deletes || operations.length > 0 || scope.store.isOutdated?.(item.key) === true
   // A dry run returns a selfLink, which storage would drop.
-  if (!changes && !(dryRun && object.metadata.selfLink) && sameObject(object, old) && item.isCurrent) return { type: 'same', item }
+  if (!changes && !(dryRun && object.metadata.selfLink) && sameObject(object, old) && item.isCurrent && !changesInRoundTrip(kind))
+    return { type: 'same', item }
   if (dryRun) return { type: 'done', updated: { served: await dryRunResult(scope, target, object, item.revision), created: false } }
   const resourceCache = scope.watchCache.resource(kind)
   const converted = await scope.converter.toStorage(kind, object)

@@ -9,7 +9,7 @@ export interface ActorCrash {
   readonly actor: string
   /** Milliseconds since 1970. */
   readonly at: number
-  /** With `status-refused` the actor goes on: it is a built-in controller that wrote a status which the API server found invalid. */
+  /** With `status-refused` the actor goes on: it is a controller or the scheduler, and wrote a status which the API server found invalid. */
   readonly type: 'crashed' | 'hung' | 'out-of-memory' | 'status-refused'
   readonly message: string
   readonly stack?: string

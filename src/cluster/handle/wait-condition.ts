@@ -61,7 +61,7 @@ function pathOf(expression: string): JsonPath {
   if (steps === '' || /[{}]/.test(steps) || /[!<>=]/.test(steps.replace(/\[.*?\]/g, '')))
     throw new ConditionError("expected one JSONPath and at most one value, such as 'jsonpath={.status.readyReplicas}=3'")
   try {
-    return parseJsonPath(`.${steps}`)
+    return parseJsonPath(`.${steps}`, { isStrict: true })
   } catch (error) {
     throw error instanceof JsonPathError ? new ConditionError(`invalid JSONPath: ${error.message}`) : error
   }

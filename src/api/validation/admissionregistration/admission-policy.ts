@@ -8,6 +8,7 @@ import {
   compileValidation,
   compileVariables,
 } from '../../cel/policy.js'
+import { JsonPathError, parseJsonPath } from '../../custom/json-path.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type {
   AuditAnnotation,
@@ -98,10 +99,21 @@ export function validateValidatingAdmissionPolicy(object: ValidatingAdmissionPol
 export const validateValidatingAdmissionPolicyStatusUpdate = (object: ValidatingAdmissionPolicy): FieldError[] => [
   ...each(object.status?.typeChecking?.expressionWarnings, field('status', 'typeChecking', 'expressionWarnings'), (item, at) => [
     ...requiredString(item.warning, at.child('warning')),
-    ...requiredString(item.fieldRef?.trim(), at.child('fieldRef')),
+    ...validateFieldRef(item.fieldRef?.trim(), at.child('fieldRef')),
   ]),
   ...validateConditions(object.status?.conditions, field('status', 'conditions')),
 ]
+
+function validateFieldRef(text: string | undefined, at: FieldPath): FieldError[] {
+  if (!text) return [required(at)]
+  try {
+    parseJsonPath(text)
+    return []
+  } catch (error) {
+    if (error instanceof JsonPathError) return [invalid(at, text, `invalid JSONPath: ${error.message}`)]
+    throw error
+  }
+}
 
 export function validateMutatingAdmissionPolicy(object: MutatingAdmissionPolicy): FieldError[] {
   const spec = object.spec ?? {}
