@@ -8,6 +8,8 @@ import { type Response, responsesOf } from './requests.js'
 import type { Send } from './servers.js'
 
 export interface Score {
+  /** The cases that agreed only in a replay, after a difference in a place where upstream varies too. */
+  readonly replayed?: readonly string[]
   readonly compared: number
   /** Each is the item's name, and `upstream's value → Troupe's`. */
   readonly different: readonly { readonly name: string; readonly text: string }[]

@@ -14,10 +14,15 @@ t.test("the controllers and the scheduler behave as upstream's", { skip: noOracl
   t.teardown(() => servers.stop())
   const { upstream, troupe, stop } = await startPlanes(servers)
 
+  // An object that is created without fields never gets field managers.
   const planted = (name, run) => ({
     name,
     family: families.ownership,
-    steps: [create('ConfigMap', 'needless'), create('ConfigMap', 'a'), { text: name, run: (space) => run(space, space.plane === troupe) }],
+    steps: [
+      create('ConfigMap', 'needless'),
+      create('ConfigMap', 'a', { data: { k: 'v' } }),
+      { text: name, run: (space) => run(space, space.plane === troupe) },
+    ],
   })
   const path = (space) => `/api/v1/namespaces/${space.namespace}/configmaps/a`
   const involved = (space) => ({ kind: 'ConfigMap', namespace: space.namespace, name: 'a' })
@@ -36,7 +41,11 @@ t.test("the controllers and the scheduler behave as upstream's", { skip: noOracl
 
   const [object, event, manager, ...others] = different
   t.strictSame(others, [], 'the generated sequences agree')
-  t.equal(object.text, '1. create ConfigMap/a {}\n2. object\nConfigMap/a.data.side: "false" → "true"', 'the needless step is left out')
+  t.equal(
+    object.text,
+    '1. create ConfigMap/a {data:{k:v}}\n2. object\nConfigMap/a.data.side: "false" → "true"',
+    'the needless step is left out',
+  )
   t.match(event.text, /^1\. event\nevent ConfigMap\/a .*Theirs.* → undefined\nevent .*Ours.*: undefined → /)
   t.match(manager.text, /^managers\.ConfigMap\/a\.false:Update: .* → undefined$/m)
 })

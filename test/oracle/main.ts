@@ -88,9 +88,10 @@ function print(release: string, scores: Scores, candidate: string): void {
       console.log(`${area}: ${name}${reason ? ` (known: ${reason})` : ''}\n${text.replace(/^(.{0,600}).*/gm, '    $1')}`)
     }
   console.log(`\nThe same as Kubernetes ${release} (differences above are upstream → ${candidate}):`)
-  for (const [area, { compared, different }] of Object.entries(scores)) {
+  for (const [area, { compared, different, replayed = [] }] of Object.entries(scores)) {
     const same = compared - different.length
     if (compared > 0) console.log(`${area.padEnd(11)} ${same} of ${compared} (${Math.floor((1000 * same) / compared) / 10} %)`)
+    if (replayed.length > 0) console.log(`  ${replayed.length} of them only in a replay, where upstream varies too: ${replayed.join(' ')}`)
   }
 }
 

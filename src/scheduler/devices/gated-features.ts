@@ -2,12 +2,15 @@
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import type { Device, ResourceClaim, ResourceSlice } from '../../api/types/resource-v1.js'
 
+export const usesBindingConditions = (gates: Gates): boolean =>
+  isGateOn('DRADeviceBindingConditions', gates) && isGateOn('DRAResourceClaimDeviceStatus', gates)
+
 /** Leaves out the devices that cannot be allocated without a feature, and the fields that are ignored without one. */
 export function usableSlices(slices: readonly ResourceSlice[], gates: Gates): readonly ResourceSlice[] {
   const hasTaints = isGateOn('DRADeviceTaints', gates)
   const hasShares = isGateOn('DRAConsumableCapacity', gates)
   const hasPartitions = isGateOn('DRAPartitionableDevices', gates)
-  const hasBinding = isGateOn('DRADeviceBindingConditions', gates) && isGateOn('DRAResourceClaimDeviceStatus', gates)
+  const hasBinding = usesBindingConditions(gates)
   if (hasTaints && hasShares && hasPartitions && hasBinding) return slices
   const isUsable = ({ consumesCounters, bindingConditions }: Device): boolean =>
     (hasPartitions || !consumesCounters?.length) && (hasBinding || !bindingConditions?.length)

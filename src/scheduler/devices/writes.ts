@@ -8,6 +8,7 @@ import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { Handle } from '../framework/plugin.js'
+import { usesBindingConditions } from './gated-features.js'
 
 /** Protects a claim while it has allocated devices. */
 const finalizer = 'resource.kubernetes.io/delete-protection'
@@ -59,7 +60,7 @@ async function read({ client, clock, signal }: Handle, { metadata }: ResourceCla
 }
 
 async function reserve(
-  { client, clock, signal, devices }: Handle,
+  { client, clock, signal, devices, gates }: Handle,
   consumer: ResourceClaimConsumerReference,
   claim: ResourceClaim,
   allocation?: AllocationResult,
@@ -71,9 +72,10 @@ async function reserve(
   const metadata = { ...claim.metadata, finalizers: [...finalizers, finalizer] }
   const skipsFinalizer = !allocation || finalizers.includes(finalizer)
   const current = skipsFinalizer ? claim : await client.update(resourceClaims, { ...claim, metadata }, { signal })
+  const time = usesBindingConditions(gates) ? { allocationTimestamp: formatTime(clock.now()) } : {}
   const status = {
     ...current.status,
-    ...(allocation ? { allocation: { ...allocation, allocationTimestamp: formatTime(clock.now()) } } : {}),
+    ...(allocation ? { allocation: { ...allocation, ...time } } : {}),
     reservedFor: [...(current.status?.reservedFor ?? []), consumer],
   }
   const written = await client.updateStatus(resourceClaims, { ...current, status }, { signal })

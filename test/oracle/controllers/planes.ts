@@ -13,6 +13,9 @@ export interface Planes {
 }
 
 const controllerFlags = {
+  'allocate-node-cidrs': true,
+  'cluster-cidr': '10.244.0.0/16',
+  'node-cidr-mask-size': 26,
   'node-monitor-period': '1s',
   'node-monitor-grace-period': '25s',
   'node-eviction-rate': 100,

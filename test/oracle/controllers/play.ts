@@ -40,7 +40,8 @@ class Pair {
       const isPrepared = (): boolean => space.all('ServiceAccount').length > 0 && !space.all('Node').some(({ spec }) => spec.taints)
       await until('the namespace and the nodes are prepared', isPrepared)
     })
-    return this.#agree(objectsOf)
+    const podRanges = (space: Space): number => new Set(space.all('Node').map(({ spec }) => spec.podCIDR)).size
+    return this.#agree((space) => ({ ...objectsOf(space), podRanges: podRanges(space) }))
   }
 
   async run(step: Step): Promise<Difference[]> {
@@ -51,6 +52,8 @@ class Pair {
       return refusal ? mask(space, `${refusal.status} ${refusal.message}`) : 'accepted'
     })
     if (responses[0] !== responses[1]) return differences(responses[0], responses[1], 'response')
+    // The watches must show the step before they can show its result.
+    if (step.isDone) await this.#onBoth((space) => space.rest(300))
     const isDone = (): boolean[] => this.#spaces.map((space) => step.isDone?.(space) ?? true)
     if (!(await until(step.text, () => isDone().every(Boolean), delayedMs).catch(() => false)))
       return problem(`finishes: ${isDone().join(' → ')}`)

@@ -60,14 +60,15 @@ export async function compareControllers(
   sequences: readonly Sequence[],
   options: CompareOptions = {},
 ): Promise<Score> {
+  const replayed: string[] = []
   let shrunk = 0
-  async function differenceOf({ family, steps }: Sequence): Promise<string | undefined> {
+  async function differenceOf({ name, family, steps }: Sequence): Promise<string | undefined> {
     let failure = await play(planes, family, steps)
     if (!failure || options.isQuick) return failure && textOf(failure)
     for (let i = 0; await variesByItself(planes[0], family, failure); i++) {
       if (i === replays) return textOf(failure, `upstream varies here too, but none of ${replays} replays agreed`)
       failure = await play(planes, family, steps)
-      if (!failure) return undefined
+      if (!failure) return void replayed.push(name)
     }
     if (shrunk++ >= shrunkMax) return textOf(failure)
     const [{ path }] = failure.differences
@@ -80,10 +81,15 @@ export async function compareControllers(
     await shrink(failure.steps, stillFails, { trialsMax: shrinkTrialsMax })
     return textOf(failure)
   }
-  const found = await mapConcurrently(sequences, sequencesAtOnce, async (sequence) => {
-    const text = await differenceOf(sequence)
-    options.onResult?.(sequence.name, text)
-    return text ? [{ name: sequence.name, text }] : []
-  })
-  return { compared: sequences.length, different: found.flat() }
+  const different: Score['different'] = []
+  for (const isLast of [false, true]) {
+    const due = sequences.filter(({ family }) => Boolean(family.runsLast) === isLast)
+    const found = await mapConcurrently(due, sequencesAtOnce, async (sequence) => {
+      const text = await differenceOf(sequence)
+      options.onResult?.(sequence.name, text)
+      return text ? [{ name: sequence.name, text }] : []
+    })
+    different.push(...found.flat())
+  }
+  return { compared: sequences.length, different, replayed }
 }

@@ -8,6 +8,7 @@ const chosenValues: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]{8} \+0000/g, 'TIME'],
   [/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, 'UID'],
   [/\b10\.96\.\d+\.\d+/g, 'CLUSTER-IP'],
+  [/\b10\.244\.[\d.]+(?=\/26)/g, 'POD-RANGE'],
   [/csi-[\da-f]{64}/g, 'ATTACHMENT'],
   // The hash of a ReplicaSet that was refused, and the end of a generated name.
   [/\ba-[4-9bcdf]{7,10}\b/g, 'a-HASH'],
@@ -27,8 +28,8 @@ const droppedKeys = [
 const opaqueKeys = ['ca.crt', 'token', 'certificate', 'nodePort']
 /** Events about a write that lost a race, which a controller then repeats. */
 const lostRace = /has been modified|already exists|cache is out of date|not found$|Precondition failed/
-/** Upstream's CronJob controller records these when its cache of Jobs is behind or ahead of its cache of CronJobs. */
-const staleCacheReasons = ['MissingJob', 'UnexpectedJob']
+/** Upstream records the first two when its caches of Jobs and CronJobs disagree, and the last when its cache lacks a node's new range. */
+const staleCacheReasons = ['MissingJob', 'UnexpectedJob', 'CIDRAssignmentFailed']
 /** Upstream's scheduler records these when one of its caches is behind another. */
 const staleScheduler = /^skip schedule deleting pod|could not find v1.PersistentVolumeClaim/
 const eventBurst = 25
@@ -41,7 +42,7 @@ export const sorted = <T>(list: readonly T[], keyOf: (one: T) => unknown = (one)
     .map(([, one]) => one)
 
 export function mask(space: Space, value: unknown): Loose {
-  let text = JSON.stringify(value)
+  let text = JSON.stringify(value).replaceAll(`${space.network}.`, '{net}.')
   for (const [i, hash] of [...space.hashes].entries()) text = text.replaceAll(hash, `HASH${i + 1}`)
   for (const [pattern, name] of chosenValues) text = text.replace(pattern, name)
   return JSON.parse(text, (key, one) => {

@@ -11,6 +11,8 @@ let spaces = 0
 export class Space implements Observer {
   readonly plane: Plane
   readonly namespace = `case${String(++spaces).padStart(5, '0')}`
+  /** The first three bytes of addresses that no other sequence uses. They replace `{net}`. */
+  readonly network = `10.${100 + (spaces >> 8)}.${spaces % 256}`
   /** Every version of every Event. */
   readonly events: Loose[] = []
   /** The template hashes, in the order of their first appearance. */
@@ -48,7 +50,7 @@ export class Space implements Observer {
   }
 
   expand(text: string): string {
-    return text.replaceAll('{ns}', this.namespace)
+    return text.replaceAll('{ns}', this.namespace).replaceAll('{net}', this.network)
   }
 
   create(kind: string, name: string, body: Loose = {}): Promise<Loose> {
@@ -100,6 +102,8 @@ export class Space implements Observer {
       'PersistentVolumeClaim',
       'PersistentVolume',
       'Node',
+      'ResourceSlice',
+      'CustomResourceDefinition',
     ])
       for (const { metadata } of this.all(kind)) {
         if (kind === 'Node') this.plane.liveNodes.delete(metadata.name)

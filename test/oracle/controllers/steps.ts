@@ -20,6 +20,8 @@ export interface Family {
   readonly quietMs?: number
   /** The sequence gets three nodes, `{ns}-n1` to `{ns}-n3`, of which the last two share a zone. */
   readonly hasNodes?: boolean
+  /** Its sequences would disturb those of other families, and start when these have ended. */
+  readonly runsLast?: boolean
   /** Returns the first steps, the choices for each further one, and the last steps. */
   generate(random: Random): { readonly first: readonly Step[]; readonly next: readonly (() => Step)[]; readonly last?: readonly Step[] }
 }

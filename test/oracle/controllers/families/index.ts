@@ -2,8 +2,10 @@
 import type { Family } from '../steps.js'
 import { autoscaler, budget } from './autoscaling.js'
 import { cronJob, job } from './batch.js'
+import { devices } from './devices.js'
+import { definition, policy } from './extensions.js'
 import { nodes, scheduler } from './nodes.js'
-import { service } from './services.js'
+import { service, serviceCidr } from './services.js'
 import { claims, volumes } from './storage.js'
 import { access, namespace, ownership, quota } from './tenancy.js'
 import { daemonSet, deployment, replicaSet, replicationController, statefulSet } from './workloads.js'
@@ -27,4 +29,8 @@ export const families: Readonly<Record<string, Family>> = {
   replicationcontroller: replicationController,
   claims,
   access,
+  definition,
+  devices,
+  policy,
+  servicecidr: serviceCidr,
 }

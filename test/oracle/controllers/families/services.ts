@@ -1,5 +1,7 @@
 /** Endpoints, EndpointSlices and their mirroring. */
+
 import { brokenImage } from '../kubelet.js'
+import type { Space } from '../space.js'
 import {
   container,
   create,
@@ -63,6 +65,34 @@ export const service: Family = {
             createService(),
             edit('Service', { type: 'ExternalName', externalName: 'a.test', internalTrafficPolicy: null }),
           ]),
+      ],
+    }
+  },
+}
+
+/** A deleted ServiceCIDR stays for 10 s, even if no address is in use. */
+const isPastGrace = (space: Space): boolean =>
+  !space.all('ServiceCIDR').some(({ metadata }) => Date.now() - Date.parse(metadata.deletionTimestamp) < 11_000)
+
+export const serviceCidr: Family = {
+  // Any Service can get its address from these ranges.
+  runsLast: true,
+  generate(random) {
+    const ranges = { '{ns}-low': '{net}.0/25', '{ns}-high': '{net}.128/25', '{ns}-all': '{net}.0/24' }
+    const anyRange = (): string => random.pick(Object.keys(ranges))
+    const range = (name: string): Step => create('ServiceCIDR', name, { spec: { cidrs: [ranges[name]] } })
+    const anyHost = (): number => random.pick([5, 127, 200])
+    const use = (host: number): Step => ({
+      text: `create Service/s${host} at {net}.${host}`,
+      run: (space) => space.create('Service', `s${host}`, { spec: { clusterIP: `{net}.${host}`, ports: [{ port: 80 }] } }),
+    })
+    return {
+      first: [range('{ns}-low'), range(anyRange()), use(5)],
+      next: [
+        () => range(anyRange()),
+        () => use(anyHost()),
+        () => remove('Service', `s${anyHost()}`),
+        () => ({ ...remove('ServiceCIDR', anyRange()), isDone: isPastGrace }),
       ],
     }
   },
