@@ -91,6 +91,8 @@ export type HttpResponse =
       readonly chunks: AsyncIterable<string | Uint8Array>
       /** True if the stream may end after any chunk, like a watch. At shutdown, such a stream ends normally and any other is aborted. */
       readonly isResumable?: boolean
+      /** Gzip the stream if the client accepts that. */
+      readonly isCompressible?: boolean
     }
   /** Breaks the connection without a response. */
   | { readonly type: 'cut' }
@@ -131,7 +133,7 @@ export interface ListenOptions {
   /** The CA bundle (PEM) that verifies client certificates. */
   readonly clientCa: string
   readonly frontProxy?: { readonly ca: string }
-  /** Never gzip a response. */
+  /** Never gzip a buffered response. */
   readonly isUncompressed?: boolean
   /** The maximum number of concurrent HTTP/2 streams per connection. Default: 100. */
   readonly streamsMax?: number

@@ -80,6 +80,13 @@ await t.test('Go', needs(go, 'version'), async (t) => {
     }
   })
 
+  await t.test('an informer syncs and follows changes through one compressed watch list', async (t) => {
+    t.same(
+      await run(program, ['inform']),
+      [0, 3].map((initial) => ({ initial, requests: 1, compressed: true })),
+    )
+  })
+
   await t.test('an object of every kind is created, read, listed, watched and updated in JSON and protobuf', async (t) => {
     const builtIn = samplesOf(kubernetesVersion).filter(({ kind }) => !kind.versions)
     const metadata = { name: 'bound' }

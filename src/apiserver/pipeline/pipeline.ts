@@ -399,7 +399,8 @@ function watchResponse(
 ): HttpResponse {
   const chunks = new EncodedWatch(result, encoding)
   headers['content-type'] = watchContentType(encoding)
-  if (incoming.upgrade !== 'websocket') return { type: 'stream', status: 200, headers, chunks, isResumable: true }
+  if (incoming.upgrade !== 'websocket')
+    return { type: 'stream', status: 200, headers, chunks, isResumable: true, isCompressible: result.isCompressible === true }
   return {
     type: 'websocket',
     protocol: '',

@@ -121,7 +121,7 @@ export type HandlerResult =
       readonly items: readonly Served[]
     }
   /** Batches of events until the feed ends. A thrown ApiError becomes an ERROR event. */
-  | { readonly type: 'watch'; readonly kind: Kind; readonly events: Feed<readonly ServedEvent[]> }
+  | { readonly type: 'watch'; readonly kind: Kind; readonly events: Feed<readonly ServedEvent[]>; readonly isCompressible?: boolean }
   | { readonly type: 'status'; readonly status: Status }
   /** A pre-encoded body: health, metrics, discovery or OpenAPI. */
   | { readonly type: 'bytes'; readonly code: number; readonly headers: Readonly<Record<string, string>>; readonly body: Uint8Array }

@@ -72,7 +72,14 @@ export async function watch(
       scope.converter.prepare(kind, scope.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
-  return { type: 'watch', kind, events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer }) }
+  const isWatchList = options.sendInitialEvents === true && options.allowWatchBookmarks
+  const isCompressible = isWatchList && isGateOn('WatchListCompression', scope.registry.gates)
+  return {
+    type: 'watch',
+    kind,
+    isCompressible,
+    events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer }),
+  }
 }
 
 interface WatchSettings {

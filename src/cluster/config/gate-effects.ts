@@ -29,7 +29,8 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     PortForwardWebsockets PreferSameTrafficDistribution RelaxedServiceNameValidation RemoteRequestHeaderUID
     RestartAllContainersOnContainerExits SELinuxChangePolicy SELinuxMountReadWriteOncePod ServiceAccountNodeAudienceRestriction
     ServiceCIDRStatusFieldWiping StorageVersionHash StrictIPCIDRValidation TopologyAwareWorkloadScheduling
-    TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation VolumeAttributesClass WatchList WorkloadAwarePreemption`,
+    TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation VolumeAttributesClass WatchList WorkloadAwarePreemption
+    WatchListCompression`,
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
@@ -110,7 +111,7 @@ export const notImplemented: Readonly<Record<string, string>> = {
     StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`,
   'there are no admission manifests, forced deletes of unreadable objects, or native histograms': `AllowUnsafeMalformedObjectDeletion
     ManifestBasedAdmissionControlConfig NativeHistograms`,
-  'watches are not compressed, and a connection to a webhook is reused': 'WatchListCompression WebhookRoundTripLoadBalancing',
+  'every call to a webhook picks an endpoint': 'WebhookRoundTripLoadBalancing',
   'a node does not report whether it runs in a user namespace': 'KubeletInUserNamespace',
   "a node's Lease is read only from the controller's cache": 'NodeControllerLeaseCircuitBreaker',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests

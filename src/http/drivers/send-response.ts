@@ -1,8 +1,10 @@
 /** Writes an HttpResponse to the client. Buffered bodies are gzipped if the client accepts it, and streams respect backpressure. */
+
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { Feed, later, over } from '../../base/feed.js'
 import type { HttpRequest, HttpResponse } from '../listener.js'
+import { gzipMember } from './gzip-members.js'
 import type { Headers, ResponseWriter } from './response-writer.js'
 
 /** Only larger bodies are compressed (apiserver writers.go defaultGzipThresholdBytes). */
@@ -22,10 +24,12 @@ export async function sendResponse(
   switch (response.type) {
     case 'whole':
       return shouldCompress(incoming, response) ? sendCompressed(writer, response) : sendWhole(writer, response)
-    case 'stream':
+    case 'stream': {
+      const output = response.isCompressible && listsGzip(incoming) ? compressing(writer) : writer
       return response.chunks instanceof Feed
-        ? sendFeed(incoming, writer, { ...response, chunks: response.chunks }, closing)
-        : sendStream(incoming, writer, response, closing)
+        ? sendFeed(incoming, output, { ...response, chunks: response.chunks }, closing)
+        : sendStream(incoming, output, response, closing)
+    }
     case 'cut':
       return writer.cut()
     default:
@@ -38,16 +42,34 @@ type Whole = Extract<HttpResponse, { type: 'whole' }>
 /** Writes a buffered response as it is. */
 export const sendWhole = (writer: ResponseWriter, { status, headers, body }: Whole): void => end(writer, status, headers, body)
 
-const shouldCompress = ({ headers: requestHeaders }: HttpRequest, { headers, body }: Whole): boolean =>
-  Buffer.byteLength(body) > gzipFromBytes &&
-  requestHeaders['accept-encoding']?.includes('gzip') === true &&
-  !('content-encoding' in headers)
+const shouldCompress = (incoming: HttpRequest, { headers, body }: Whole): boolean =>
+  Buffer.byteLength(body) > gzipFromBytes && listsGzip(incoming) && !('content-encoding' in headers)
 
 async function sendCompressed(writer: ResponseWriter, { status, headers, body }: Whole): Promise<void> {
   const packed = await pack(body, { level: gzipLevel })
   if (writer.isGone) return
-  const vary = [headers['vary'] ?? [], 'Accept-Encoding'].flat().join(', ')
-  end(writer, status, { ...headers, 'content-encoding': 'gzip', vary }, packed)
+  end(writer, status, gzipHeaders(headers), packed)
+}
+
+function gzipHeaders(headers: Headers): Headers {
+  return { ...headers, 'content-encoding': 'gzip', vary: [headers['vary'] ?? [], 'Accept-Encoding'].flat().join(', ') }
+}
+
+/** As upstream, an entry with a weight, such as `gzip;q=0`, does not count. */
+const listsGzip = ({ headers }: HttpRequest): boolean =>
+  headers['accept-encoding']?.split(',').some((one) => one.trim() === 'gzip') === true
+
+type StreamWriter = Pick<ResponseWriter, 'begin' | 'write' | 'finish' | 'cut'>
+
+function compressing(writer: StreamWriter): StreamWriter {
+  return {
+    begin: (status, headers) => writer.begin(status, gzipHeaders(headers)),
+    // Compression blocks the thread, so other requests get a turn after each large chunk.
+    write: (chunk) =>
+      writer.write(gzipMember(chunk)) ?? (chunk.length > gzipFromBytes ? new Promise<void>((resolve) => deferSend(resolve)) : undefined),
+    finish: () => writer.finish(),
+    cut: () => writer.cut(),
+  }
 }
 
 function end(writer: ResponseWriter, status: number, headers: Headers, body: string | Uint8Array): void {
@@ -58,7 +80,7 @@ function end(writer: ResponseWriter, status: number, headers: Headers, body: str
 /** Like sendStream(), but sends available chunks synchronously, without a promise for each. */
 function sendFeed(
   incoming: HttpRequest,
-  writer: ResponseWriter,
+  writer: StreamWriter,
   { status, headers, chunks, isResumable }: Extract<HttpResponse, { type: 'stream' }> & { readonly chunks: Feed<string | Uint8Array> },
   closing: AbortSignal,
 ): Promise<void> {
@@ -111,7 +133,7 @@ function deferSend(send: () => void): void {
 
 async function sendStream(
   incoming: HttpRequest,
-  writer: ResponseWriter,
+  writer: StreamWriter,
   { status, headers, chunks, isResumable }: Extract<HttpResponse, { type: 'stream' }>,
   closing: AbortSignal,
 ): Promise<void> {

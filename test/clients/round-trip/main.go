@@ -2,6 +2,7 @@
 //
 //	round-trip filled    prints an object of every served kind with every field set, in JSON and protobuf
 //	round-trip send      takes each object of the JSON list on stdin through the API, in both encodings
+//	round-trip inform    runs an informer in each encoding
 package main
 
 import (
@@ -12,6 +13,7 @@ import (
 
 	definitions "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -50,6 +52,11 @@ func main() {
 		for kind := range served {
 			check(output.Encode(filled(kind)))
 		}
+		return
+	}
+	if os.Args[1] == "inform" {
+		check(output.Encode(inform(config, runtime.ContentTypeJSON)))
+		check(output.Encode(inform(config, runtime.ContentTypeProtobuf)))
 		return
 	}
 	var samples []json.RawMessage
