@@ -279,3 +279,34 @@ t.test('a pending eviction is cancelled by a deletion, and by an eviction at onc
   await evicted.taint('untolerated')
   t.strictSame(evicted.events(), ['Cancelling 1', 'Marking 1'])
 })
+
+for (const [settings, whileStalled] of [
+  [{ kubernetesVersion: '1.37' }, 'True'],
+  [{ kubernetesVersion: '1.37', gatesOff: ['NodeControllerLeaseCircuitBreaker'] }, 'Unknown'],
+  [{ kubernetesVersion: '1.36' }, 'Unknown'],
+])
+  t.test(`a stalled watch of Leases leaves nodes ${whileStalled} with ${JSON.stringify(settings)}`, async (t) => {
+    const harness = createControllerHarness('stalled')
+    const { api } = harness
+    let resume = () => {}
+    const resumed = new Promise<void>((resolve) => (resume = resolve))
+    const open = async (request, options) => {
+      if (/leases.*watch=/.test(request.path)) await resumed
+      return api.transport.open(request, options)
+    }
+    harness.start(nodeLifecycleController, { settings, transport: { ...api.transport, open } })
+    writeWithStatus(api, 'nodes', node('alive'))
+    harness.clock.every(10_000, () => beat(harness, 'alive'))
+    await harness.run(20_000)
+    for (const name of ['dead', 'without-lease']) writeWithStatus(api, 'nodes', node(name))
+    beat(harness, 'dead')
+    const readiness = () => ['alive', 'dead', 'without-lease'].map((name) => api.get('nodes', name).status.conditions[0].status)
+    await harness.run(120_000)
+    t.same(readiness(), [whileStalled, whileStalled, whileStalled])
+    api.put('nodes', { ...api.get('nodes', 'alive'), spec: { unschedulable: true } })
+    await harness.until('a cordoned node is tainted', () => api.get('nodes', 'alive').spec.taints?.length, 5_000)
+    resume()
+    await harness.run(70_000)
+    t.same(readiness(), [whileStalled, 'Unknown', 'Unknown'])
+    harness.stop()
+  })

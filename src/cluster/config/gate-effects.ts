@@ -34,7 +34,8 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
-    HPAGeneration HPAScaleToZero MaxUnavailableStatefulSet PersistentVolumeClaimUnusedSinceTime VolumeAttributesClass`,
+    HPAGeneration HPAScaleToZero MaxUnavailableStatefulSet PersistentVolumeClaimUnusedSinceTime VolumeAttributesClass
+    NodeControllerLeaseCircuitBreaker`,
   scheduler: `DRAAdminAccess DRAConsumableCapacity DRADeviceBindingConditions DRADeviceTaintRules DRADeviceTaints DRAExtendedResource
     DRAPartitionableDevices DRAPrioritizedList DRAResourceClaimDeviceStatus DRASchedulerFilterTimeout DRAWorkloadResourceClaims
     DynamicResourceAllocation GangScheduling InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
@@ -113,7 +114,6 @@ export const notImplemented: Readonly<Record<string, string>> = {
     ManifestBasedAdmissionControlConfig NativeHistograms`,
   'every call to a webhook picks an endpoint': 'WebhookRoundTripLoadBalancing',
   'a node does not report whether it runs in a user namespace': 'KubeletInUserNamespace',
-  "a node's Lease is read only from the controller's cache": 'NodeControllerLeaseCircuitBreaker',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
     AllowOverwriteTerminationGracePeriodSeconds ChangeContainerStatusOnKubeletRestart GitRepoVolumeDriver
     InPlacePodVerticalScalingAllocatedStatus KMSv1 KubeletRegistrationGetOnExistsOnly`,

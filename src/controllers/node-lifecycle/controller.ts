@@ -4,6 +4,7 @@
  * lastHeartbeatTime. Heartbeats are timed by the controller's clock, because node clocks are not trusted.
  */
 
+import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
@@ -16,6 +17,7 @@ import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult 
 import { podCondition } from '../framework/pods.js'
 import { trimPod } from '../framework/trim-pod.js'
 import { nodeLifecycleDefinition } from './definition.js'
+import { LeaseBreaker, leaseNamespace } from './lease-breaker.js'
 import {
   graceMs,
   nodeCondition,
@@ -32,12 +34,12 @@ import { Zones, zoneOf } from './zones.js'
 const monitorPeriodMs = 5000
 /** A kubelet renews its Lease every 10 s. */
 const missedHeartbeatMs = 15_000
-const leaseNamespace = 'kube-node-lease'
 
 interface State {
   readonly nodes: Informer<Node>
   readonly pods: Informer<Pod>
   readonly leases: Informer<Lease>
+  readonly breaker: LeaseBreaker | undefined
   /** Each node's last heartbeat and the monotonic time at which it was observed, by node UID. */
   readonly heartbeats: Map<string, { heartbeat: string; at: number }>
   /** For each zone, when one of its nodes last got a NoExecute taint. */
@@ -51,7 +53,7 @@ export const nodeLifecycleController: Controller = {
   name: nodeLifecycleDefinition.name,
   component: 'node-controller',
   start(kit) {
-    const state: State = {
+    const informers: Pick<State, 'nodes' | 'pods' | 'leases'> = {
       nodes: kit.watch(nodesResource, {
         trim: ({ status }) => {
           if (status) delete status.images
@@ -62,6 +64,10 @@ export const nodeLifecycleController: Controller = {
         trim: (pod) => trimPod(pod, 'Ready'),
       }),
       leases: kit.watch(leasesResource, { select: { namespace: leaseNamespace } }),
+    }
+    const state: State = {
+      ...informers,
+      breaker: isGateOn('NodeControllerLeaseCircuitBreaker', kit.settings) ? new LeaseBreaker(informers.leases) : undefined,
       heartbeats: new Map(),
       lastEviction: new Map(),
       zones: new Zones(),
@@ -115,10 +121,12 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     kit.writes.forget(key)
     return undefined
   }
+  if (state.breaker?.isOpen) return skipHealthCheck(kit, state, node)
   const readyBefore = nodeCondition(node, 'Ready')?.status
   const isFirstCheck = !state.heartbeats.has(node.metadata.uid ?? '')
   const unresponsive = isUnresponsive(kit, state, node)
   if (unresponsive) {
+    if (state.breaker && (await state.breaker.trips(kit.client, key))) return skipHealthCheck(kit, state, node)
     if (readyBefore === 'True') state.lost.add(key)
     const conditions = unknownConditions(node, kit.now())
     if (conditions) {
@@ -139,6 +147,12 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (readyNow === readyBefore) await updateTaints(kit, state, node)
   const silentMs = kit.context.clock.monotonic() - (state.heartbeats.get(node.metadata.uid ?? '')?.at ?? 0)
   return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, isHeartbeat: readyNow === 'True' && silentMs < missedHeartbeatMs }
+}
+
+/** Labels and NoSchedule taints do not depend on Leases, so they are kept up to date. */
+async function skipHealthCheck(kit: ControllerKit, state: State, node: Node): Promise<ReconcileResult> {
+  await updateTaints(kit, state, node)
+  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
 }
 
 const dueToReadiness = (kit: ControllerKit, node: Node): ControllerKit =>
@@ -181,7 +195,7 @@ async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node)
 }
 
 async function updateTaints(kit: ControllerKit, state: State, node: Node): Promise<void> {
-  const mayEvict = wantedNoExecute(node) !== undefined && tryAcquireEviction(kit, state, node)
+  const mayEvict = !state.breaker?.isOpen && wantedNoExecute(node) !== undefined && tryAcquireEviction(kit, state, node)
   const wanted = wantedTaints(node, mayEvict, kit.now())
   const taints = state.zones.allDisrupted ? withoutEvictionTaints(wanted) : wanted
   const labels = outdatedLabels(node)
