@@ -18,8 +18,16 @@ export interface ServicePort {
 const services = { group: '', resource: 'services' }
 const slices = { group: 'discovery.k8s.io', resource: 'endpointslices' }
 
-/** Throws ApiError 404 if the Service does not exist, and 503 if it lacks the port or a ready endpoint. */
-export function serviceAddress(lookup: Lookup, random: Random, { namespace, name, port }: ServicePort): NetworkAddress {
+/**
+ * Picks at random, unless `kept` is still ready. Throws ApiError 404 if the Service does not exist, and 503 if it lacks the port or a ready
+ * endpoint.
+ */
+export function serviceAddress(
+  lookup: Lookup,
+  random: Random,
+  { namespace, name, port }: ServicePort,
+  kept?: NetworkAddress,
+): NetworkAddress {
   const service = lookup.get<Service>(services, namespace, name)
   // Upstream's error uses the singular here.
   if (!service) throw notFound({ group: '', resource: 'service' }, name)
@@ -29,12 +37,17 @@ export function serviceAddress(lookup: Lookup, random: Random, { namespace, name
   if (!wanted) throw serviceUnavailable(`no service port ${port} found for service ${JSON.stringify(name)}`)
   const found = slicesOf(lookup, namespace, name)
   const preferred = found.filter(({ addressType }) => addressType === ipFamilies[0])
-  for (const { endpoints = [], ports: open = [] } of [...preferred, ...found.filter((slice) => !preferred.includes(slice))]) {
-    const number = open.find((one) => (one.name ?? '') === (wanted.name ?? ''))?.port
-    const ready = endpoints.flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses.slice(0, 1)))
-    if (number !== undefined && ready.length > 0) return { host: random.pick(ready), port: number }
+  for (const candidates of [preferred, found]) {
+    const ready = candidates.flatMap((slice) => readyAddresses(slice, wanted.name))
+    if (ready.length > 0) return ready.find((one) => one.host === kept?.host && one.port === kept.port) ?? random.pick(ready)
   }
   throw serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`)
+}
+
+function readyAddresses({ endpoints = [], ports = [] }: EndpointSlice, portName = ''): NetworkAddress[] {
+  const port = ports.find(({ name = '' }) => name === portName)?.port
+  if (port === undefined) return []
+  return endpoints.flatMap(({ conditions, addresses: [host] }) => (host && conditions?.ready !== false ? [{ host, port }] : []))
 }
 
 export function slicesOf(lookup: Lookup, namespace: string, name: string): EndpointSlice[] {

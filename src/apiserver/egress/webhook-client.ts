@@ -2,8 +2,10 @@
  * The HTTP client for admission and conversion webhooks. Its error texts are those of apiserver/pkg/util/webhook and client-go's REST
  * client.
  */
+
 import { exact, exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { parseJson } from '../../api/codec/json-text.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { parseApiVersion } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { WebhookClientConfig } from '../../api/types/admissionregistration-v1.js'
@@ -11,7 +13,7 @@ import { textOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import { type Outbound, type OutboundResponse, reasonOf } from '../ports/outbound.js'
+import { type NetworkAddress, type Outbound, type OutboundResponse, reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { serviceAddress } from './service-address.js'
 import { isSimulatedService, simulatedReviewResponse } from './simulated-service.js'
@@ -40,13 +42,17 @@ export interface WebhookClientOptions {
   readonly outbound?: Outbound | undefined
   readonly lookup: Lookup
   readonly random: Random
+  readonly gates?: Gates
 }
 
 /** The number of endpoints to cache, each with its connection pool. */
 const endpointsMax = 200
 const httpsPort = 443
 
-export function createWebhookClient({ outbound, lookup, random }: WebhookClientOptions): CallWebhook {
+export function createWebhookClient({ outbound, lookup, random, gates = {} }: WebhookClientOptions): CallWebhook {
+  const balancesCalls = isGateOn('WebhookRoundTripLoadBalancing', gates)
+  /** Without load balancing, a call goes where there is an idle connection. The most recently used one is last. */
+  const idle = new WeakMap<RemoteEndpoint, NetworkAddress[]>()
   const endpoints = new Map<string, RemoteEndpoint>()
   const endpointOf = (client: WebhookClientConfig, query: string): RemoteEndpoint => {
     const key = JSON.stringify([client, query])
@@ -55,6 +61,7 @@ export function createWebhookClient({ outbound, lookup, random }: WebhookClientO
     if (endpoints.size >= endpointsMax) endpoints.delete(endpoints.keys().next().value as string)
     const made = makeEndpoint(client, query)
     endpoints.set(key, made)
+    if (!balancesCalls) idle.set(made, [])
     return made
   }
   return async ({ client, review, timeoutMs, sendsTimeout, userAgent, signal }) => {
@@ -65,8 +72,9 @@ export function createWebhookClient({ outbound, lookup, random }: WebhookClientO
     let response: OutboundResponse
     try {
       if (!outbound) throw new Error('dial tcp: network is unreachable')
-      const at = service && serviceAddress(lookup, random, service)
+      const at = service && serviceAddress(lookup, random, service, idle.get(endpoint)?.pop())
       response = await outbound.request(endpoint, { method: 'POST', body: exactJson(review), timeoutMs, userAgent, at, signal })
+      if (at) idle.get(endpoint)?.push(at)
     } catch (error) {
       throw new Error(`Post ${JSON.stringify(endpoint.url)}: ${reasonOf(error)}`, { cause: error })
     }

@@ -179,7 +179,12 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
   const reader = new Reader({ watchCache, store, converter, clock: context.clock })
   const lookup = createLookup({ watchCache, reader, registry })
   const authorize = options.authorize ?? (() => true)
-  const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })
+  const callWebhook = createWebhookClient({
+    outbound: options.outbound,
+    lookup,
+    random: context.random.fork('webhooks'),
+    gates: registry.gates,
+  })
   const admission = createAdmission(options, { lookup, authorize, call, convert: converter.between })
   const fenced = withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader)
   return {

@@ -30,7 +30,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     RestartAllContainersOnContainerExits SELinuxChangePolicy SELinuxMountReadWriteOncePod ServiceAccountNodeAudienceRestriction
     ServiceCIDRStatusFieldWiping StorageVersionHash StrictIPCIDRValidation TopologyAwareWorkloadScheduling
     TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation VolumeAttributesClass WatchList WorkloadAwarePreemption
-    WatchListCompression`,
+    WatchListCompression WebhookRoundTripLoadBalancing`,
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
@@ -112,7 +112,6 @@ export const notImplemented: Readonly<Record<string, string>> = {
     StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`,
   'there are no admission manifests, forced deletes of unreadable objects, or native histograms': `AllowUnsafeMalformedObjectDeletion
     ManifestBasedAdmissionControlConfig NativeHistograms`,
-  'every call to a webhook picks an endpoint': 'WebhookRoundTripLoadBalancing',
   'a node does not report whether it runs in a user namespace': 'KubeletInUserNamespace',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
     AllowOverwriteTerminationGracePeriodSeconds ChangeContainerStatusOnKubeletRestart GitRepoVolumeDriver
