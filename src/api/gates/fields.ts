@@ -131,6 +131,7 @@ export const resourceFields: Readonly<Record<string, readonly GatedFields[]>> = 
     { gate: 'NodeDeclaredFeatures', paths: ['status.declaredFeatures'] },
     { gate: 'SupplementalGroupsPolicy', paths: ['status.features'] },
     since37('InPlacePodVerticalScalingSchedulerPreemption', 'spec.podPreemptionPolicy'),
+    since37('KubeletInUserNamespace', 'status.nodeInfo.runningInUserNamespace'),
   ],
   '/persistentvolumeclaims': [
     attributesClass('spec.volumeAttributesClassName'),

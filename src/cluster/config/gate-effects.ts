@@ -45,7 +45,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     EnvFiles ExecProbeTimeout HostnameOverride ImageVolume InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
     InPlacePodVerticalScalingInitContainers KubeletCrashLoopBackOffMax KubeletFineGrainedAuthz NodeDeclaredFeatures PodLevelResources
     PodObservedGenerationTracking PodReadyToStartContainersCondition RestartAllContainersOnContainerExits SupplementalGroupsPolicy
-    UserNamespacesSupport`,
+    KubeletInUserNamespace UserNamespacesSupport`,
   proxy: 'AllowServiceExternalIPs PreferSameTrafficDistribution',
 }
 
@@ -61,6 +61,7 @@ export const requiredApis: Readonly<Partial<Record<GateName, string>>> = {
 /** Gates that are on by default from Kubernetes 1.37 on. Their earlier forms are not implemented. */
 export const newerOnly: readonly GateName[] = [
   'HPAScaleToZero',
+  'KubeletInUserNamespace',
   'PersistentVolumeClaimUnusedSinceTime',
   'StorageCapacityScoring',
   'VolumeLimitScaling',
@@ -112,7 +113,6 @@ export const notImplemented: Readonly<Record<string, string>> = {
     StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`,
   'there are no admission manifests, forced deletes of unreadable objects, or native histograms': `AllowUnsafeMalformedObjectDeletion
     ManifestBasedAdmissionControlConfig NativeHistograms`,
-  'a node does not report whether it runs in a user namespace': 'KubeletInUserNamespace',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
     AllowOverwriteTerminationGracePeriodSeconds ChangeContainerStatusOnKubeletRestart GitRepoVolumeDriver
     InPlacePodVerticalScalingAllocatedStatus KMSv1 KubeletRegistrationGetOnExistsOnly`,

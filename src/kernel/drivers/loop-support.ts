@@ -1,18 +1,11 @@
 /** Whether this process can make ext4 file systems on loop devices. */
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 import { findTool } from './host-tools.js'
+import { isInUserNamespace } from './in-user-namespace.js'
 
 const packages = { 'mkfs.ext4': 'e2fsprogs', losetup: 'mount or util-linux' }
 
-function isHostRoot(): boolean {
-  if (process.getuid?.() !== 0) return false
-  try {
-    return /^\s*0\s+0\s+4294967295\s*$/.test(readFileSync('/proc/self/uid_map', 'utf8'))
-  } catch {
-    // The kernel has no user namespaces.
-    return true
-  }
-}
+const isHostRoot = (): boolean => process.getuid?.() === 0 && !isInUserNamespace()
 
 /** What is missing, as a phrase that starts with "needs". */
 export function loopObstacle(): string | undefined {

@@ -130,6 +130,9 @@ export function nodeStatus(
       operatingSystem: info?.operatingSystem ?? 'linux',
       osImage: info?.osImage ?? '',
       systemUUID: info?.machineId ?? '',
+      ...(info?.operatingSystem === 'linux' && isGateOn('KubeletInUserNamespace', config)
+        ? { runningInUserNamespace: info.isInUserNamespace === true }
+        : {}),
     },
   }
 }

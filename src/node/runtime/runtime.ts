@@ -72,6 +72,8 @@ export interface RuntimeInfo {
   readonly architecture: string
   readonly osImage: string
   readonly kernelVersion: string
+  /** Whether the runtime's server is in a user namespace, as a rootless one is. Default: false. */
+  readonly isInUserNamespace?: boolean
   readonly cpus: number
   readonly memoryBytes: number
   readonly ephemeralBytes: number

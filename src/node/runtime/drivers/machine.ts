@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, statfsSync } from 'node:fs'
 import { arch, availableParallelism, platform, release, totalmem } from 'node:os'
 import { availableMemory } from '../../../kernel/drivers/available-memory.js'
+import { isInUserNamespace } from '../../../kernel/drivers/in-user-namespace.js'
 
 /** The fields of RuntimeInfo that do not depend on the runtime. `directory` is on the file system that holds containers. */
 export function describeMachine(directory: string) {
@@ -11,6 +12,7 @@ export function describeMachine(directory: string) {
     operatingSystem: platform(),
     architecture: ({ x64: 'amd64', ia32: '386' } as Record<string, string>)[arch()] ?? arch(),
     kernelVersion: release(),
+    isInUserNamespace: isInUserNamespace(),
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     ephemeralBytes: disk.blocks * disk.bsize,
