@@ -6,6 +6,7 @@ import { openAuditLog } from '../src/apiserver/drivers/audit-log.js'
 import { nodeCiphers } from '../src/apiserver/drivers/ciphers.js'
 import { createCrypto } from '../src/apiserver/drivers/crypto.js'
 import { createForwarding } from '../src/apiserver/drivers/forwarding.js'
+import { manifestFiles } from '../src/apiserver/drivers/manifest-files.js'
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
 import { createOutbound } from '../src/apiserver/drivers/outbound.js'
 import { readTemplates } from '../src/apiserver/drivers/templates.js'
@@ -26,6 +27,7 @@ void runActor(apiServerActor, {
   listener: httpListener,
   compression: createHeaderCompression,
   openAuditLog,
+  manifestFiles,
   ciphers: nodeCiphers,
   chaosRights: loadChaosRights,
   readTemplates: () => readTemplates(new URL('../src/apiserver/bootstrap/templates.json', import.meta.url)),

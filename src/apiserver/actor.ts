@@ -27,7 +27,14 @@ import { dnsConfigMap } from './bootstrap/objects.js'
 import type { ApiServerConfig } from './config.js'
 import { flowControlObjects } from './flowcontrol/bootstrap-objects.js'
 import { type ProcessUsage, storedBytes } from './metrics/gauges.js'
-import { accessWebhooks, type OptionalPorts, shownSettings, tokenAuthenticators, withEncryption } from './optional-features.js'
+import {
+  accessWebhooks,
+  loadManifests,
+  type OptionalPorts,
+  shownSettings,
+  tokenAuthenticators,
+  withEncryption,
+} from './optional-features.js'
 import { serveCall, serveStream } from './pipeline/actor-requests.js'
 import { withBrowserHeaders } from './pipeline/cors.js'
 import { createHandlerChain, createIdentity, type Identity } from './pipeline/handler-chain.js'
@@ -64,6 +71,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const ports = { ...given, ...(config.podNetwork && given.throughPodNetwork?.(config.podNetwork)) }
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)
+    const manifests = config.admissionManifests && (await loadManifests(context, config, ports))
     let address = { host: config.host, port: config.port }
     // The port is needed to build the pipeline, so requests can arrive before it exists.
     let pipeline: Pipeline | undefined
@@ -95,6 +103,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       authorize: (check) => allows(identity as Identity, check),
       decide: (attributes) => (identity as Identity).authorizer.authorize(attributes),
       outbound: ports.outbound,
+      manifests,
       dynamicAdmission: [
         escalationPlugin(() => (identity as Identity).checkEscalation),
         ...(ports.chaosRights

@@ -1,8 +1,10 @@
-/** Sets up the features that are off unless configured: OIDC and webhook authentication, webhook authorization and encryption at rest. */
+/** Sets up the features that are off unless configured: OIDC, token and access webhooks, admission manifests and encryption at rest. */
 import type { Registry } from '../api/registry.js'
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import type { StoreClient } from '../store/client.js'
+import { ManifestLoader } from './admission/manifests/loader.js'
+import type { HookSource } from './admission/plugin.js'
 import type { AuditPorts } from './audit/audit.js'
 import type { TokenAuthenticator } from './authn/chain.js'
 import { createOidc } from './authn/oidc.js'
@@ -15,10 +17,12 @@ import { type ClearStore, encryptStore } from './encryption/store.js'
 import { flowControlDefault } from './flowcontrol/protocol.js'
 import type { Crypto } from './ports/crypto.js'
 import type { Forwarding } from './ports/forwarding.js'
+import type { ManifestFiles } from './ports/manifest-files.js'
 import type { ApiServerSettings } from './protocol.js'
 
 /** These ports are absent in the simulator. */
 export interface OptionalPorts extends AuditPorts {
+  readonly manifestFiles?: ManifestFiles
   readonly ciphers?: Ciphers
   readonly forwarding?: Forwarding
 }
@@ -44,6 +48,15 @@ export function accessWebhooks({ clock, log }: Pick<Context, 'clock' | 'log'>, {
     if (!outbound) throw missing('use an authorization webhook')
     return createAccessWebhook({ settings, clock, log, outbound })
   }
+}
+
+/** Loads the static manifests of admission plugins. Rejects with a CodedError 'FileUnusable' or 'NoSuchPort'. */
+export async function loadManifests(context: Context, settings: ApiServerSettings, { manifestFiles }: OptionalPorts): Promise<HookSource> {
+  if (!manifestFiles) throw missing('read admission manifests')
+  const loader = new ManifestLoader(context, manifestFiles, settings)
+  for (const source of settings.admissionManifests ?? [])
+    if (!settings.admissionPluginsOff?.includes(source.plugin)) await loader.add(source)
+  return loader
 }
 
 /** Wraps the store with encryption at rest, if it is configured. Throws a CodedError 'NoSuchPort'. */

@@ -11,6 +11,7 @@ import type { Versioned } from '../base/kubernetes-version.js'
 import type { NamedCertificate } from '../http/listener.js'
 import type { CacheGoals } from '../kernel/activity.js'
 import type { Protocol } from '../kernel/protocol.js'
+import type { ManifestDirectory } from './admission/protocol.js'
 import type { ProxyClient } from './aggregation/extension-server.js'
 import type { AuditSettings } from './audit/protocol.js'
 import type { FrontProxySettings, JwtAuthenticator, StaticToken, TokenWebhookSettings } from './authn/protocol.js'
@@ -147,6 +148,7 @@ export interface ApiServerSettings extends Versioned {
   readonly admissionPluginsOff?: readonly string[]
   /** Enabled admission plugins that are off by default. */
   readonly admissionPluginsOn?: readonly string[]
+  readonly admissionManifests?: readonly ManifestDirectory[]
   /** The IPv6 range of dual-stack Services. */
   readonly secondaryServiceCidr?: string
   /** PodSecurity's default levels and exemptions. Default: none. */

@@ -84,7 +84,7 @@ const requests = {
 } as const
 
 const serving = {
-  'admission-control-config-file': flag('file', '', { means: 'Only PodSecurity can be configured.' }),
+  'admission-control-config-file': flag('file', '', { means: 'Only PodSecurity and static manifests can be configured.' }),
   'advertise-address': flag('text', 'the address it listens on'),
   'authorization-config': flag('file', ''),
   'authorization-mode': flag('list', 'Node,RBAC', { oneOf: modes, means: "Upstream's default is AlwaysAllow." }),

@@ -9,8 +9,13 @@ import type { AccessCheck } from '../resource/options.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes } from './attributes.js'
 
+/** Holds webhook configurations, policies and bindings. */
+export type HookSource = Pick<Lookup, 'list'>
+
 export interface AdmissionContext {
   readonly lookup: Lookup
+  /** The static manifests, if any are configured. */
+  readonly manifests?: HookSource | undefined
   readonly ids: Ids
   /** Milliseconds since the epoch. */
   readonly now: () => number

@@ -15,7 +15,7 @@ import type { Context } from '../../kernel/context.js'
 import { type AdmissionChain, createAdmissionChain } from '../admission/chain.js'
 import { createConditionEvaluator, type ExpressionPorts } from '../admission/expressions.js'
 import { createAdmissionTimer } from '../admission/metrics.js'
-import type { AdmissionPlugin } from '../admission/plugin.js'
+import type { AdmissionPlugin, HookSource } from '../admission/plugin.js'
 import { mutatingPolicies } from '../admission/policy/mutating.js'
 import { validatingPolicies } from '../admission/policy/validating.js'
 import type { WebhookPorts } from '../admission/webhook/invoke.js'
@@ -87,6 +87,8 @@ export interface ResourcesOptions {
   readonly decide?: Authorizer['authorize']
   /** Additional admission plugins, which run before policies and webhooks. */
   readonly dynamicAdmission?: readonly AdmissionPlugin[]
+  /** Webhooks and policies from static manifests. */
+  readonly manifests?: HookSource | undefined
   /** The HTTP client for webhooks. If absent, every webhook is unreachable. */
   readonly outbound?: Outbound | undefined
   /** If absent, the causes of writes are not recorded. */
@@ -230,7 +232,7 @@ function storageForms(registry: Registry, freeze: boolean): (kind: StorageOf) =>
 }
 
 function createAdmission(
-  { context, registry, decide, dynamicAdmission = [], settings = {} }: ResourcesOptions,
+  { context, registry, decide, manifests, dynamicAdmission = [], settings = {} }: ResourcesOptions,
   { lookup, authorize, call, convert }: Pick<RequestScope, 'lookup' | 'authorize'> & Pick<WebhookPorts, 'call' | 'convert'>,
 ): AdmissionChain {
   const expressions: ExpressionPorts = { registry, decide, convert }
@@ -244,6 +246,7 @@ function createAdmission(
   return createAdmissionChain(
     {
       lookup,
+      manifests,
       ids: context.ids,
       now: () => context.clock.now(),
       authorize,

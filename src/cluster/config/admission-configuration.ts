@@ -1,8 +1,10 @@
-/** Reads an apiserver.config.k8s.io/v1 AdmissionConfiguration. PodSecurity is the only plugin in Troupe that takes a configuration. */
+/** Reads an apiserver.config.k8s.io/v1 AdmissionConfiguration, for PodSecurity and the webhook and policy plugins. */
 import { type PodSecurityConfiguration, policyOfLabels } from '../../api/pod-security/policy.js'
-import { besideFile } from '../../base/host-paths.js'
+import { type ManifestDirectory, type ManifestPlugin, manifestPlugins } from '../../apiserver/admission/protocol.js'
+import type { ApiServerSettings } from '../../apiserver/protocol.js'
+import { besideFile, isAbsolutePath } from '../../base/host-paths.js'
 import { anything, convert, list, object, type Schema, string, unsetBy } from '../../base/schema.js'
-import { fileError, nullable, parseValue, readConfiguration, readDocument } from '../../flags/document.js'
+import { fileError, indexOfDuplicate, nullable, parseValue, readConfiguration, readDocument } from '../../flags/document.js'
 import { optInPlugins, pluginsHere } from './admission-plugins.js'
 
 const header = { apiVersions: ['apiserver.config.k8s.io/v1'], kind: 'AdmissionConfiguration' }
@@ -31,21 +33,47 @@ const podSecuritySchema: Schema<PodSecurityConfiguration> = convert(
   },
 )
 
+/** Gives the plugin's staticManifestsDir, or '' if it has none. */
+const manifestsSchema = (plugin: ManifestPlugin): Schema<string> =>
+  convert(
+    object({ apiVersion: anything, kind: anything, staticManifestsDir: nullable(string), kubeConfigFile: nullable(string) }),
+    ({ apiVersion, kind, staticManifestsDir = '', kubeConfigFile }, fail) => {
+      const { configuration } = manifestPlugins[plugin]
+      if (kind !== configuration || !header.apiVersions.includes(String(apiVersion)))
+        fail(`it must be a ${configuration} of ${header.apiVersions[0]}`)
+      if (kubeConfigFile) fail('Troupe does not send credentials to admission webhooks', 'kubeConfigFile')
+      if (staticManifestsDir && !isAbsolutePath(staticManifestsDir)) fail('it must be an absolute path', 'staticManifestsDir')
+      return staticManifestsDir
+    },
+  )
+
+const loadsManifests = (name: unknown): name is ManifestPlugin => typeof name === 'string' && Object.hasOwn(manifestPlugins, name)
+
 /** `readFile` reads the files that the configuration refers to. Throws 'FileUnusable'. */
 export function readAdmissionConfiguration(
   file: string,
   text: string,
   readFile: (path: string) => string,
-): { readonly podSecurity?: PodSecurityConfiguration } {
+): Pick<ApiServerSettings, 'podSecurity' | 'admissionManifests'> {
   const { plugins = [] } = readConfiguration(file, text, header, schema)
-  for (const [i, { name }] of plugins.entries()) {
-    const reason = [...pluginsHere, ...optInPlugins].includes(String(name)) ? 'is not configurable in Troupe' : 'is not supported'
-    if (name !== 'PodSecurity') throw fileError(file, `${JSON.stringify(name)} ${reason}`, 'plugins', i, 'name')
-    if (i > 0) throw fileError(file, 'PodSecurity is listed twice', 'plugins', i, 'name')
+  const repeated = indexOfDuplicate(plugins.map(({ name }) => name))
+  let podSecurity: PodSecurityConfiguration | undefined
+  const admissionManifests: ManifestDirectory[] = []
+  for (const [i, { name, path, configuration }] of plugins.entries()) {
+    const read = <T>(fields: Schema<T>): T => {
+      if (!path) return parseValue(file, fields, configuration, 'plugins', i, 'configuration')
+      const other = besideFile(file, path)
+      return parseValue(other, fields, readDocument(other, readFile(other)))
+    }
+    if (i === repeated) throw fileError(file, `${name} is listed twice`, 'plugins', i, 'name')
+    if (name === 'PodSecurity') podSecurity = read(podSecuritySchema)
+    else if (loadsManifests(name)) {
+      const directory = read(manifestsSchema(name))
+      if (directory) admissionManifests.push({ plugin: name, directory })
+    } else {
+      const reason = [...pluginsHere, ...optInPlugins].includes(String(name)) ? 'is not configurable in Troupe' : 'is not supported'
+      throw fileError(file, `${JSON.stringify(name)} ${reason}`, 'plugins', i, 'name')
+    }
   }
-  if (!plugins[0]) return {}
-  const { path, configuration } = plugins[0]
-  if (!path) return { podSecurity: parseValue(file, podSecuritySchema, configuration, 'plugins', 0, 'configuration') }
-  const other = besideFile(file, path)
-  return { podSecurity: parseValue(other, podSecuritySchema, readDocument(other, readFile(other))) }
+  return { ...(podSecurity ? { podSecurity } : {}), ...(admissionManifests.length > 0 ? { admissionManifests } : {}) }
 }

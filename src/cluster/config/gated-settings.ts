@@ -14,6 +14,7 @@ export function checkGatedSettings({ apiServer, scheduler, kubelet }: ComponentS
   const hasShape = scheduler.profiles?.some(({ args }) => args?.VolumeBinding?.shape !== undefined)
   const hasUidHeaders = Boolean(apiServer.frontProxy?.uidHeaders.length)
   check("kube-apiserver's --requestheader-uid-headers", hasUidHeaders, 'RemoteRequestHeaderUID', apiServer)
+  check("kube-apiserver's staticManifestsDir", Boolean(apiServer.admissionManifests), 'ManifestBasedAdmissionControlConfig', apiServer)
   check("kube-scheduler's filterTimeout", hasFilterTimeout, 'DRASchedulerFilterTimeout', scheduler)
   check("kube-scheduler's shape for VolumeBinding", hasShape, 'StorageCapacityScoring', scheduler)
   check("kubelet's crashLoopBackOff", kubelet.maxRestartDelayMs !== undefined, 'KubeletCrashLoopBackOffMax', kubelet)

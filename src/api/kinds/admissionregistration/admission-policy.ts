@@ -22,10 +22,10 @@ import {
 } from '../../validation/admissionregistration/admission-policy.js'
 import { keepMetadata } from '../carry-over.js'
 import { defaultMatchResources } from './match-resources.js'
-import { staticNameWarnings } from './static-names.js'
+import { refusingStaticNames, staticNameWarnings } from './static-names.js'
 
 export const validatingAdmissionPolicyStrategy: Strategy<ValidatingAdmissionPolicy> = {
-  validate: validateValidatingAdmissionPolicy,
+  validate: refusingStaticNames(validateValidatingAdmissionPolicy),
   validateUpdate: validateValidatingAdmissionPolicy,
   validateStatusUpdate: validateValidatingAdmissionPolicyStatusUpdate,
   applyDefaults: defaultPolicy,
@@ -49,7 +49,7 @@ export const validatingAdmissionPolicyStrategy: Strategy<ValidatingAdmissionPoli
 }
 
 export const mutatingAdmissionPolicyStrategy: Strategy<MutatingAdmissionPolicy> = {
-  validate: validateMutatingAdmissionPolicy,
+  validate: refusingStaticNames(validateMutatingAdmissionPolicy),
   validateUpdate: validateMutatingAdmissionPolicy,
   applyDefaults: defaultPolicy,
   hasGeneration: true,
@@ -86,13 +86,13 @@ const bindingStrategy: Strategy<ValidatingAdmissionPolicyBinding | MutatingAdmis
 
 export const validatingAdmissionPolicyBindingStrategy: Strategy<ValidatingAdmissionPolicyBinding> = {
   ...bindingStrategy,
-  validate: validateValidatingAdmissionPolicyBinding,
+  validate: refusingStaticNames(validateValidatingAdmissionPolicyBinding),
   validateUpdate: validateValidatingAdmissionPolicyBinding,
 }
 
 export const mutatingAdmissionPolicyBindingStrategy: Strategy<MutatingAdmissionPolicyBinding> = {
   ...bindingStrategy,
-  validate: validateMutatingAdmissionPolicyBinding,
+  validate: refusingStaticNames(validateMutatingAdmissionPolicyBinding),
   validateUpdate: validateMutatingAdmissionPolicyBinding,
 }
 

@@ -18,14 +18,14 @@ import {
 } from '../../validation/admissionregistration/webhook-configuration.js'
 import { countExactChange } from '../carry-over.js'
 import { defaultMatch, defaultRules } from './match-resources.js'
-import { staticNameWarnings } from './static-names.js'
+import { refusingStaticNames, staticNameWarnings } from './static-names.js'
 
 const timeoutSeconds = 10
 const httpsPort = 443
 
 export const validatingWebhookConfigurationStrategy: Strategy<ValidatingWebhookConfiguration> = {
   prepareForUpdate: (object, old) => countExactChange(object, old, 'webhooks'),
-  validate: validateWebhookConfiguration,
+  validate: refusingStaticNames(validateWebhookConfiguration),
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {
     for (const webhook of object.webhooks ?? []) defaultWebhook(webhook)
@@ -39,7 +39,7 @@ export const validatingWebhookConfigurationStrategy: Strategy<ValidatingWebhookC
 
 export const mutatingWebhookConfigurationStrategy: Strategy<MutatingWebhookConfiguration> = {
   prepareForUpdate: (object, old) => countExactChange(object, old, 'webhooks'),
-  validate: validateWebhookConfiguration,
+  validate: refusingStaticNames(validateWebhookConfiguration),
   validateUpdate: validateWebhookConfigurationUpdate,
   applyDefaults: (object) => {
     for (const webhook of object.webhooks ?? []) {

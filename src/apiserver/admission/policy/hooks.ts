@@ -7,7 +7,7 @@ import type { MatchResources, ParamKind, ParamRef } from '../../../api/types/adm
 import { messageOf } from '../../../base/errors.js'
 import type { Attributes } from '../attributes.js'
 import type { ExpressionPorts } from '../expressions.js'
-import type { AdmissionContext } from '../plugin.js'
+import type { AdmissionContext, HookSource } from '../plugin.js'
 import { matchesObject, matchingKind, namespaceVerdict } from '../webhook/match.js'
 
 /** The total CEL cost budget of one binding's expressions. */
@@ -15,8 +15,8 @@ export const policyBudget = 10_000_000
 const group = 'admissionregistration.k8s.io'
 const own = new Set(['validating', 'mutating'].flatMap((kind) => [`${kind}admissionpolicies`, `${kind}admissionpolicybindings`]))
 
-/** Policies and bindings are exempt from policies. Otherwise a bad policy could block its own repair. */
-export const isPolicy = ({ kind }: Attributes): boolean => kind.group === group && own.has(kind.plural)
+/** Policies and bindings are exempt from stored policies. Otherwise a bad policy could block its own repair. */
+const isPolicy = ({ kind }: Attributes): boolean => kind.group === group && own.has(kind.plural)
 
 interface PolicySpec {
   readonly matchConstraints?: MatchResources | undefined
@@ -47,23 +47,27 @@ export interface Misconfigured<P, B> {
 
 export const isMisconfigured = <P, B>(one: Invocation<P, B> | Misconfigured<P, B>): one is Misconfigured<P, B> => 'problem' in one
 
-/** Returns the matches, ordered by policy name and then binding name. */
+/** Returns the policies that have bindings in the same source. */
+function boundPolicies<P, B extends BindingSpec>(source: HookSource | undefined, plural: string): [Policy<P>, Policy<B>[]][] {
+  const policies = source?.list<Policy<P>>({ group, resource: `${plural}admissionpolicies` })
+  if (!source || !policies?.length) return []
+  const bindings = source.list<Policy<B>>({ group, resource: `${plural}admissionpolicybindings` })
+  return policies.flatMap((policy) => {
+    const bound = bindings.filter(({ spec }) => spec.policyName === policy.metadata.name)
+    return bound.length > 0 ? [[policy, bound]] : []
+  })
+}
+
+/** Returns the matches: static manifests first, then ordered by policy name and binding name. */
 export async function hooksFor<P extends PolicySpec, B extends BindingSpec>(
   plural: 'validating' | 'mutating',
   attributes: Attributes,
   context: AdmissionContext,
   ports: ExpressionPorts,
 ): Promise<(Invocation<P, B> | Misconfigured<P, B>)[]> {
-  const policies = context.lookup.list<Policy<P>>({ group, resource: `${plural}admissionpolicies` })
+  const stored = isPolicy(attributes) ? [] : boundPolicies<P, B>(context.lookup, plural)
   const found: (Invocation<P, B> | Misconfigured<P, B>)[] = []
-  if (policies.length === 0) return found
-  const bindings = context.lookup.list<Policy<B>>({
-    group,
-    resource: `${plural}admissionpolicybindings`,
-  })
-  for (const policy of policies) {
-    const bound = bindings.filter(({ spec }) => spec.policyName === policy.metadata.name)
-    if (bound.length === 0) continue
+  for (const [policy, bound] of [...boundPolicies<P, B>(context.manifests, plural), ...stored]) {
     const kind = await matches(policy.spec.matchConstraints, attributes, context, ports)
     if (typeof kind === 'string') found.push({ policy, problem: `failed to configure policy: ${kind}` })
     if (!kind || typeof kind === 'string') continue

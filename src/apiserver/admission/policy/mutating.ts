@@ -20,7 +20,7 @@ import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '.
 import { forbiddenBy } from '../forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin, Round } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
-import { hooksFor, type Invocation, isMisconfigured, isPolicy, policyBudget } from './hooks.js'
+import { hooksFor, type Invocation, isMisconfigured, policyBudget } from './hooks.js'
 
 type MutatingInvocation = Invocation<MutatingAdmissionPolicySpec, MutatingAdmissionPolicyBindingSpec>
 type Fields = Readonly<Record<string, unknown>>
@@ -42,7 +42,7 @@ export function mutatingPolicies(ports: ExpressionPorts): AdmissionPlugin {
     gate: 'MutatingAdmissionPolicy',
     handlesUnstored: true,
     admit(attributes, context, round) {
-      if (attributes.isInternal || attributes.operation === 'DELETE' || isPolicy(attributes)) return
+      if (attributes.isInternal || attributes.operation === 'DELETE') return
       return admit({ attributes, context, ports }, round)
     },
   }

@@ -14,7 +14,7 @@ import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '.
 import { forbiddenBy } from '../forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
-import { hooksFor, type Invocation, isMisconfigured, isPolicy, policyBudget } from './hooks.js'
+import { hooksFor, type Invocation, isMisconfigured, policyBudget } from './hooks.js'
 
 const messageBytesMax = 5 * 1024
 const annotationLengthMax = 10 * 1024
@@ -47,7 +47,7 @@ export function validatingPolicies(ports: ExpressionPorts): AdmissionPlugin {
     name: 'ValidatingAdmissionPolicy',
     handlesUnstored: true,
     validate(attributes, context) {
-      if (attributes.isInternal || isPolicy(attributes)) return
+      if (attributes.isInternal) return
       return validate(attributes, context, ports)
     },
   }

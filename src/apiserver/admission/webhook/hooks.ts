@@ -1,11 +1,11 @@
 /**
- * Lists the configured webhooks in call order: by configuration name, and then by position in the configuration
- * (apiserver/pkg/admission/configuration).
+ * Lists the configured webhooks in call order: static manifests first, then by configuration name, and then by position in the
+ * configuration (apiserver/pkg/admission/configuration).
  */
 import type { Kind } from '../../../api/kind.js'
 import { type LabelQuery, labelSelectorQuery } from '../../../api/meta/labels.js'
 import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../../api/types/admissionregistration-v1.js'
-import type { Lookup } from '../../watch-cache/lookup.js'
+import type { AdmissionContext, HookSource } from '../plugin.js'
 
 export interface Hook {
   /** The name of the webhook configuration. */
@@ -24,10 +24,16 @@ const group = 'admissionregistration.k8s.io'
 /** Cached objects are immutable, so their parsed hooks can be memoized by identity. */
 const parsed = new WeakMap<MutatingWebhookConfiguration, readonly Hook[]>()
 
-export function hooksOf(lookup: Lookup, resource: HookKind): readonly Hook[] {
-  return lookup.list<MutatingWebhookConfiguration>({ group, resource }).flatMap((configuration) => {
+/** Only static webhooks see admission configuration. Otherwise a bad webhook could block its own repair. */
+export function hooksOf({ lookup, manifests }: AdmissionContext, resource: HookKind, requested: Kind): readonly Hook[] {
+  const stored = requested.group === group ? [] : hooksFrom(lookup, resource, '')
+  return manifests ? [...hooksFrom(manifests, resource, 'manifest/'), ...stored] : stored
+}
+
+function hooksFrom(source: HookSource, resource: HookKind, idPrefix: string): readonly Hook[] {
+  return source.list<MutatingWebhookConfiguration>({ group, resource }).flatMap((configuration) => {
     let hooks = parsed.get(configuration)
-    if (!hooks) parsed.set(configuration, (hooks = hooksIn(configuration)))
+    if (!hooks) parsed.set(configuration, (hooks = hooksIn(configuration, idPrefix)))
     return hooks
   })
 }
@@ -41,7 +47,7 @@ export function mayMatch(hooks: readonly Hook[], { plural }: Kind): boolean {
 }
 
 /** A name may appear twice in one configuration, so the ID includes a counter. */
-function hooksIn({ metadata, webhooks = [] }: MutatingWebhookConfiguration): Hook[] {
+function hooksIn({ metadata, webhooks = [] }: MutatingWebhookConfiguration, idPrefix: string): Hook[] {
   const configuration = metadata.name ?? ''
   const counts = new Map<string, number>()
   return webhooks.map((webhook) => {
@@ -49,7 +55,7 @@ function hooksIn({ metadata, webhooks = [] }: MutatingWebhookConfiguration): Hoo
     counts.set(webhook.name, count + 1)
     return {
       configuration,
-      id: `${configuration}/${webhook.name}/${count}`,
+      id: `${idPrefix}${configuration}/${webhook.name}/${count}`,
       webhook,
       namespaces: labelSelectorQuery(webhook.namespaceSelector),
       objects: labelSelectorQuery(webhook.objectSelector),

@@ -15,9 +15,8 @@ import { namespaceOf } from './subject.js'
 const namespaces = { group: '', resource: 'namespaces' }
 const reviewGroups = ['authentication.k8s.io', 'authorization.k8s.io']
 
-/** Admission configuration is exempt from webhooks. Otherwise a bad webhook could block its own repair. From 1.37 on, so are reviews. */
+/** From 1.37 on, reviews are exempt from webhooks. */
 export function isExempt({ kind }: Attributes, gates: Gates): boolean {
-  if (kind.group === 'admissionregistration.k8s.io') return true
   return reviewGroups.includes(kind.group) && isGateOn('ExcludeAdmissionWebhookVirtualResources', gates)
 }
 

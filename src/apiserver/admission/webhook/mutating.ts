@@ -19,11 +19,12 @@ const pluginName = 'MutatingAdmissionWebhook'
 export function mutatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
   return {
     name: pluginName,
-    callsWebhooks: ({ lookup }, kind) => mayMatch(hooksOf(lookup, 'mutatingwebhookconfigurations'), kind),
+    callsWebhooks: (context, kind) => mayMatch(hooksOf(context, 'mutatingwebhookconfigurations', kind), kind),
     handlesUnstored: true,
     admit(attributes, context, round) {
-      const hooks = hooksOf(context.lookup, 'mutatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes, context.gates)) return
+      if (attributes.isInternal || isExempt(attributes, context.gates)) return
+      const hooks = hooksOf(context, 'mutatingwebhookconfigurations', attributes.kind)
+      if (hooks.length === 0) return
       return mutate({ attributes, context, round, ports }, hooks)
     },
   }

@@ -12,11 +12,12 @@ const prefix = 'validating.webhook.admission.k8s.io/'
 export function validatingWebhooks(ports: WebhookPorts): AdmissionPlugin {
   return {
     name: 'ValidatingAdmissionWebhook',
-    callsWebhooks: ({ lookup }, kind) => mayMatch(hooksOf(lookup, 'validatingwebhookconfigurations'), kind),
+    callsWebhooks: (context, kind) => mayMatch(hooksOf(context, 'validatingwebhookconfigurations', kind), kind),
     handlesUnstored: true,
     validate(attributes, context) {
-      const hooks = hooksOf(context.lookup, 'validatingwebhookconfigurations')
-      if (hooks.length === 0 || attributes.isInternal || isExempt(attributes, context.gates)) return
+      if (attributes.isInternal || isExempt(attributes, context.gates)) return
+      const hooks = hooksOf(context, 'validatingwebhookconfigurations', attributes.kind)
+      if (hooks.length === 0) return
       return validate(hooks, attributes, context, ports)
     },
   }
