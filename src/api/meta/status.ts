@@ -56,7 +56,7 @@ export interface GroupResource {
 }
 
 /** `pods` or `deployments.apps`. */
-function formatGroupResource({ group, resource }: GroupResource): string {
+export function formatGroupResource({ group, resource }: GroupResource): string {
   return group ? `${resource}.${group}` : resource
 }
 

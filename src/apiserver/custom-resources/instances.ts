@@ -29,5 +29,5 @@ export async function deleteInstances(scope: RequestScope, kind: Kind): Promise<
     }
   }
   await scope.reader.fresh('')
-  return left().length === 0
+  return left().length === 0 && resourceCache.unreadable.size === 0
 }

@@ -2,17 +2,24 @@
  * Wraps the store client with encryption at rest. Reads, watches and transactions all pass through it, so the rest of the API server sees
  * only plaintext.
  *
- * A value that cannot be decrypted is fatal, because no retry can help: the actor crashes with an error that names the key.
+ * With AllowUnsafeMalformedObjectDeletion, a value that cannot be decrypted is marked. Otherwise it is fatal, because nothing could remove
+ * it: the actor crashes with an error that names the key.
  */
+import { isGateOn } from '../../api/gates/history.js'
 import type { Registry } from '../../api/registry.js'
 import { InvariantError, unreachable } from '../../base/assert.js'
-import { codeOf, messageOf } from '../../base/errors.js'
+import { type CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, KeyValue, Operation, OperationResult, StoreEvent, TxnParams, TxnResult } from '../../store/protocol.js'
 import { registryPrefix } from '../resource/keys.js'
 import type { Ciphers } from './ciphers.js'
 import type { EncryptionSettings } from './protocol.js'
 import { createTransformer, type Transformer } from './transformer.js'
+
+export interface ClearValue extends KeyValue {
+  /** If set, `value` is still as it is stored. */
+  readonly decryptionProblem?: string
+}
 
 /** A store client that returns plaintext. */
 export interface ClearStore extends StoreClient {
@@ -22,9 +29,10 @@ export interface ClearStore extends StoreClient {
 
 export function encryptStore(store: StoreClient, settings: EncryptionSettings, ciphers: Ciphers, registry: Registry): ClearStore {
   const transformerOf = transformerLookup(settings, ciphers, registry)
+  const marksFailures = isGateOn('AllowUnsafeMalformedObjectDeletion', registry.gates)
   const item = (one: KeyValue): KeyValue => {
     const transformer = transformerOf(one.key)
-    return transformer ? { ...one, value: decrypt(transformer, one) } : one
+    return transformer ? decrypt(transformer, one, marksFailures) : one
   }
   /** Keys whose values need re-encryption at their next write. */
   const outdated = new Set<string>()
@@ -58,12 +66,13 @@ export function encryptStore(store: StoreClient, settings: EncryptionSettings, c
   }
 }
 
-function decrypt(transformer: Transformer, { key, value }: KeyValue): Uint8Array {
+function decrypt(transformer: Transformer, stored: KeyValue, marksFailures: boolean): ClearValue {
   try {
-    return transformer.fromStore(value, key)
+    return { ...stored, value: transformer.fromStore(stored.value, stored.key) }
   } catch (error) {
     if (codeOf(error) !== 'CannotDecrypt') throw error
-    throw new InvariantError(messageOf(error))
+    if (!marksFailures) throw new InvariantError(messageOf(error))
+    return { ...stored, decryptionProblem: ((error as CodedError).details as { why: string }).why }
   }
 }
 

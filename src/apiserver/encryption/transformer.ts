@@ -43,6 +43,9 @@ export function createTransformer(providers: readonly EncryptionProvider[], ciph
         if (!opened) throw undecryptable(key, 'the configured key with this name cannot decrypt it')
         return opened
       }
+      const cipher = readers.find(({ type }) => startsWith(value, encoder.encode(`${commonPrefix}${type}:v1:`)))?.type
+      if (cipher)
+        throw undecryptable(key, `no matching key was found for the provided ${cipher === 'secretbox' ? 'Secretbox' : 'AES'} transformer`)
       if (startsWith(value, prefixBytes)) throw undecryptable(key, 'no matching prefix found')
       if (!readsPlain) throw undecryptable(key, 'it is not encrypted, and there is no identity provider')
       return value
@@ -52,7 +55,7 @@ export function createTransformer(providers: readonly EncryptionProvider[], ciph
 }
 
 function undecryptable(key: string, why: string): CodedError {
-  return new CodedError('CannotDecrypt', `unable to transform key "${key}": ${why}`, { details: { key } })
+  return new CodedError('CannotDecrypt', `unable to transform key "${key}": ${why}`, { details: { key, why } })
 }
 
 function prefixOf(type: Cipher, { name }: EncryptionKey): string {

@@ -111,7 +111,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
     const resourceCache = scope.watchCache.resource(kind)
     if (dryRun) {
       await scope.reader.fresh('', call)
-      return resourceCache.get(key)
+      return resourceCache.get(key) || resourceCache.unreadable.has(key)
         ? { type: 'taken', name, generated }
         : { type: 'created', served: await dryRunResult(scope, target, object, 0) }
     }

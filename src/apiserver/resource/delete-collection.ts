@@ -1,8 +1,9 @@
 /** Handles deletecollection: lists the matching objects and deletes each one, several at a time. */
 import { ApiError } from '../../api/meta/status.js'
+import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { deleteObject } from './delete.js'
-import { parseDeleteOptions } from './delete-options.js'
+import { parseDeleteOptions, unsafeOption } from './delete-options.js'
 import { parseListOptions } from './list-options.js'
 import { present } from './present.js'
 import type { RequestScope } from './request-scope.js'
@@ -17,6 +18,10 @@ export async function deleteCollection(scope: RequestScope, call: ApiCall, targe
   const { labelSelector, fieldSelector } = parseListOptions(call.query, false)
   selectionOf(target.kind, labelSelector, fieldSelector)
   const options = parseDeleteOptions(call, scope.registry)
+  if (options.ignoresReadErrors)
+    throw invalidObject({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [
+      invalid(field(unsafeOption), true, 'is not allowed with DELETECOLLECTION, try again after removing the option'),
+    ])
   const { items, metadata } = await scope.reader.select(target, call.query, call)
   const served: Served[] = items.map((item) => present(target.kind, item))
   let next = 0

@@ -1,9 +1,11 @@
 /** Parses DeleteOptions from the body, or from the query if there is no body, and validates them (ValidateDeleteOptions). */
 
 import { UndecodableBody } from '../../api/codec/body.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { type FieldError, field, invalid, invalidObject, notSupported } from '../../api/validation/field-path.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import type { ApiCall } from '../pipeline/request.js'
 import { readBody } from './body.js'
 import { booleanParameter, integerParameter } from './list-options.js'
@@ -17,7 +19,11 @@ export interface DeleteOptions {
   readonly propagationPolicy: Propagation | undefined
   readonly orphanDependents: boolean | undefined
   readonly dryRun: boolean
+  /** Requests an unsafe delete. */
+  readonly ignoresReadErrors?: boolean
 }
+
+export const unsafeOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'
 
 export const noDeleteOptions: DeleteOptions = {
   gracePeriodSeconds: undefined,
@@ -35,16 +41,17 @@ interface RawDeleteOptions {
   readonly propagationPolicy?: string
   readonly orphanDependents?: boolean
   readonly dryRun?: readonly string[]
+  readonly [unsafeOption]?: boolean | undefined
 }
 
 /** Throws ApiError 400 or 422. */
 export function parseDeleteOptions(call: ApiCall, registry: Registry): DeleteOptions {
   const raw = call.body.length > 0 ? fromBody(call, registry) : fromQuery(call.query)
-  return validateDeleteOptions(raw)
+  return validateDeleteOptions(raw, registry.gates)
 }
 
 /** Validates decoded options, such as those in an Eviction. Throws ApiError 422. */
-export function validateDeleteOptions(raw: RawDeleteOptions): DeleteOptions {
+export function validateDeleteOptions(raw: RawDeleteOptions, gates: Gates): DeleteOptions {
   const errors: FieldError[] = []
   const { propagationPolicy, orphanDependents, dryRun = [] } = raw
   if (propagationPolicy !== undefined && orphanDependents !== undefined)
@@ -52,6 +59,8 @@ export function validateDeleteOptions(raw: RawDeleteOptions): DeleteOptions {
   if (propagationPolicy !== undefined && !isPropagation(propagationPolicy))
     errors.push(notSupported(field('propagationPolicy'), propagationPolicy, ['Foreground', 'Background', 'Orphan', 'nil']))
   errors.push(...dryRunErrors(dryRun))
+  const ignoresReadErrors = raw[unsafeOption] === true && isGateOn('AllowUnsafeMalformedObjectDeletion', gates)
+  if (ignoresReadErrors) errors.push(...unsafeOptionErrors(raw, gates))
   if (errors.length > 0) throw invalidObject({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors)
   return {
     gracePeriodSeconds: raw.gracePeriodSeconds,
@@ -59,7 +68,16 @@ export function validateDeleteOptions(raw: RawDeleteOptions): DeleteOptions {
     propagationPolicy: propagationPolicy as Propagation | undefined,
     orphanDependents,
     dryRun: dryRun.some((value) => value !== ''),
+    ignoresReadErrors,
   }
+}
+
+function unsafeOptionErrors(raw: RawDeleteOptions, { kubernetesVersion }: Gates): FieldError[] {
+  const others = (['propagationPolicy', 'orphanDependents', 'gracePeriodSeconds', 'preconditions'] as const).filter(
+    (name) => raw[name] !== undefined,
+  )
+  const dryRun = raw.dryRun?.length && minorOf(kubernetesVersion) < 37 ? ['dryRun'] : []
+  return [...dryRun, ...others].map((name) => invalid(field(unsafeOption), true, `cannot be set together with .${name}`))
 }
 
 function fromBody(call: ApiCall, registry: Registry): RawDeleteOptions {
@@ -78,7 +96,8 @@ function fromQuery(query: URLSearchParams): RawDeleteOptions {
   const orphanDependents = booleanParameter(query, 'orphanDependents')
   const [uid, resourceVersion] = [query.get('uid'), query.get('resourceVersion')]
   return {
-    preconditions: { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) },
+    ...(uid || resourceVersion ? { preconditions: { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) } } : {}),
+    [unsafeOption]: booleanParameter(query, unsafeOption),
     ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
     ...(policy === null || policy === '' ? {} : { propagationPolicy: policy }),
     ...(orphanDependents === undefined ? {} : { orphanDependents }),

@@ -11,6 +11,7 @@ import { messageOf } from '../../base/errors.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
+import { findUnreadable, refuseRead } from '../watch-cache/unreadable.js'
 import { dryRunResult } from './create.js'
 import { type DeleteOptions, noDeleteOptions, parseDeleteOptions } from './delete-options.js'
 import { admitsAll, internalCall } from './internal-call.js'
@@ -20,6 +21,7 @@ import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
 import { deletionAttributes, warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
+import { unsafeDelete } from './unsafe-delete.js'
 import { storedText } from './wire-form.js'
 
 const attemptsMax = 64
@@ -61,6 +63,7 @@ export interface Deleted {
 export async function remove(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const { kind, name } = target
   const options = parseDeleteOptions(call, scope.registry)
+  if (options.ignoresReadErrors) return unsafeDelete(scope, call, target, options.dryRun)
   if (kind.group === 'batch' && kind.plural === 'jobs' && options.propagationPolicy === undefined && options.orphanDependents === undefined)
     warnTo(call)(
       'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
@@ -90,6 +93,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
   const key = keyOf(kind, namespace, name)
   // Admission and preconditions must see the current object. Deletes are rare enough to afford a consistent read.
   await scope.reader.fresh('', call)
+  refuseRead(resourceCache.unreadable.get(key))
   let item = resourceCache.get(key)
   let marked: StoredItem | undefined
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -133,6 +137,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
       if (step.type === 'mark' && !step.thenDelete) return { served: present(kind, item), gone: false }
       marked = item
     } else if (committed.type === 'conflict') {
+      refuseRead(committed.current && findUnreadable(committed.current, resourceCache.form))
       marked = committed.current ? undefined : marked
       item =
         committed.current &&

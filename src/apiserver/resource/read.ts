@@ -8,6 +8,7 @@
  *                This also applies to N with a limit and no resourceVersionMatch, and to the later pages of a list.
  */
 
+import type { Gates } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
 import type { LeaseTerm } from '../../api/meta/lease-term.js'
 import { type ApiError, badRequest, expired, type GroupResource, notFound, timeout } from '../../api/meta/status.js'
@@ -21,6 +22,7 @@ import type { Converter } from '../custom-resources/converter.js'
 import type { HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { createPacer } from '../watch-cache/pacer.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
+import { findUnreadable, refuseList, refuseRead } from '../watch-cache/unreadable.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { decodeContinue, encodeContinue } from './continue-token.js'
 import { keyOf, prefixOf, registryPrefix, splitKey } from './keys.js'
@@ -58,6 +60,13 @@ export function resourceOf({ group, plural }: Pick<Kind, 'group' | 'plural'>): G
   return { group, resource: plural }
 }
 
+/** The range of keys that a list has to read. */
+export function keyRange({ kind, namespace }: ResourceTarget, { name }: Selection): [from: string, to: string] {
+  const prefix = prefixOf(kind, namespace)
+  const isOne = name !== undefined && (namespace !== '' || !kind.namespaced)
+  return isOne ? [`${prefix}${name}`, `${prefix}${name}\0`] : [prefix, prefixEnd(prefix)]
+}
+
 /** One page of a list. */
 interface Page {
   readonly items: readonly StoredItem[]
@@ -72,6 +81,7 @@ export interface ReaderOptions {
   readonly watchCache: WatchCache
   readonly store: StoreClient
   readonly clock: Clock
+  readonly gates: Gates
   readonly converter: Pick<Converter, 'prepare'>
 }
 
@@ -87,12 +97,14 @@ export class Reader {
   readonly #watchCache: WatchCache
   readonly #store: StoreClient
   readonly #clock: Clock
+  readonly #gates: Gates
   readonly #converter: Pick<Converter, 'prepare'>
 
-  constructor({ watchCache, store, clock, converter }: ReaderOptions) {
+  constructor({ watchCache, store, clock, gates, converter }: ReaderOptions) {
     this.#watchCache = watchCache
     this.#store = store
     this.#clock = clock
+    this.#gates = gates
     this.#converter = converter
   }
 
@@ -105,7 +117,10 @@ export class Reader {
   async get({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> {
     checkNameParameter({ name })
     await this.fresh(query.get('resourceVersion') ?? '', caller)
-    const item = this.#watchCache.resource(kind).get(keyOf(kind, namespace, name))
+    const resourceCache = this.#watchCache.resource(kind)
+    const key = keyOf(kind, namespace, name)
+    refuseRead(resourceCache.unreadable.get(key))
+    const item = resourceCache.get(key)
     if (!item) throw notFound(resourceOf(kind), name)
     await this.#converter.prepare(kind, [item])
     return item
@@ -135,6 +150,11 @@ export class Reader {
     const { items, metadata } = await this.select(target, query, caller)
     const { kind } = target
     return { type: 'list', kind, items: items.map((item): Served => present(kind, item)), metadata }
+  }
+
+  /** Throws 500 if the watch cache has an unreadable value with a key in [from, to). */
+  checkReadable(kind: Kind, from: string, to: string): void {
+    refuseList(this.#watchCache.resource(kind).unreadableIn(from, to), resourceOf(kind), this.#gates)
   }
 
   async #waitForRevision(revision: number, caller: Caller | undefined): Promise<void> {
@@ -181,8 +201,8 @@ export class Reader {
   }
 
   async #pageFromCache({ target, selection, prefix, caller }: ListRequest, from: string, revision: number, limit: number): Promise<Page> {
-    const isOne = selection.name !== undefined && from === prefix && (target.namespace !== '' || !target.kind.namespaced)
-    const [first, end] = isOne ? [`${prefix}${selection.name}`, `${prefix}${selection.name}\0`] : [from, prefixEnd(prefix)]
+    const [first, end] = from === prefix ? keyRange(target, selection) : [from, prefixEnd(prefix)]
+    this.checkReadable(target.kind, first, end)
     const all = this.#watchCache.resource(target.kind).rangeAt(first, end, revision)
     if (limit === 0 && selection.everything) return { items: all, revision, remaining: 0 }
     if (selection.readsObject) await this.#converter.prepare(target.kind, all)
@@ -219,6 +239,8 @@ export class Reader {
         .catch((error: unknown) => {
           throw codeOf(error) === 'Compacted' ? compacted(options, from.slice(prefix.length)) : error
         })
+      const unreadable = result.items.flatMap((one) => findUnreadable(one, resourceCache.form) ?? [])
+      refuseList(unreadable, resourceOf(target.kind), this.#gates)
       for (const [i, keyValue] of result.items.entries()) {
         const item = this.#itemOf(target.kind, keyValue, resourceCache.get(keyValue.key))
         if (item && selection.readsObject) await this.#converter.prepare(target.kind, [item])

@@ -6,6 +6,7 @@
  */
 
 import type { CauseHistory } from '../../api/causes/history.js'
+import { isGateOn } from '../../api/gates/history.js'
 import type { Kind, VerifySignature } from '../../api/kind.js'
 import { type GroupVersionResource, type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
@@ -37,6 +38,7 @@ import {
   untilStoreResponds,
 } from '../bootstrap/bootstrap.js'
 import { ServiceEndpoints } from '../bootstrap/service-endpoints.js'
+import { checkStoredObjects } from '../bootstrap/stored-objects.js'
 import { withCauses } from '../causes/recorder.js'
 import { createWhyHandler } from '../causes/route.js'
 import { createConverter } from '../custom-resources/converter.js'
@@ -138,6 +140,7 @@ export function createResources(options: ResourcesOptions): Resources {
     await watchCache.filled
     const serviceCidrs = serviceCidrsOf(settings)
     const system = planSystemObjects(scope, settings, serviceCidrs)
+    checkStoredObjects(scope, system)
     isUnchanged = trackBootstrap(scope, system)
     await untilStoreResponds(scope, () => bootstrap(scope, system)).catch(ignoreNoSpace)
     if (serviceCidrs.length > 0) await untilStoreResponds(scope, () => endpoints.start())
@@ -171,6 +174,8 @@ export function createResources(options: ResourcesOptions): Resources {
 
 const serviceCidrsOf = ({ serviceCidrs }: ResourceSettings): readonly string[] => serviceCidrs ?? ['10.96.0.0/16']
 
+const checksValues = ({ gates }: Registry): boolean => isGateOn('AllowUnsafeMalformedObjectDeletion', gates)
+
 function createRequestScope(options: ResourcesOptions): RequestScope {
   const { context, store, registry, settings = {} } = options
   const freeze = settings.freeze ?? false
@@ -178,7 +183,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
   // Breaks a cycle: the webhook client looks up Services through the reader, which needs the converter.
   const call: CallWebhook = (request) => callWebhook(request)
   const converter = createConverter({ call, ids: context.ids })
-  const reader = new Reader({ watchCache, store, converter, clock: context.clock })
+  const reader = new Reader({ watchCache, store, converter, clock: context.clock, gates: registry.gates })
   const lookup = createLookup({ watchCache, reader, registry })
   const authorize = options.authorize ?? (() => true)
   const callWebhook = createWebhookClient({
@@ -187,7 +192,9 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     random: context.random.fork('webhooks'),
     gates: registry.gates,
   })
-  const admission = createAdmission(options, { lookup, authorize, call, convert: converter.between })
+  // Admission must not take an unreadable policy or quota for an absent one.
+  const strictLookup = createLookup({ watchCache, reader, registry, isStrict: checksValues(registry) })
+  const admission = createAdmission(options, { lookup: strictLookup, authorize, call, convert: converter.between })
   const fenced = withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader)
   return {
     context,
@@ -226,6 +233,7 @@ function storageForms(registry: Registry, freeze: boolean): (kind: StorageOf) =>
       return kind && storedAs ? registry.schemaOf({ ...storedAs, kind }) : undefined
     },
     freeze,
+    checksValues: checksValues(registry),
     // The registry holds every definition's schema anyway.
     decoded: kind === 'CustomResourceDefinition' ? undefined : decoded,
   })

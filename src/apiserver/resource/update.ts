@@ -12,6 +12,7 @@ import type { KeyValue } from '../../store/protocol.js'
 import type { Attributes } from '../admission/attributes.js'
 import type { ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
+import { findUnreadable, refuseUpdate } from '../watch-cache/unreadable.js'
 import { type Companions, noCompanions } from './commit.js'
 import { changesInRoundTrip, withUntouchedPart } from './conversion.js'
 import { createObject, dryRunResult } from './create.js'
@@ -64,12 +65,13 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
   const { kind, namespace, name } = request.target
   const resourceCache = scope.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
-  let item = resourceCache.get(key)
+  let item = resourceCache.unreadable.has(key) ? undefined : resourceCache.get(key)
   let current = false
   // If webhooks may be called, start from the latest state, so that a stale cache does not call them twice.
   const callsWebhooks = !request.isInternal && scope.admission.callsWebhooks(request.target.kind)
   const refresh = async (): Promise<void> => {
     await scope.reader.fresh('', request.call)
+    refuseUpdate(resourceCache.unreadable.get(key))
     item = resourceCache.get(key)
     current = true
   }
@@ -100,6 +102,7 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
     }
     if (outcome.type === 'companion-conflict') await refresh()
     else {
+      refuseUpdate(outcome.current && findUnreadable(outcome.current, resourceCache.form))
       item = outcome.current && itemOf(resourceCache, { key, namespace, name }, outcome.current)
       current = true
     }

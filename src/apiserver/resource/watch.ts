@@ -28,7 +28,7 @@ import type { IndexKey } from '../watch-cache/watcher-index.js'
 import { prefixOf } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
 import { present } from './present.js'
-import type { Reader } from './read.js'
+import { keyRange, type Reader } from './read.js'
 import { type Selection, selectionOf } from './selection.js'
 
 /** A watch without timeoutSeconds ends after a random time between this and twice this (--min-request-timeout). */
@@ -72,6 +72,7 @@ export async function watch(
       scope.converter.prepare(kind, scope.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
+  if (initial) scope.reader.checkReadable(kind, ...keyRange(target, selection))
   const isWatchList = options.sendInitialEvents === true && options.allowWatchBookmarks
   const isCompressible = isWatchList && isGateOn('WatchListCompression', scope.registry.gates)
   return {

@@ -18,6 +18,8 @@ export interface Form {
   readonly versions?: CustomVersions | undefined
   /** Limits the memory of decoded objects. Without it, each lives as long as its item. */
   readonly decoded?: DecodedCache | undefined
+  /** Whether stored values are checked as they arrive (watch-cache/unreadable.ts). */
+  readonly checksValues?: boolean
   /** For tests: freezes shared objects. */
   readonly freeze: boolean
 }

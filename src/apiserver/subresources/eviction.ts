@@ -9,12 +9,13 @@ import { ApiError, badRequest, forbidden, type Status, tooManyRequests } from '.
 import { formatTime } from '../../api/meta/time.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
 import type { Eviction, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
+import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { deleteObject } from '../resource/delete.js'
-import { validateDeleteOptions } from '../resource/delete-options.js'
+import { unsafeOption, validateDeleteOptions } from '../resource/delete-options.js'
 import { withOwnStatus } from '../resource/internal-writes.js'
 import { keyOf } from '../resource/keys.js'
 import { present } from '../resource/present.js'
@@ -35,7 +36,11 @@ export async function eviction(scope: RequestScope, call: ApiCall, target: Resou
   const object = readBody<Eviction>(call, { gvk, schema: schemaOf(scope, gvk), equalVersions }, scope.registry, options.fieldValidation)
   const { metadata, deleteOptions } = object
   if (metadata.name !== target.name) throw badRequest('name in URL does not match name in Eviction object')
-  const given = validateDeleteOptions((deleteOptions ?? {}) as Parameters<typeof validateDeleteOptions>[0])
+  if (deleteOptions?.[unsafeOption])
+    throw invalidObject(gvk, target.name, [
+      invalid(field(`deleteOptions.${unsafeOption}`), true, 'can not be set for pod eviction, try after removing the option'),
+    ])
+  const given = validateDeleteOptions((deleteOptions ?? {}) as Parameters<typeof validateDeleteOptions>[0], scope.registry.gates)
   const dryRun = options.dryRun || given.dryRun
   metadata.namespace = target.namespace
   await admitSubresource(scope, { call, target, object, dryRun })

@@ -7,10 +7,19 @@ import { prefixEnd } from '../../store/client.js'
 import { keyOf, prefixOf } from '../resource/keys.js'
 import type { Reader } from '../resource/read.js'
 import type { Lookup } from './lookup.js'
+import { refuseRead } from './unreadable.js'
 import type { WatchCache } from './watch-cache.js'
 
+interface LookupOptions {
+  readonly watchCache: WatchCache
+  readonly reader: Reader
+  readonly registry: Registry
+  /** Throw 500 for an object that has no readable version, instead of leaving it out. */
+  readonly isStrict?: boolean
+}
+
 /** For a kind that is not served, get() returns undefined and list() returns an empty array. */
-export function createLookup({ watchCache, reader, registry }: { watchCache: WatchCache; reader: Reader; registry: Registry }): Lookup {
+export function createLookup({ watchCache, reader, registry, isStrict }: LookupOptions): Lookup {
   const known = new Map<string, Kind>()
   const kindOf = ({ group, resource }: GroupResource): Kind | undefined => {
     const name = `${group}/${resource}`
@@ -30,16 +39,19 @@ export function createLookup({ watchCache, reader, registry }: { watchCache: Wat
     },
     get<T extends ApiObject>(resource: GroupResource, namespace: string, name: string) {
       const kind = kindOf(resource)
-      return kind && (watchCache.resource(kind).get(keyOf(kind, namespace, name))?.object as T | undefined)
+      if (!kind) return undefined
+      const key = keyOf(kind, namespace, name)
+      const item = watchCache.resource(kind).get(key)
+      if (isStrict && !item) refuseRead(watchCache.resource(kind).unreadable.get(key))
+      return item?.object as T | undefined
     },
     list<T extends ApiObject>(resource: GroupResource, namespace = '') {
       const kind = kindOf(resource)
       if (!kind) return []
       const prefix = prefixOf(kind, namespace)
-      return watchCache
-        .resource(kind)
-        .range(prefix, prefixEnd(prefix))
-        .map(({ object }) => object as KubeObject & T)
+      const resourceCache = watchCache.resource(kind)
+      if (isStrict) refuseRead(resourceCache.unreadableIn(prefix, prefixEnd(prefix)).find(({ key }) => !resourceCache.get(key)))
+      return resourceCache.range(prefix, prefixEnd(prefix)).map(({ object }) => object as KubeObject & T)
     },
     refresh: () => reader.fresh(''),
     subscribe(resource, listener) {

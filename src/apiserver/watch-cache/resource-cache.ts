@@ -6,11 +6,13 @@
  * 2. `log` holds every change after revision `start`, in order.
  * 3. A watcher has a cursor into the log and no buffer, so a slow one costs no memory. It gets 410 when its cursor is trimmed away.
  * 4. A waiting watcher's cursor is not updated. It has implicitly skipped all events before `dispatched`.
+ * 5. For a key in `unreadable`, `items` keeps the last readable version, if there was one. Only the server's own lookups may use it.
  */
 
 import type { StorageOf } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
 import type { StoredItem } from './stored-item.js'
+import type { Unreadable } from './unreadable.js'
 import { type IndexKey, WatcherIndex } from './watcher-index.js'
 
 /** A change to one object. For 'DELETED', `item` is the object's last state with the revision of the deletion. */
@@ -38,7 +40,7 @@ const historyEventsMax = 4_096
 /** Age-based trimming keeps at least this many events, like upstream's watch cache. */
 const historyEventsMin = 100
 
-const byKey = (a: StoredItem, b: StoredItem): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
+const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
 
 function releaseReplaced({ type, item, previous }: CacheEvent): void {
   previous?.release()
@@ -55,6 +57,8 @@ export class ResourceCache {
   generation = 0
   /** Bytes of the replaced and deleted versions in the log. */
   historyBytes = 0
+  /** By key. */
+  readonly unreadable = new Map<string, Unreadable>()
   #items: StoredItem[] = []
   #log: CacheEvent[] = []
   #first = 0
@@ -91,6 +95,11 @@ export class ResourceCache {
   /** Returns the items with keys in [from, to), in key order. */
   range(from: string, to: string): StoredItem[] {
     return this.#items.slice(this.#position(from), this.#position(to))
+  }
+
+  /** Like range(), for the unreadable values. */
+  unreadableIn(from: string, to: string): Unreadable[] {
+    return this.unreadable.size === 0 ? [] : [...this.unreadable.values()].filter(({ key }) => key >= from && key < to).sort(byKey)
   }
 
   /** Like range(), but as of `revision`, which must not be below `start`. */
@@ -212,11 +221,6 @@ export class ResourceCache {
   replace(items: StoredItem[], start: number): CacheEvent[] {
     const old = new Map(this.#items.map((item) => [item.key, item]))
     this.#items = items.sort(byKey)
-    this.#first = this.#dispatched = this.end
-    this.#log = []
-    this.historyBytes = 0
-    this.start = start
-    this.generation++
     const differences: CacheEvent[] = []
     for (const item of items) {
       const previous = old.get(item.key)
@@ -225,8 +229,18 @@ export class ResourceCache {
         differences.push({ type: previous ? 'MODIFIED' : 'ADDED', revision: item.revision, item, ...(previous ? { previous } : {}) })
     }
     for (const previous of old.values()) differences.push({ type: 'DELETED', revision: start, item: previous.at(start), previous })
-    this.#wakeAll()
+    this.restartHistory(start)
     return differences
+  }
+
+  /** Ends all watches, and lets none start before `start`. */
+  restartHistory(start: number): void {
+    this.#first = this.#dispatched = this.end
+    this.#log = []
+    this.historyBytes = 0
+    this.start = start
+    this.generation++
+    this.#wakeAll()
   }
 
   /** Ends the watches that use this Kind object, after its CRD was changed or deleted. */

@@ -23,6 +23,7 @@ import { cacheLimits } from './limits.js'
 import { createPacer } from './pacer.js'
 import { ResourceCache } from './resource-cache.js'
 import { StoredItem } from './stored-item.js'
+import { findUnreadable } from './unreadable.js'
 
 /** How far below the current revision the first list is taken. */
 const historyRevisions = 5_000
@@ -64,7 +65,7 @@ export interface WatchCache {
   readonly filled: Promise<void>
 }
 
-/** A listed key. It is a StoredItem if its resource is known. */
+/** A listed key. It is a StoredItem if its resource is known and its value is readable. */
 type Listed = StoredItem | KeyValue
 
 interface Waiter {
@@ -230,6 +231,7 @@ class StoreWatchCache implements WatchCache {
   /** Reuses an unchanged item, so that a rebuild does not hold everything twice. After a rollback equal revisions prove nothing. */
   #listed(item: KeyValue): Listed {
     const resourceCache = this.#resourceOf(item.key)
+    if (resourceCache && findUnreadable(item, resourceCache.form)) return item
     const stored = resourceCache && this.#itemOf(resourceCache, item)
     const known = resourceCache?.get(item.key)
     return known?.revision === item.modRevision && known.text === stored?.text ? known : (stored ?? item)
@@ -241,11 +243,16 @@ class StoreWatchCache implements WatchCache {
     this.#unclaimedEvents = []
     this.#samples = []
     this.#folded = this.#unclaimedBytes = this.compacted = 0
+    for (const resourceCache of perResource.keys()) resourceCache.unreadable.clear()
     for (const listed of items) {
       // Its resource may have become known while the list was read.
       const item = listed instanceof StoredItem ? listed : this.#listed(listed)
-      if (item instanceof StoredItem) perResource.get(this.#resourceOf(item.key) as ResourceCache)?.push(item)
-      else this.#unclaimed.set(item.key, copyOf(item))
+      const resourceCache = this.#resourceOf(item.key)
+      if (item instanceof StoredItem) perResource.get(resourceCache as ResourceCache)?.push(item)
+      else if (resourceCache && this.#markUnreadable(resourceCache, item)) {
+        const lastReadable = resourceCache.get(item.key)
+        if (lastReadable) perResource.get(resourceCache)?.push(lastReadable)
+      } else this.#unclaimed.set(item.key, copyOf(item))
     }
     this.revision = this.#start = at
     this.#rebuilds++
@@ -311,9 +318,22 @@ class StoreWatchCache implements WatchCache {
   }
 
   #apply(resourceCache: ResourceCache, { type, item }: StoreEvent): void {
-    if (type === 'delete') return resourceCache.delete(item.key, item.modRevision)
-    const stored = this.#itemOf(resourceCache, item)
-    if (stored) resourceCache.put(stored)
+    // No event can describe a change to or from an unreadable value, so watchers must list again.
+    if (type !== 'delete' && this.#markUnreadable(resourceCache, item)) return resourceCache.restartHistory(item.modRevision)
+    if (type === 'delete') resourceCache.delete(item.key, item.modRevision)
+    else {
+      const stored = this.#itemOf(resourceCache, item)
+      if (stored) resourceCache.put(stored)
+    }
+    if (resourceCache.unreadable.size > 0 && resourceCache.unreadable.delete(item.key)) resourceCache.restartHistory(item.modRevision)
+  }
+
+  /** Returns false if the value is readable, or the key is not an object's. */
+  #markUnreadable(resourceCache: ResourceCache, item: KeyValue): boolean {
+    const found = findUnreadable(item, resourceCache.form)
+    if (!found || !this.#itemOf(resourceCache, item)) return false
+    resourceCache.unreadable.set(item.key, found)
+    return true
   }
 
   #advance(revision: number): void {
@@ -358,7 +378,7 @@ class StoreWatchCache implements WatchCache {
     for (const item of [...this.#unclaimed.values()].filter(({ key }) => mine(key))) {
       this.#unclaimed.delete(item.key)
       const stored = this.#itemOf(resourceCache, item)
-      if (stored) resourceCache.fill(stored)
+      if (stored && !this.#markUnreadable(resourceCache, item)) resourceCache.fill(stored)
     }
     const events = this.#unclaimedEvents.filter(({ item }) => mine(item.key))
     if (events.length === 0) return

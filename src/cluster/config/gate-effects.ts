@@ -30,7 +30,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     RestartAllContainersOnContainerExits SELinuxChangePolicy SELinuxMountReadWriteOncePod ServiceAccountNodeAudienceRestriction
     ServiceCIDRStatusFieldWiping StorageVersionHash StrictIPCIDRValidation TopologyAwareWorkloadScheduling
     TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation VolumeAttributesClass WatchList WorkloadAwarePreemption
-    ManifestBasedAdmissionControlConfig WatchListCompression WebhookRoundTripLoadBalancing`,
+    AllowUnsafeMalformedObjectDeletion ManifestBasedAdmissionControlConfig WatchListCompression WebhookRoundTripLoadBalancing`,
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
@@ -111,8 +111,7 @@ export const notImplemented: Readonly<Record<string, string>> = {
   'there is no CBOR': 'CBORServingAndStorage ClientsAllowCBOR ClientsPreferCBOR',
   'there is no external token signer, egress selector, JWKS metric or mixed-version proxy': `ExternalServiceAccountTokenSigner
     StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`,
-  'there are no forced deletes of unreadable objects, or native histograms': `AllowUnsafeMalformedObjectDeletion
-    NativeHistograms`,
+  'there are no native histograms': 'NativeHistograms',
   'it restores a deprecated behaviour': `AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests
     AllowOverwriteTerminationGracePeriodSeconds ChangeContainerStatusOnKubeletRestart GitRepoVolumeDriver
     InPlacePodVerticalScalingAllocatedStatus KMSv1 KubeletRegistrationGetOnExistsOnly`,
