@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createExtensionFixture, until } from '../support/extension-fixture.js'
 
-t.test('a policy can deny CONNECT requests and access reviews', async (t) => {
+t.test('a policy can deny CONNECT requests, but not access reviews', async (t) => {
   const fixture = await createExtensionFixture()
   t.teardown(() => fixture.close())
   const { must, ask } = fixture
@@ -28,9 +28,9 @@ t.test('a policy can deny CONNECT requests and access reviews', async (t) => {
   })
   const review = { spec: { nonResourceAttributes: { path: '/', verb: 'get' } } }
   const refused = await until(
-    () => ask('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review),
-    ({ status }) => status !== 201,
+    () => ask('POST', '/api/v1/namespaces/default/pods/none/attach?stdout=true'),
+    ({ status }) => status === 422,
   )
   t.match(refused.body.message, /denied request: not now$/)
-  t.match((await ask('POST', '/api/v1/namespaces/default/pods/none/attach?stdout=true')).body.message, /denied request: not now$/)
+  t.equal((await ask('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review)).status, 201)
 })

@@ -8,7 +8,7 @@ import { messageOf } from '../../../base/errors.js'
 import type { Attributes } from '../attributes.js'
 import type { ExpressionPorts } from '../expressions.js'
 import type { AdmissionContext, HookSource } from '../plugin.js'
-import { matchesObject, matchingKind, namespaceVerdict } from '../webhook/match.js'
+import { isReview, matchesObject, matchingKind, namespaceVerdict } from '../webhook/match.js'
 
 /** The total CEL cost budget of one binding's expressions. */
 export const policyBudget = 10_000_000
@@ -65,6 +65,8 @@ export async function hooksFor<P extends PolicySpec, B extends BindingSpec>(
   context: AdmissionContext,
   ports: ExpressionPorts,
 ): Promise<(Invocation<P, B> | Misconfigured<P, B>)[]> {
+  // A policy must not be able to break authentication and authorization.
+  if (isReview(attributes)) return []
   const stored = isPolicy(attributes) ? [] : boundPolicies<P, B>(context.lookup, plural)
   const found: (Invocation<P, B> | Misconfigured<P, B>)[] = []
   for (const [policy, bound] of [...boundPolicies<P, B>(context.manifests, plural), ...stored]) {

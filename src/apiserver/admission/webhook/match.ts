@@ -15,9 +15,11 @@ import { namespaceOf } from './subject.js'
 const namespaces = { group: '', resource: 'namespaces' }
 const reviewGroups = ['authentication.k8s.io', 'authorization.k8s.io']
 
+export const isReview = ({ kind }: Attributes): boolean => reviewGroups.includes(kind.group)
+
 /** From 1.37 on, reviews are exempt from webhooks. */
-export function isExempt({ kind }: Attributes, gates: Gates): boolean {
-  return reviewGroups.includes(kind.group) && isGateOn('ExcludeAdmissionWebhookVirtualResources', gates)
+export function isExempt(attributes: Attributes, gates: Gates): boolean {
+  return isReview(attributes) && isGateOn('ExcludeAdmissionWebhookVirtualResources', gates)
 }
 
 export interface RuleSet {
