@@ -15,6 +15,7 @@ import { applyJsonPatch, equalJson } from '../../api/patch/json-patch.js'
 import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
+import { minorOf, type Versioned } from '../../base/kubernetes-version.js'
 import { getOwn, isRecord } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
@@ -55,7 +56,7 @@ export function patcherOf(
   type: PatchForm,
   { target, registry, validation }: Pick<ParsedPatch, 'target' | 'registry' | 'validation'>,
 ): Patcher {
-  const text = parsePatch(call.body, type)
+  const text = parsePatch(call.body, type, registry)
   const patch = exact(text.value)
   const reading: ParsedPatch = { type, text, target, registry, validation, warn: warnTo(call) }
   const patched = (document: KubeObject): unknown => {
@@ -86,11 +87,12 @@ function withChangesSorted(patched: unknown, before: unknown): unknown {
   return isSame ? before : Object.fromEntries(members)
 }
 
-function parsePatch(body: Uint8Array, type: PatchForm): JsonText {
+function parsePatch(body: Uint8Array, type: PatchForm, { kubernetesVersion }: Versioned): JsonText {
   try {
     return parseJson(new TextDecoder().decode(body))
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error
+    if (minorOf(kubernetesVersion) >= 37) throw badRequest('invalid JSON patch')
     throw badRequest(type === 'strategic' ? error.message : `error decoding patch: ${error.message}`)
   }
 }

@@ -8,7 +8,9 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest, conflict, type Status } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Binding, Pod, PodCondition } from '../../api/types/core-v1.js'
+import { dnsSubdomain } from '../../api/validation/checks.js'
 import { type FieldError, field, invalid, notSupported, required } from '../../api/validation/field-path.js'
+import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
@@ -32,7 +34,7 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
   if (target.name === '') throw badRequest('Name parameter required.')
   if (metadata.name !== target.name) throw badRequest(`name in URL does not match name in Binding object`)
   await admitSubresource(scope, { call, target, object, dryRun: options.dryRun })
-  const errors = bindingErrors(node)
+  const errors = bindingErrors(node, scope.registry.gates)
   if (errors.length > 0) throw new ApiError(500, '', errors.map(({ field: at, detail }) => `${at}: ${detail}`).join(', '))
   const now = formatTime(scope.context.clock.now())
   await updateObject(scope, {
@@ -49,10 +51,11 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
   return { type: 'status', status }
 }
 
-function bindingErrors({ kind, name }: Binding['target']): FieldError[] {
+function bindingErrors({ kind, name }: Binding['target'], gates: Gates): FieldError[] {
   const errors: FieldError[] = []
   if (kind && kind !== 'Node') errors.push(notSupported(field('target', 'kind'), kind, ['Node', '<empty>']))
   if (!name) errors.push(required(field('target', 'name')))
+  else if (minorOf(gates.kubernetesVersion) >= 37) errors.push(...dnsSubdomain(name, field('target', 'name')))
   else if (name.includes('/') || name.includes('%')) errors.push(invalid(field('target', 'name'), name, "may not contain '/'"))
   return errors
 }

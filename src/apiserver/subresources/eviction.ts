@@ -125,10 +125,25 @@ function chargedStatus({ context, registry }: RequestScope, old: KubeObject, pod
   const { name } = old.metadata
   const { status = {}, metadata } = old as PodDisruptionBudget
   const disruptedPods = status.disruptedPods ?? {}
+  const unusable = (why: string, cause = why): ApiError => {
+    const causes = [
+      { reason: 'DisruptionBudget', message: `The disruption budget ${name} does not allow evicting pods currently: ${cause}` },
+    ]
+    // Upstream's error uses the singular here.
+    return forbidden(
+      { ...budgets, resource: 'poddisruptionbudget' },
+      name,
+      why,
+      minorOf(registry.kubernetesVersion) < 37 ? undefined : causes,
+    )
+  }
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) throw budgetIsBehind(name)
-  if ((status.disruptionsAllowed ?? 0) < 0) throw forbidden(budgets, name, 'pdb disruptions allowed is negative')
+  if ((status.disruptionsAllowed ?? 0) < 0) throw unusable('pdb disruptions allowed is negative')
   if (Object.keys(disruptedPods).length > disruptedPodsMax)
-    throw forbidden(budgets, name, 'DisruptedPods map too big - too many evictions not confirmed by PDB controller')
+    throw unusable(
+      'DisruptedPods map too big - too many evictions not confirmed by PDB controller',
+      'too many pending evictions not confirmed by PDB controller',
+    )
   if (!status.disruptionsAllowed) {
     const message = `The disruption budget ${name} ${refusalOf(status, minorOf(registry.kubernetesVersion))}`
     throw new ApiError(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { ApiError } from '../../../api/meta/status.js'
 import type { ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec } from '../../../api/types/admissionregistration-v1.js'
 import { byteLength } from '../../../api/validation/names.js'
+import { minorOf } from '../../../base/kubernetes-version.js'
 import { getOwn } from '../../../base/records.js'
 import { retryWhenResolved } from '../../authz/pending-decision.js'
 import type { Attributes } from '../attributes.js'
@@ -17,6 +18,8 @@ import { conditionsHold } from './conditions.js'
 import { hooksFor, type Invocation, isMisconfigured, policyBudget } from './hooks.js'
 
 const messageBytesMax = 5 * 1024
+/** The failures in one audit annotation. Before 1.37 it has only the first. */
+const auditedFailuresMax = 50
 const annotationLengthMax = 10 * 1024
 const codes: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 401, RequestEntityTooLarge: 413 }
 
@@ -62,6 +65,7 @@ interface Denial {
 
 async function validate(attributes: Attributes, context: AdmissionContext, ports: ExpressionPorts): Promise<void> {
   const denials: Denial[] = []
+  const audited: object[] = []
   const auditAnnotations = new Map<string, Set<string>>()
   const hooks = await hooksFor<ValidatingAdmissionPolicySpec, ValidatingAdmissionPolicyBindingSpec>(
     'validating',
@@ -77,13 +81,17 @@ async function validate(attributes: Attributes, context: AdmissionContext, ports
       continue
     }
     for (const verdict of await verdictsOf(hook, attributes, context, ports)) {
-      for (const decision of verdict.denials) denials.push(...applyActions(decision, hook, attributes, who))
+      for (const decision of verdict.denials) denials.push(...applyActions(decision, hook, attributes, { who, audited }))
       for (const message of verdict.failures) denials.push({ who, message, reason: 'Invalid' })
       for (const [key, value] of verdict.annotations) {
         const name = `${policy.metadata.name}/${key}`
         auditAnnotations.set(name, (auditAnnotations.get(name) ?? new Set()).add(value.slice(0, annotationLengthMax)))
       }
     }
+  }
+  if (audited.length > 0) {
+    const kept = audited.slice(0, minorOf(context.gates.kubernetesVersion) < 37 ? 1 : auditedFailuresMax)
+    attributes.annotate?.('validation.policy.admission.k8s.io/validation_failure', JSON.stringify(kept))
   }
   for (const [name, values] of auditAnnotations) attributes.annotate?.(name, [...values].join(', '))
   const [first] = denials
@@ -94,7 +102,12 @@ async function validate(attributes: Attributes, context: AdmissionContext, ports
 }
 
 /** Applies the binding's validationActions to a failed validation. Returns a denial if they include Deny. */
-function applyActions(decision: Decision, { policy, binding }: ValidatingInvocation, attributes: Attributes, who: string): Denial[] {
+function applyActions(
+  decision: Decision,
+  { policy, binding }: ValidatingInvocation,
+  attributes: Attributes,
+  { who, audited }: { who: string; audited: object[] },
+): Denial[] {
   const { message, reason, index } = decision
   const actions = binding.spec.validationActions ?? []
   if (actions.includes('Warn')) attributes.warn(`Validation failed for ${who}: ${message}`)
@@ -106,7 +119,7 @@ function applyActions(decision: Decision, { policy, binding }: ValidatingInvocat
       expressionIndex: index,
       validationActions: actions,
     }
-    attributes.annotate?.('validation.policy.admission.k8s.io/validation_failure', JSON.stringify([failure]))
+    audited.push(failure)
   }
   return actions.includes('Deny') ? [{ who, message, reason }] : []
 }
