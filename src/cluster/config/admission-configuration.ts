@@ -1,6 +1,7 @@
 /** Reads an apiserver.config.k8s.io/v1 AdmissionConfiguration, for PodSecurity and the webhook and policy plugins. */
+
+import { type ManifestDirectory, type ManifestPlugin, manifestPlugins } from '../../api/meta/admission-manifests.js'
 import { type PodSecurityConfiguration, policyOfLabels } from '../../api/pod-security/policy.js'
-import { type ManifestDirectory, type ManifestPlugin, manifestPlugins } from '../../apiserver/admission/protocol.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import { besideFile, isAbsolutePath } from '../../base/host-paths.js'
 import { anything, convert, list, object, type Schema, string, unsetBy } from '../../base/schema.js'

@@ -3,6 +3,7 @@
  * replaced as a whole, and only if all its files are valid.
  */
 import type { Gates } from '../../../api/gates/history.js'
+import { type ManifestDirectory, type ManifestPlugin, manifestPlugins } from '../../../api/meta/admission-manifests.js'
 import type { ApiObject, KubeObject } from '../../../api/meta/object.js'
 import type { GroupResource } from '../../../api/meta/status.js'
 import { builtinRegistry } from '../../../api/registry.js'
@@ -12,7 +13,6 @@ import type { Context } from '../../../kernel/context.js'
 import type { ManifestFiles } from '../../ports/manifest-files.js'
 import type { StrategyScope } from '../../resource/prepare.js'
 import type { HookSource } from '../plugin.js'
-import { type ManifestDirectory, type ManifestPlugin, manifestPlugins } from '../protocol.js'
 import { parseManifests } from './parse.js'
 
 const pollMs = 60_000
