@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { Feed, later, over } from '../../base/feed.js'
 import type { HttpRequest, HttpResponse } from '../listener.js'
-import { gzipMember } from './gzip-members.js'
+import { gzipMembers } from './gzip-members.js'
 import type { Headers, ResponseWriter } from './response-writer.js'
 
 /** Only larger bodies are compressed (apiserver writers.go defaultGzipThresholdBytes). */
@@ -66,7 +66,7 @@ function compressing(writer: StreamWriter): StreamWriter {
     begin: (status, headers) => writer.begin(status, gzipHeaders(headers)),
     // Compression blocks the thread, so other requests get a turn after each large chunk.
     write: (chunk) =>
-      writer.write(gzipMember(chunk)) ?? (chunk.length > gzipFromBytes ? new Promise<void>((resolve) => deferSend(resolve)) : undefined),
+      writer.write(gzipMembers(chunk)) ?? (chunk.length > gzipFromBytes ? new Promise<void>((resolve) => deferSend(resolve)) : undefined),
     finish: () => writer.finish(),
     cut: () => writer.cut(),
   }
