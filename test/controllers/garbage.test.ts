@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { ApiObject } from '../../src/client/resources.js'
-import { pathOf, pods, replicaSets } from '../../src/client/resources.js'
+import { pathOf, pods, pods as podsResource, replicaSets } from '../../src/client/resources.js'
 import { garbageCollectorController } from '../../src/controllers/garbage-collector/controller.js'
 import { decideDeletion } from '../../src/controllers/garbage-collector/decision.js'
 import { checkGraph, createGraph } from '../../src/controllers/garbage-collector/graph.js'
@@ -256,6 +256,22 @@ t.test('foreground deletion waits for a dependent with its own finalizer', async
   const guarded = harness.api.get('pods', 'default/a')
   harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
   await harness.until('both are gone', () => left(harness).join() === '1,0,0')
+  harness.stop()
+})
+
+t.test('foreground deletion reaches the dependents that do not block an owner with another finalizer', async (t) => {
+  const harness = createControllerHarness('held')
+  serveDiscovery(harness)
+  const pod = (name, metadata) => harness.api.put('pods', { ...object('Pod', name), metadata: { name, namespace: 'default', ...metadata } })
+  const { uid } = pod('a', { finalizers: ['example.com/hold'] }).metadata
+  for (let i = 0; i < 60; i++) pod(`b${i}`, { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid }] })
+  await call(harness, harness.actor('user').client.delete(podsResource, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }))
+  harness.start(garbageCollectorController)
+  await harness.run(10_000)
+  t.strictSame(
+    harness.api.all('pods').map(({ metadata }) => metadata.finalizers),
+    [['example.com/hold']],
+  )
   harness.stop()
 })
 

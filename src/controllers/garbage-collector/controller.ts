@@ -262,7 +262,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     return undefined
   }
   if (node.virtual) return { requeueAfterMs: recheckMs }
-  if (node.deletingDependents) return waitForDependents(kit, resource, node, live)
+  if (node.deletingDependents) return waitForDependents(kit, state, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
   for (const owner of live.metadata.ownerReferences ?? []) {
     const isUnresolvable = identity.namespace === '' && resourceOf(state, owner)?.namespaced
@@ -338,9 +338,21 @@ async function classifyOwner(kit: ControllerKit, state: State, owner: OwnerRefer
 }
 
 /** Foreground deletion: enqueues the blocking dependents, and removes the owner's finalizer once there are none. */
-async function waitForDependents(kit: ControllerKit, resource: DiscoveredResource, node: GraphNode, live: ApiObject): Promise<undefined> {
+async function waitForDependents(
+  kit: ControllerKit,
+  state: State,
+  resource: DiscoveredResource,
+  node: GraphNode,
+  live: ApiObject,
+): Promise<undefined> {
   const blocking = blockingDependents(node)
-  if (blocking.length === 0) await removeFinalizer(because(kit, 'no dependent blocked it'), resource, live, foregroundFinalizer)
+  if (blocking.length === 0) {
+    // If another finalizer keeps the owner, it keeps its other dependents too once it no longer waits. So they go first, but cannot block it.
+    if (live.metadata.finalizers?.some((one) => one !== foregroundFinalizer))
+      for (const { identity, deleting } of [...node.dependents])
+        if (!deleting) await attemptToDelete(kit, state, identity.uid).catch(() => kit.queue.add(`delete ${identity.uid}`))
+    await removeFinalizer(because(kit, 'no dependent blocked it'), resource, live, foregroundFinalizer)
+  }
   for (const { identity, deleting } of blocking) if (!deleting) kit.queue.add(`delete ${identity.uid}`)
   await pace(kit, blocking.length)
   return undefined
