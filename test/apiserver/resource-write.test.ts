@@ -172,13 +172,11 @@ t.test('cluster IPs and node ports stay unique across concurrent creates and res
     }),
     { message: new RegExp(`failed to allocate IP ${addresses[0]}: provided IP is already allocated`) },
   )
-  t.match(
-    await restarted.must(422, 'POST', services, {
-      metadata: { name: 'x' },
-      spec: { clusterIP: '10.9.9.9', ports: [{ port: 80, protocol: 'TCP' }] },
-    }),
-    { message: /The range of valid IPs is 10.0.0.0\/27/ },
-  )
+  for (const clusterIP of ['10.9.9.9', '10.0.0.0', '10.0.0.31']) {
+    const outside = { metadata: { name: 'x' }, spec: { clusterIP, ports: [{ port: 80 }] } }
+    t.match(await restarted.must(422, 'POST', services, outside), { message: /network does not match the current range$/ })
+    t.match(await restarted.must(422, 'POST', `${services}?dryRun=All`, outside), { message: /The range of valid IPs is 10.0.0.0\/27/ })
+  }
   t.match(
     await restarted.must(422, 'POST', services, {
       metadata: { name: 'x' },
@@ -278,8 +276,8 @@ t.test('both API versions of an Event or a HorizontalPodAutoscaler serve the sam
   await harness.must(200, 'PUT', `${scalers('v1')}/h`, first)
   t.same(
     (await harness.must(200, 'GET', `${scalers('v2')}/h`)).spec.metrics,
-    second.spec.metrics,
-    'the round trip through v1 loses nothing',
+    second.spec.metrics.toReversed(),
+    'the round trip through v1 loses nothing, and puts the CPU metric last',
   )
 })
 
@@ -322,4 +320,18 @@ t.test('empty lists and maps cause no change and get no field manager', async (t
   t.notMatch(JSON.stringify(changed.metadata.managedFields), /volumes|nodeSelector|finalizers/)
   const reset = await harness.must(200, 'PUT', `${deployments}/d`, { ...bare, metadata: { ...bare.metadata, managedFields: [] } })
   t.equal(reset.metadata.managedFields, undefined, 'an empty managedFields list clears the field')
+})
+
+t.test('an invalid status is reported if a controller or the scheduler wrote it', async (t) => {
+  const harness = await createResourceHarness()
+  t.teardown(() => harness.stop())
+  const errors = t.capture(harness.context.log, 'error')
+  for (const role of ['controller', 'scheduler', 'user']) {
+    const options = { ...patchHeaders('merge'), sender: { role, name: role, incarnation: 1 } }
+    await harness.must(422, 'PATCH', '/api/v1/namespaces/default/status', { status: { phase: 'Terminating' } }, options)
+  }
+  t.strictSame(
+    errors.args().map(([, fields]) => fields.refusedStatusOf),
+    ['controller', 'scheduler'],
+  )
 })

@@ -234,6 +234,24 @@ t.test("a type warning's fieldRef must parse as JSONPath", async (t) => {
   }
 })
 
+t.test('every host address of a further ServiceCIDR is allocated', async (t) => {
+  const server = await createResourceHarness({ settings: { serviceCidrs: ['10.0.0.0/30'] } })
+  t.teardown(() => server.stop())
+  await server.must(201, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', {
+    metadata: { name: 'more' },
+    spec: { cidrs: ['10.1.0.0/30'] },
+  })
+  const addresses = []
+  for (const name of ['a', 'b', 'c', 'd']) {
+    const { body } = await server.ask('POST', '/api/v1/namespaces/default/services', {
+      metadata: { name },
+      spec: { ports: [{ port: 80 }] },
+    })
+    addresses.push(body.spec?.clusterIP)
+  }
+  t.strictSame(addresses.sort(), ['10.0.0.2', '10.1.0.1', '10.1.0.2', undefined])
+})
+
 t.test('autoscaling/v1 ignores an annotation of the wrong shape', async (t) => {
   const annotations = { 'autoscaling.alpha.kubernetes.io/metrics': '{}', 'autoscaling.alpha.kubernetes.io/current-metrics': '[1]' }
   const { kind, metadata } = await subject('autoscaler-v1').create({ 'metadata.annotations': annotations })

@@ -34,6 +34,7 @@ export interface Asked {
 export interface Given {
   readonly headers?: Readonly<Record<string, string>>
   readonly user?: User
+  readonly sender?: Address
   readonly signal?: AbortSignal
 }
 
@@ -146,6 +147,7 @@ export async function createResourceHarness(
       headers: { 'user-agent': 'test/1.0', ...given.headers },
       body: bytes,
       user: given.user ?? admin,
+      sender: given.sender,
       signal: given.signal ?? new AbortController().signal,
       warnings: [],
       waits: { queue: 0, mutating: 0, validating: 0 },

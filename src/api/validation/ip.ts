@@ -111,6 +111,12 @@ export function cidrContains(cidr: Cidr, address: IpAddress): boolean {
   return masked.bytes.every((byte, i) => byte === cidr.base.bytes[i])
 }
 
+/** Like cidrContains(), without the network's own address and IPv4's broadcast address. */
+export function cidrContainsHost(cidr: Cidr, address: IpAddress): boolean {
+  if (!cidrContains(cidr, address) || formatIp(address) === formatIp(cidr.base)) return false
+  return address.family === 6 || (address.bytes.reduce((sum, byte) => sum * 256 + byte) + 1) % 2 ** (32 - cidr.prefixBits) !== 0
+}
+
 /** Formats a CIDR canonically. */
 export function formatCidr({ base, prefixBits }: Cidr): string {
   return `${formatIp(base)}/${prefixBits}`

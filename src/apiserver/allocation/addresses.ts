@@ -3,7 +3,7 @@
  * allocated. Dynamic allocation prefers the upper band of the range, so that it rarely collides with static addresses in the lower band
  * (KEP-3070).
  */
-import { type Cidr, cidrContains, formatIp, parseCidr, parseIp } from '../../api/validation/ip.js'
+import { type Cidr, cidrContainsHost, formatIp, parseCidr, parseIp } from '../../api/validation/ip.js'
 
 export interface AddressRange {
   readonly cidr: Cidr
@@ -49,7 +49,7 @@ export function addressAt({ cidr }: AddressRange, offset: number): string {
 /** Whether the address is allocatable in this range. */
 export function isAllocatable({ cidr }: AddressRange, text: string): boolean {
   const address = parseIp(text)
-  return address !== undefined && cidrContains(cidr, address) && formatIp(address) !== formatIp(cidr.base)
+  return address !== undefined && cidrContainsHost(cidr, address)
 }
 
 /** Picks a free offset: a random one in the dynamic band, or else the highest one below it. Returns undefined if the range is full. */

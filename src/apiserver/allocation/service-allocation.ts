@@ -178,6 +178,8 @@ class ServiceClaim {
     const at = spec.child('clusterIPs')
     if (!/^[0-9a-fA-F.:]+$/.test(address)) return
     if (!ranges.some((range) => isAllocatable(range, address))) {
+      // Upstream names the valid range only in a dry run.
+      if (this.#pending) this.#refuse(at, all, `failed to allocate IP ${address}: the provided network does not match the current range`)
       const valid = ranges.map(({ text }) => text).join(',')
       this.#refuse(
         at,
@@ -191,7 +193,11 @@ class ServiceClaim {
 
   #pickAddress(family: string): string {
     for (const range of this.#ranges().filter((one) => one.family === family)) {
-      const offset = pickOffset(2, range.last, range.dynamicFrom, this.#options.context.random, (at) => this.#isTaken(addressAt(range, at)))
+      // The first address of a configured range is kept for the `kubernetes` Service.
+      const first = this.#options.serviceCidrs.includes(range.text) ? 2 : 1
+      const offset = pickOffset(first, range.last, range.dynamicFrom, this.#options.context.random, (at) =>
+        this.#isTaken(addressAt(range, at)),
+      )
       if (offset !== undefined) return this.#hold(addressAt(range, offset))
     }
     throw internalError('failed to allocate a serviceIP: range is full')

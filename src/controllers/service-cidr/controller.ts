@@ -6,7 +6,7 @@
 import { findCondition } from '../../api/meta/conditions.js'
 import { serviceCidrFinalizer } from '../../api/meta/controller-defaults.js'
 import type { IPAddress, ServiceCIDR } from '../../api/types/networking-v1.js'
-import { type Cidr, cidrContains, parseCidr, parseIp } from '../../api/validation/ip.js'
+import { type Cidr, cidrContainsHost, parseCidr, parseIp } from '../../api/validation/ip.js'
 import { ipAddresses, serviceCidrs } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import { formatTime, parseTime } from '../../client/time.js'
@@ -71,7 +71,7 @@ export function canDelete(range: ServiceCIDR, ranges: readonly ServiceCIDR[], ad
   const others = ranges.filter(({ metadata }) => metadata.name !== range.metadata.name).flatMap(networks)
   return addresses.every(({ metadata }) => {
     const address = parseIp(metadata.name)
-    const isIn = (cidr: Cidr) => address !== undefined && cidrContains(cidr, address)
+    const isIn = (cidr: Cidr) => address !== undefined && cidrContainsHost(cidr, address)
     return !own.some(isIn) || others.some(isIn)
   })
 }

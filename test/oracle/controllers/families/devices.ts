@@ -1,8 +1,13 @@
 /** The allocation of devices by the scheduler, and their release. */
-import { create, createPod, exitPod, type Family, hurried, nodeNames, onNodes, remove, type Step } from '../steps.js'
+import type { Loose } from '../../../apiserver/golden/replay.js'
+import { endPod } from '../kubelet.js'
+import { create, createPod, type Family, hurried, isRunning, nodeNames, onNodes, onPod, remove, type Step } from '../steps.js'
 
 const driver = '{ns}.test'
 const where = (expression: string): object => ({ selectors: [{ cel: { expression } }] })
+
+/** Kubernetes 1.34 may never come to rest when a finished pod shares its claim. */
+const hasOwnClaim = (pod: Loose): boolean => isRunning(pod) && pod.spec.resourceClaims[0].resourceClaimTemplateName !== undefined
 
 export const devices: Family = {
   quietMs: 1_400,
@@ -48,7 +53,7 @@ export const devices: Family = {
         pod,
         pod,
         () => hurried(random, remove('Pod', podName())),
-        () => exitPod(random, 0),
+        () => onPod(random, 'exit with 0', (space, one) => endPod(space, one, 0), hasOwnClaim),
         () => random.pick([claim(), remove('ResourceClaim', 'c')]),
         () => random.pick([slice(nodes[0]), remove('ResourceSlice', nodes[0])]),
       ],
