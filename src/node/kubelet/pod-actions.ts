@@ -23,7 +23,7 @@ import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
 import { containerReference, containerSpec, isStaticPod, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
 import { markAsMemory } from './power-off.js'
-import { type ProbeResult, runHandler } from './probes.js'
+import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
 import {
@@ -258,28 +258,18 @@ async function runContainer(
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
   if (!hook) return undefined
   if (hook.sleep) await sleepInHook(parts, state, setup, sleepMsOf(parts, hook.sleep))
-  const { ok, message } = await runHook(parts, state, { container: spec, id, hook: 'postStart' }, 0)
-  return ok ? { type: 'hook-done', name, id } : { type: 'hook-failed', name, id, message }
+  const { ok, message } = await runHandler(hook, { container: spec, containerId: id, podIp: state.ip ?? '' }, parts, 0)
+  if (ok) return { type: 'hook-done', name, id }
+  logHookFailure(parts, state, name, 'postStart', message)
+  return { type: 'hook-failed', name, id, message }
 }
 
 /** Whether the events Created and Started have the container's name in their message. */
 const namesContainers = ({ config }: KubeletParts): boolean => minorOf(config.kubernetesVersion) < 35
 
-/** Runs a hook other than a sleep. Its output can hold secrets, so that goes to the log instead of an event. */
-async function runHook(
-  parts: KubeletParts,
-  { pod, ip = '' }: PodState,
-  { container, id, hook }: { readonly container: Container; readonly id: string; readonly hook: 'postStart' | 'preStop' },
-  timeoutMs: number,
-): Promise<ProbeResult> {
-  const result = await runHandler(container.lifecycle?.[hook] ?? {}, { container, containerId: id, podIp: ip }, parts, timeoutMs)
-  if (!result.ok)
-    parts.context.log.info('lifecycle hook failed', { pod: keyOf(pod), container: container.name, hook, error: result.message })
-  if (result.httpFallback) {
-    const message = `request to HTTPS lifecycle hook ${result.httpFallback} got HTTP response, retry with HTTP succeeded`
-    parts.recorder.event(podReference(pod), 'Warning', 'LifecycleHTTPFallback', message)
-  }
-  return result
+/** A hook's output can hold secrets, so its event does not quote it. */
+function logHookFailure({ context }: KubeletParts, { pod }: PodState, container: string, hook: string, error: string): void {
+  context.log.info('lifecycle hook failed', { pod: keyOf(pod), container, hook, error })
 }
 
 function sleepMsOf({ config }: KubeletParts, { seconds }: SleepAction): number {
@@ -384,8 +374,10 @@ function preStop(
   if (!hook) return undefined
   const run = async () => {
     if (hook.sleep) return sleepInHook(parts, state, setup, Math.min(sleepMsOf(parts, hook.sleep), graceMs))
-    const { ok } = await runHook(parts, state, { container, id, hook: 'preStop' }, graceMs)
-    if (!ok) parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', 'PreStopHook failed')
+    const { ok, message } = await runHandler(hook, { container, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
+    if (ok) return
+    logHookFailure(parts, state, name, 'preStop', message)
+    parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', 'PreStopHook failed')
   }
   if (preStops.get(name)?.id !== id) preStops.set(name, { id, done: run() })
   return preStops.get(name)?.done

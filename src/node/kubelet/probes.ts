@@ -20,8 +20,6 @@ export interface ProbeResult {
   readonly isError?: boolean
   /** The server responded to an HTTPS request without TLS. */
   readonly isPlainHttp?: boolean
-  /** The host and port of an HTTPS hook that succeeded over HTTP instead. */
-  readonly httpFallback?: string
 }
 
 export interface HttpRequest {
@@ -105,13 +103,13 @@ export async function runHandler(
   }
 }
 
-/** Old kubelets ignored a hook's scheme, so upstream repeats the request over HTTP, without its credentials. */
+/** Old kubelets ignored a hook's scheme, so upstream repeats the request over HTTP, without its credentials and without an event. */
 async function runHttpHook(prober: Prober, request: HttpRequest): Promise<ProbeResult> {
   const result = await prober.http(request)
   if (!result.isPlainHttp) return result
   const headers = request.headers.filter(({ name }) => name.toLowerCase() !== 'authorization')
   const retried = await prober.http({ ...request, scheme: 'http', headers })
-  return retried.ok ? { ...retried, httpFallback: `${request.host}:${request.port}` } : result
+  return retried.ok ? retried : result
 }
 
 async function runExec(

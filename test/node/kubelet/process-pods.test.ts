@@ -106,11 +106,10 @@ t.test('an HTTPS hook falls back to HTTP without its credentials, and a missing 
   api.put('pods', pod('hooked', { containers: [shell('trap "exit 0" TERM; sleep 600 & wait', { lifecycle, livenessProbe })] }))
   const warning = await until('a warning', () => eventsOf('hooked').find((line) => /^(Unhealthy|Failed)/.test(line)))
   t.match(warning, 'Liveness probe errored and resulted in unknown state')
-  t.match(eventsOf('hooked').join('\n'), /^LifecycleHTTPFallback: .* hook 127.0.0.1:\d+ got HTTP response/m)
   t.strictSame(received, [['a', undefined]])
   await remove('hooked')
   await until('it is gone', () => !read('hooked'))
-  t.notMatch(eventsOf('hooked').join(), 'failed liveness probe')
+  t.notMatch(eventsOf('hooked').join(), /failed liveness probe|HTTPFallback/)
 })
 
 t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on deletion', async (t) => {
