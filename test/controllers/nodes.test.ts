@@ -154,6 +154,8 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
     harness.api.all('nodes').some(({ spec }: Loose) => spec.taints?.length),
     'healthy nodes have no taints',
   )
+  const written = []
+  harness.api.onChange(({ object }) => (object.kind === 'Pod' || object.spec?.taints) && written.push(object.kind))
   alive.delete('a')
   const from = harness.clock.monotonic()
   const ready = (name: string) => harness.api.get('nodes', name).status.conditions.find(({ type }: Loose) => type === 'Ready')
@@ -163,6 +165,7 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
   await harness.until('it is tainted', () => harness.api.get('nodes', 'a').spec.taints?.length === 2)
   await harness.until('its pod is not ready', () => harness.api.get('pods', 'default/on-a').status.conditions[0].status === 'False', 10_000)
   t.has(harness.api.get('pods', 'default/on-a').status, { podIP: '10.0.0.1' }, 'fields that the controller does not cache are kept')
+  t.equal(written[0], 'Node', 'the node is tainted before its pod changes')
   await harness.run(290_000)
   t.notOk(harness.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'the taint is still tolerated')
   await harness.until('its pod is deleted', () => harness.api.get('pods', 'default/on-a')?.metadata.deletionTimestamp, 20_000)

@@ -63,6 +63,30 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
         (isTestedSince(36) ? [1] : [1, 2]).map((i) => `spec.validations[${i}].expression`),
       )
     },
+    async 'only an NFS volume has a plugin that cannot delete it'(t, { create, settled, remove }) {
+      const claimRef = { namespace, name: 'gone', uid: 'gone' }
+      const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1' }, persistentVolumeReclaimPolicy: 'Delete', claimRef }
+      for (const [name, source, ending] of [
+        ['nfs', { server: 'a', path: '/a' }, ': no deletable volume plugin matched'],
+        ['fc', { wwids: ['a'] }, ': no volume plugin matched'],
+      ]) {
+        await create(api.persistentVolumes, { metadata: { name }, spec: { ...spec, [name]: source } })
+        t.match((await settled(api.persistentVolumes, name, 'fails', ({ status }) => status.message)).status.message, ending)
+        await remove(api.persistentVolumes, name)
+      }
+    },
+    async 'a Deployment that scales during a refused rollout keeps its earlier counts'(t, { create, client, hand, get, remove }) {
+      const edit = (spec) => client.patch(api.deployments, 'stuck', 'merge', { spec }, { namespace }).then(() => hand.settled())
+      await create(api.deployments, { metadata: { name: 'stuck' }, spec: { replicas: 2, ...workload('stuck', { schedulerName: 'none' }) } })
+      await hand.settled()
+      await create(api.resourceQuotas, { metadata: { name: 'sets' }, spec: { hard: { 'count/replicasets.apps': '0' } } })
+      await hand.settled()
+      await edit({ template: { spec: { schedulerName: 'other' } } })
+      await edit({ replicas: 1 })
+      t.equal((await get(api.deployments, 'stuck')).status.unavailableReplicas, 2)
+      await remove(api.deployments, 'stuck')
+      await remove(api.resourceQuotas, 'sets')
+    },
     async 'a quota is charged as the API server'(t, { create, settled, get, remove }) {
       await create(api.resourceQuotas, { metadata: { name: 'secrets' }, spec: { hard: { secrets: '5' } } })
       await settled(api.resourceQuotas, 'secrets', 'counts', ({ status }) => status.used.secrets === '0')

@@ -94,7 +94,8 @@ export function planDeployment(observed: Observed): Plan {
     adoptNewSet(draft)
     rescale(draft)
     if (deployment.spec?.paused) cleanUp(draft)
-    return finish(draft, baseStatus(draft.deployment, allReplicaSets(draft), draft.newSet, now))
+    // As upstream, the status has the sizes from before this step.
+    return finish(draft, baseStatus(draft.deployment, replicaSets, draft.newSet, now))
   }
   if (isRollingUpdate(deployment)) roll(draft)
   else recreate(draft)

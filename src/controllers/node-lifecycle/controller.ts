@@ -142,9 +142,14 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   // A kubelet that still reports owns the readiness of its pods. As upstream, they stay Ready if it falls silent after reporting NotReady.
   if (isFirstCheck && readyNow === 'Unknown') state.lost.add(key)
   if (readyNow !== 'Unknown') state.lost.delete(key)
-  if (state.lost.has(key) || (isFirstCheck && readyNow === 'False')) await markPodsNotReady(dueToReadiness(kit, node), state, node)
   // After a change of readiness, wait until the watch event has updated the zone's counts.
-  if (readyNow === readyBefore) await updateTaints(kit, state, node)
+  if (readyNow === readyBefore)
+    try {
+      // The taints go first, so that a DaemonSet sees them when its pod's change makes it count again.
+      await updateTaints(kit, state, node)
+    } finally {
+      if (state.lost.has(key) || (isFirstCheck && readyNow === 'False')) await markPodsNotReady(dueToReadiness(kit, node), state, node)
+    }
   const silentMs = kit.context.clock.monotonic() - (state.heartbeats.get(node.metadata.uid ?? '')?.at ?? 0)
   return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, isHeartbeat: readyNow === 'True' && silentMs < missedHeartbeatMs }
 }

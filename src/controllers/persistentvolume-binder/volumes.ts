@@ -74,7 +74,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
     if (!provisioner && /[/]tmp[/]./.test(path)) return deleteVolume(binder, key, released)
     const message = volume.spec?.hostPath
       ? `host_path deleter only supports /tmp/.+ but received provided ${path}`
-      : `error getting deleter volume plugin for volume "${volume.metadata.name}": no deletable volume plugin matched`
+      : `error getting deleter volume plugin for volume "${volume.metadata.name}": no ${volume.spec?.nfs ? 'deletable ' : ''}volume plugin matched`
     return fail(binder, key, released, 'VolumeFailedDelete', message)
   }
   try {

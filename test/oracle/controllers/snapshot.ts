@@ -110,6 +110,8 @@ export function eventsOf(space: Space, bothSides: readonly Space[]): Record<stri
     if (throttled.has(sourceOf(space, event))) return []
     if (lostRace.test(message) && type === 'Warning' && /^Failed(Create|Delete|To|Update|Rescale)/.test(reason)) return []
     if (staleCacheReasons.includes(reason) || staleScheduler.test(message)) return []
+    // Upstream's periodic pass can fall into the moment before a pod is scheduled.
+    if (reason === 'WaitForPodScheduled' && space.all('Pod').every(({ spec }) => spec.nodeName)) return []
     // Whether similar events are combined depends on how often a controller retries.
     const combined = '(combined from similar events): '
     const reporter = message.startsWith(combined) ? source.component : reportingComponent
