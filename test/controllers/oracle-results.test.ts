@@ -87,6 +87,29 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
       await remove(api.deployments, 'stuck')
       await remove(api.resourceQuotas, 'sets')
     },
+    async 'each repeated deletion of a held object loses its finalizer'(t, { create, client, hand, get }) {
+      await create(api.configMaps, { metadata: { name: 'held', finalizers: ['example.com/hold'] } })
+      for (const propagationPolicy of ['Foreground', 'Foreground', 'Orphan', 'Orphan', 'Foreground']) {
+        await client.delete(api.configMaps, 'held', { namespace, propagationPolicy })
+        await hand.settled()
+        t.strictSame((await get(api.configMaps, 'held')).metadata.finalizers, ['example.com/hold'], propagationPolicy)
+      }
+    },
+    async "a Job's deadline fails its pods, but not their indexes"(t, { create, settled, remove }) {
+      const { template } = workload('late', { restartPolicy: 'Never', schedulerName: 'none' })
+      const spec = {
+        template,
+        completionMode: 'Indexed',
+        completions: 2,
+        parallelism: 2,
+        backoffLimitPerIndex: 0,
+        activeDeadlineSeconds: 3,
+      }
+      await create(api.jobs, { metadata: { name: 'late' }, spec })
+      const { status } = await settled(api.jobs, 'late', 'fails', (job) => conditionOf(job, 'Failed'))
+      t.has(status, { failed: 2, failedIndexes: '' })
+      await remove(api.jobs, 'late')
+    },
     async 'a quota is charged as the API server'(t, { create, settled, get, remove }) {
       await create(api.resourceQuotas, { metadata: { name: 'secrets' }, spec: { hard: { secrets: '5' } } })
       await settled(api.resourceQuotas, 'secrets', 'counts', ({ status }) => status.used.secrets === '0')

@@ -154,7 +154,9 @@ function transitions(node: GraphNode, { metadata }: ApiObject): WorkItem[] {
   const finalizers = metadata.finalizers ?? []
   node.deleting = true
   if (finalizers.includes(orphanFinalizer)) return [{ type: 'orphan', uid }]
-  if (!finalizers.includes(foregroundFinalizer) || node.deletingDependents) return []
+  if (!finalizers.includes(foregroundFinalizer)) return []
+  // A repeated delete can add the finalizer again.
+  if (node.deletingDependents) return [{ type: 'delete', uid }]
   node.deletingDependents = true
   return [...[...node.dependents].map((one): WorkItem => ({ type: 'delete', uid: one.identity.uid })), { type: 'delete', uid }]
 }

@@ -71,7 +71,9 @@ export function planJob(observed: ObservedJob): JobPlan {
   const { now } = observed
   const job = withStartTime(observed.job, now, observed.gates)
   const tally = tallyPods(job, observed.pods)
-  const failedIndexes = failedIndexesOf(job, tally)
+  // The pods that are stopped because the outcome is decided do not fail their indexes.
+  const isDecided = findCondition(job, 'FailureTarget') ?? findCondition(job, 'SuccessCriteriaMet')
+  const failedIndexes = failedIndexesOf(job, isDecided ? { ...tally, newFailed: [] } : tally)
   const isDeleting = job.metadata.deletionTimestamp !== undefined
   const outcome = outcomeOf(job, tally, failedIndexes, now)
   const record = nextRecord(observed.record, tally, now)

@@ -61,6 +61,10 @@ export class Draft {
     this.container('web')
     // The hook would race with the exit.
     for (const { command, lifecycle } of this.#containers.values()) if (!command.join().includes('httpd')) delete lifecycle?.postStart
+    // A sleep may not be longer than the grace period.
+    for (const { lifecycle = {} } of this.#containers.values())
+      for (const when of Object.keys(lifecycle))
+        if (lifecycle[when].sleep && this.spec.terminationGracePeriodSeconds === 0) lifecycle[when] = { sleep: { seconds: 0 } }
     const containers = (isMain: boolean) =>
       names.filter((name) => this.has(name) && (roles[name] === 'main') === isMain).map((name) => this.container(name))
     const volumes = [{ name: 'control', hostPath: { path: directory } }, ...this.spec.volumes]
