@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim, Pod } from '../../src/api/types/core-v1.js'
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import { ownersToSet } from '../../src/controllers/statefulset/retention.js'
+import { isTestedSince } from '../support/version.js'
 import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 
 const namespace = 'default'
@@ -61,8 +62,9 @@ t.test('each pod gets its name, hostname, labels and claims', async (t) => {
     )
     t.notOk(claims.items[0]?.metadata.ownerReferences, 'claims have no owner by default')
     const recorded = (await workload.client.list(events, { namespace })).items.map(({ reason, message }) => `${reason} ${message}`)
-    t.ok(recorded.includes('SuccessfulCreate Create Pod db-3 in StatefulSet db successful'))
-    t.ok(recorded.includes('SuccessfulCreate Create Claim data-db-3 Pod db-3 in StatefulSet db success'))
+    const verb = isTestedSince(35) ? 'Create' : 'create'
+    t.ok(recorded.includes(`SuccessfulCreate ${verb} Pod db-3 in StatefulSet db successful`))
+    t.ok(recorded.includes(`SuccessfulCreate ${verb} Claim data-db-3 Pod db-3 in StatefulSet db success`))
     await change(workload, { ordinals: { start: 4 } })
     t.same(
       (await settled(workload, 2)).map(({ metadata }) => metadata.name),
