@@ -11,8 +11,6 @@ const known: Readonly<Record<string, RegExp>> = {
   'Troupe defaults an image volume that the gate drops': /^\w+\.metadata\.managedFields.*f:image\.f:pullPolicy: undefined → \{\}$/m,
   "Troupe does not name the type of a map's keys": /of type map\[v1\.\w+\]\S+\n +→ .*of type map\[string\]/,
   "Troupe converts an autoscaler's status through v1 more often": /^stored\.status\.currentMetrics.*averageValue: undefined → "0"$/m,
-  'upstream adds that averageValue only in a second write':
-    /^\d+\. \w+ autoscaler-v1\/status.*\n(.*\n)*\d+\. \w+ autoscaler-v1\/status.*\nwrote: true → false(\n.*\.time: .*)?$/m,
   'upstream cannot apply to the scale of this custom resource': /^response: 500 .*convert CR to an invalid group\/version: autoscaling/m,
   "upstream cannot apply a field that another manager's version lacks":
     /^response: 500 failed to convert new object.*: field not declared in schema\n +→ 20[01] $/m,
