@@ -67,6 +67,25 @@ await t.test('a restarted server finds them in a compacted store, and lists at m
   t.match(await must(500, 'GET', secrets), { message: '(and 99 more)', details: { causes: { 100: { reason: 'FieldValueTooMany' } } } })
 })
 
+await t.test('a Service that was never readable frees its own address and node port', async (t) => {
+  const services = '/api/v1/namespaces/default/services'
+  const service = (name, nodePort, clusterIP) => ({
+    metadata: { name },
+    spec: { type: 'NodePort', clusterIP, ports: [{ port: 80, nodePort }] },
+  })
+  const first = await start(t)
+  const a = await first.must(201, 'POST', services, service('a', 30001))
+  const b = await first.must(201, 'POST', services, service('b', 30002))
+  first.stop()
+  await put(first.store, '/registry/services/specs/default/a', '')
+  await first.store.compact(first.store.revision)
+  const { must, ask } = await start(t, { memory: first.store, timeline: first.timeline })
+  await must(200, 'DELETE', `${services}/a`, unsafe)
+  t.equal((await ask('POST', services, service('c', 30001, a.spec.clusterIP))).code, 201)
+  t.equal((await ask('POST', services, service('d', 30002))).code, 422)
+  t.equal((await ask('POST', services, service('d', 30003, b.spec.clusterIP))).code, 422)
+})
+
 await t.test('admission does not take an unreadable webhook configuration for an absent one', async (t) => {
   const { must, store } = await start(t)
   const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/a'

@@ -18,4 +18,6 @@ export interface Allocation {
    * undefined for a create, and `object` for a delete. A dry run reserves nothing. Throws ApiError 422, or 500 if a range is full.
    */
   claim(kind: Kind, object: KubeObject | undefined, old: KubeObject | undefined, dryRun?: boolean): Claim | undefined
+  /** Frees what is allocated to an object that cannot be read. Each allocation names its holder. */
+  releaseByName(kind: Kind, namespace: string, name: string): Companions | undefined
 }

@@ -11,6 +11,7 @@ import { needsNodePorts } from '../../api/meta/service-ports.js'
 import { ApiError, internalError } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ServicePort, ServiceSpec } from '../../api/types/core-v1.js'
+import type { IPAddressSpec, ParentReference } from '../../api/types/networking-v1.js'
 import { type FieldPath, field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { withNamedStringEscaped } from '../../api/validation/named-strings.js'
 import { cloneJson } from '../../base/records.js'
@@ -56,10 +57,31 @@ export function createServiceAllocation(options: ServiceAllocationOptions): Allo
   const pending = { addresses: new Set<string>(), ports: new Set<number>() }
   return {
     claim(kind, object, old, dryRun = false) {
-      if (kind.group !== '' || kind.plural !== 'services') return undefined
+      if (!isService(kind)) return undefined
       return new ServiceClaim(options, dryRun ? undefined : pending, kind, object, old && specOf(cloneJson(old))).made()
     },
+    releaseByName(kind, namespace, name) {
+      if (!isService(kind)) return undefined
+      const held = [options.addresses, nodePortStorage]
+        .flatMap((storage) => options.watchCache.resource(storage).range('', '\uffff'))
+        .filter(({ object }) => {
+          const holder = holderOf(object)
+          return holder?.namespace === namespace && holder.name === name
+        })
+      return {
+        compare: held.map(({ key, revision }) => ({ key, target: 'modRevision', is: '=', value: revision })),
+        operations: held.map(({ key }) => ({ type: 'delete', key })),
+      }
+    },
   }
+}
+
+const isService = ({ group, plural }: Kind): boolean => group === '' && plural === 'services'
+
+/** The Service of an IPAddress or of a node port allocation. */
+function holderOf(allocation: KubeObject): Partial<ParentReference> | undefined {
+  const { spec, service } = allocation as { spec?: IPAddressSpec; service?: Partial<ParentReference> }
+  return spec?.parentRef?.resource === 'services' && !spec.parentRef.group ? spec.parentRef : service
 }
 
 /** Addresses and ports reserved by requests in flight. */

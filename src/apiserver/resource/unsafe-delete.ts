@@ -46,7 +46,7 @@ async function deleteOnce(scope: RequestScope, call: ApiCall, target: ResourceTa
   if (!found) throw notUnreadable(scope, target, lastReadable !== undefined)
   if (dryRun) return true
   const old = lastReadable ?? { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata: { namespace, name } }
-  const released = (lastReadable && scope.allocation.claim(kind, undefined, lastReadable)) ?? noCompanions
+  const released = scope.allocation.releaseByName(kind, namespace, name) ?? noCompanions
   const write = { resource: resourceOf(kind), action: 'delete', resourceCache, key, expected: found.revision, value: undefined }
   return (await scope.committer.commit({ ...write, ...released, change: { call, kind, old } }, call)).type === 'done'
 }
