@@ -209,6 +209,15 @@ t.test("autoscaling/v1 has every source of an autoscaler's metric, whatever its 
   t.strictSame(metric, { type: '', object, resource: { name: '', current: { averageValue: '0' } } })
 })
 
+t.test('a CPU utilization written through autoscaling/v1 gets an average value only in the second write', async (t) => {
+  const [v1, v2] = [subject('autoscaler-v1', 'cpu'), subject('autoscaler', 'cpu')]
+  await v1.create()
+  for (const more of [{}, { averageValue: '0' }]) {
+    await v1.patch('merge', { status: { currentCPUUtilizationPercentage: 70 } }, '/status')
+    t.strictSame((await harness.ask('GET', v2.path)).body.status.currentMetrics[0].resource.current, { averageUtilization: 70, ...more })
+  }
+})
+
 t.test('an empty patch through autoscaling/v1 moves the CPU metric to the end, once', async (t) => {
   const [v1, v2] = [subject('autoscaler-v1', 'order'), subject('autoscaler', 'order')]
   const [cpu] = (await v2.create()).spec.metrics

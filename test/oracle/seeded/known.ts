@@ -10,7 +10,6 @@ const known: Readonly<Record<string, RegExp>> = {
     /07\.5\+01:00.*\n(wrote: true → false|\w+\.metadata\.managedFields|.*is immutable)/,
   'Troupe defaults an image volume that the gate drops': /^\w+\.metadata\.managedFields.*f:image\.f:pullPolicy: undefined → \{\}$/m,
   "Troupe does not name the type of a map's keys": /of type map\[v1\.\w+\]\S+\n +→ .*of type map\[string\]/,
-  "Troupe converts an autoscaler's status through v1 more often": /^stored\.status\.currentMetrics.*averageValue: undefined → "0"$/m,
   'upstream cannot apply to the scale of this custom resource': /^response: 500 .*convert CR to an invalid group\/version: autoscaling/m,
   "upstream cannot apply a field that another manager's version lacks":
     /^response: 500 failed to convert new object.*: field not declared in schema\n +→ 20[01] $/m,

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../types/autoscaling-v2.js'
 
 const metricsAnnotation = 'autoscaling.alpha.kubernetes.io/metrics'
-const currentMetricsAnnotation = 'autoscaling.alpha.kubernetes.io/current-metrics'
+export const currentMetricsAnnotation = 'autoscaling.alpha.kubernetes.io/current-metrics'
 const conditionsAnnotation = 'autoscaling.alpha.kubernetes.io/conditions'
 const behaviorAnnotation = 'autoscaling.alpha.kubernetes.io/behavior'
 const annotationNames = [

@@ -14,7 +14,7 @@ import {
   validateHorizontalPodAutoscalerUpdate,
 } from '../../validation/autoscaling/horizontal-pod-autoscaler.js'
 import { same } from '../../validation/checks.js'
-import { autoscalerFromV1, autoscalerToV1, defaultCpuUtilization, withoutFieldAnnotations } from './conversion.js'
+import { autoscalerFromV1, autoscalerToV1, currentMetricsAnnotation, defaultCpuUtilization, withoutFieldAnnotations } from './conversion.js'
 
 const periodSeconds = 15
 
@@ -27,6 +27,12 @@ export const horizontalPodAutoscalerStrategy: Strategy<HorizontalPodAutoscaler> 
   ...tablePrinter('HorizontalPodAutoscaler', autoscalerRow),
 }
 
+/**
+ * The v1 statuses whose metrics annotation was derived by defaulting. The field manager must see that annotation. Storage must not,
+ * because it has an `averageValue` of 0 that the client never sent.
+ */
+const sentWithoutMetrics = new WeakSet<object>()
+
 /** autoscaling/v1 has only a CPU target and no behavior. Its objects are converted to v2 for defaulting and validation. */
 export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscalerV1> = {
   validate: (object, gates) => validateHorizontalPodAutoscaler(toV2(object), gates),
@@ -36,7 +42,9 @@ export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscaler
   applyDefaults: (object) => {
     const autoscaler = toV2(object)
     if (object.spec) autoscaler.spec.minReplicas ??= 1
+    const hasMetrics = object.metadata.annotations?.[currentMetricsAnnotation] !== undefined
     assignFromV2(object, { ...autoscaler })
+    if (!hasMetrics && object.status) sentWithoutMetrics.add(object.status)
   },
   prepareForCreate: (object) => assignFromV2(object, { ...toV2(object), status: {} }),
   prepareForUpdate: (object, old, gates) => {
@@ -46,7 +54,11 @@ export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscaler
     if (isGateOn('HPAGeneration', gates) && !same(autoscaler.spec, before.spec))
       object.metadata.generation = (old.metadata.generation ?? 0) + 1
   },
-  prepareForStatusUpdate: (object, old) => assignFromV2(object, { ...toV2(object), spec: toV2(old).spec }),
+  prepareForStatusUpdate: (object, old) => {
+    const isDerived = object.status && sentWithoutMetrics.has(object.status)
+    assignFromV2(object, { ...toV2(object), spec: toV2(old).spec })
+    if (isDerived) delete object.metadata.annotations?.[currentMetricsAnnotation]
+  },
   ...tablePrinter('HorizontalPodAutoscaler', (object, now) => autoscalerRow(toV2(object), now)),
 }
 
