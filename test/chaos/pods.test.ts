@@ -42,6 +42,15 @@ test('HTTPChaos for pods is never redirected to the API server', async (t) => {
   await t.rejects(http({ pods: { default: ['nginx'] } }), /no pod named "nginx"/)
 })
 
+test('selection by zone', async (t) => {
+  await client.patch('node/node-2', { metadata: { labels: { 'topology.kubernetes.io/zone': 'east' } } })
+  const { id, actors } = await chaos.inject({ type: 'node-partition', zones: 'east' })
+  await chaos.heal(id)
+  t.same(actors, ['node-2'])
+  const steps = [{ fault: { type: 'node-stop', nodes: 'node-2', zones: 'west' } }]
+  await t.rejects(run({ name: 'p', duration: 1, steps }), /zone "west", which matches no node/)
+})
+
 test('selectors and modes', async (t) => {
   const namespace = 'shop'
   await cluster.apply([

@@ -11,9 +11,13 @@ import { simulate } from '../../src/sim/simulation.js'
 // All simulated actors share this thread, and their signals have many listeners.
 setMaxListeners(0)
 
-export async function runScenario<T>(seed: string, scenario: (sim: ScenarioContext) => Promise<T>): Promise<T & { readonly hash: string }> {
+export async function runScenario<T>(
+  seed: string,
+  scenario: (sim: ScenarioContext) => Promise<T>,
+  nodes = 1,
+): Promise<T & { readonly hash: string }> {
   let outcome: T | undefined
-  const result = await simulate({ seed, turn: nextTurn, nodes: 1 }, async (sim) => {
+  const result = await simulate({ seed, turn: nextTurn, nodes }, async (sim) => {
     await sim.until('the API', async () => (await sim.faultTarget.transport.request({ method: 'GET', path: '/readyz' })).status === 200)
     outcome = await scenario(sim)
   })

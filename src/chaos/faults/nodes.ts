@@ -3,20 +3,34 @@ import type { Sample } from '../pods/selector.js'
 import { bothModes, type FaultKind } from '../vocabulary.js'
 import { sampleParameters } from './pods.js'
 
-export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
-    | { readonly type: 'node-stop' }
-    | { readonly type: 'power-loss' }
-    | { readonly type: 'node-partition' }
-  )
+/** A node must match both `nodes` and `zones`. */
+export interface NodeTarget extends Sample {
+  readonly nodes: readonly string[]
+  readonly zones?: readonly string[]
+}
+
+export type NodeFault = NodeTarget &
+  ({ readonly type: 'node-stop' } | { readonly type: 'power-loss' } | { readonly type: 'node-partition' })
 
 export const stopsNode = (type: string): boolean => type === 'node-stop' || type === 'power-loss'
+
+export const nodeParameters: FaultKind['parameters'] = {
+  nodes: {
+    type: 'list',
+    about: 'Node names; `*` is a wildcard. With `zones`, it is optional and defaults to `*`',
+    required: true,
+    parse: (reader, name) => reader.texts(name, reader.has('zones') ? ['*'] : undefined),
+  },
+  zones: { type: 'list', about: 'Values of the node label `topology.kubernetes.io/zone` (default: any)' },
+  ...sampleParameters,
+}
 
 const common: Omit<FaultKind, 'about' | 'hit'> = {
   layer: 'node',
   stages: ['threads'],
   within: 'safe',
   lasts: true,
-  parameters: { nodes: { type: 'list', about: 'Node names; `*` is a wildcard', required: true }, ...sampleParameters },
+  parameters: nodeParameters,
 }
 
 export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {

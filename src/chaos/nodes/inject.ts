@@ -2,13 +2,11 @@
 
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import { sendCommands } from '../commands.js'
 import type { FaultTarget } from '../fault-target.js'
 import { messageCommands } from '../faults/message.js'
 import type { NodeFault } from '../faults/nodes.js'
-import { nodeNames } from '../pods/inject.js'
-import { sample } from '../pods/selector.js'
+import { selectNodes } from './select.js'
 
 /** A fault in force on one node. */
 interface Applied {
@@ -32,8 +30,7 @@ export async function injectIntoNodes(
   fault: NodeFault,
   { id, random, onHit }: Options,
 ): Promise<{ actors: string[]; hits(): number; measure(): Promise<number>; heal(): Promise<number> }> {
-  const matching = nodeNames(cluster.actors()).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
-  const chosen = sample(matching, fault, random)
+  const chosen = await selectNodes(cluster, fault, random)
   const counts = new Map<string, number>()
   const hits = (): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
   let healed: Promise<number> | undefined

@@ -1,11 +1,12 @@
 /** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
 import type { Random } from '../../base/random.js'
-import { keyOf, namespaces, nodes, pods } from '../../client/resources.js'
+import { keyOf, namespaces, pods } from '../../client/resources.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import { ociFaultTypes } from '../faults/pods.js'
 import { checkRuntime } from '../in-cluster.js'
+import { registeredNodes } from '../nodes/select.js'
 import { checkPodFault } from '../pods/check.js'
 import { nodeNames } from '../pods/inject.js'
 import { matchingPods, type PodNames, sample } from '../pods/selector.js'
@@ -18,11 +19,14 @@ export async function resolvePlan(cluster: FaultTarget, plan: Plan): Promise<Pla
   checkRuntime(cluster, plan)
   const steps = (await Promise.all(plan.steps.map((step) => resolveStep(cluster, step)))).flat()
   const checked = new Set<string>()
-  for (const { name, fault } of cluster.nodes ? steps : []) {
+  for (const { name, fault } of steps) {
     if (checked.has(JSON.stringify(fault))) continue
     checked.add(JSON.stringify(fault))
-    await checkNodes(cluster, fault, `step "${name}"`)
-    if ('selector' in fault) await checkPodFault(cluster, fault, `step "${name}"`)
+    const path = `step "${name}"`
+    if (cluster.nodes) {
+      await checkNodes(cluster, fault, path)
+      if ('selector' in fault) await checkPodFault(cluster, fault, path)
+    } else if ('zones' in fault) await registeredNodes(cluster, fault, path)
   }
   return { ...plan, steps }
 }
@@ -37,10 +41,9 @@ export async function checkNodes(cluster: FaultTarget, fault: Fault, path: strin
   if (obstacle) refusePlan(path, `has type ${fault.type}, which ${obstacle}`)
   const local = new Set(nodeNames(cluster.actors()))
   // A fault that names its nodes also works while the API server is down.
-  if (fault.nodes.every((name) => local.has(name))) return
-  for (const { metadata } of (await clientOf(cluster).list(nodes)).items)
-    if (!local.has(metadata.name) && fault.nodes.some((glob) => matchesGlob(glob, metadata.name)))
-      refusePlan(path, `selects the node ${show(metadata.name)}, which has no kubelet in this cluster's process`)
+  if (!fault.zones && fault.nodes.every((name) => local.has(name))) return
+  for (const name of await registeredNodes(cluster, fault, path))
+    if (!local.has(name)) refusePlan(path, `selects the node ${show(name)}, which has no kubelet in this cluster's process`)
 }
 
 async function resolveStep(cluster: FaultTarget, { ifPods, ...step }: Step): Promise<Step[]> {
