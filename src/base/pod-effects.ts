@@ -66,6 +66,8 @@ export type PodEffect =
   /** Only the packet relay uses `seed`. The kernel has its own randomness. */
   | ({ readonly type: 'traffic'; readonly peers: readonly string[] | undefined; readonly seed?: number } & TrafficEffects)
   | { readonly type: 'stress'; readonly containerIds: readonly string[]; readonly stressors: Stressors }
+  /** No list means all running containers. */
+  | { readonly type: 'pause'; readonly containerNames: readonly string[] | undefined }
   | ({ readonly type: 'dns' } & DnsEffect)
   | ({ readonly type: 'http' } & HttpEffect)
   | ContainerEffect

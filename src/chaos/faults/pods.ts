@@ -14,7 +14,8 @@ import {
   parseReplace,
   parseStressors,
 } from '../pods/parse-effects.js'
-import { modes, type PodTarget, parseSample, parseSelector } from '../pods/selector.js'
+import { modes, type PodSelector, type PodTarget, parseSample, parseSelector } from '../pods/selector.js'
+import { aroundOf, membersMin, type SplitFault, splitShapes } from '../pods/split.js'
 import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
 
 export interface Peers {
@@ -28,6 +29,8 @@ export type PodFault = PodTarget &
     | { readonly type: 'pod-kill'; readonly gracePeriod: number }
     | { readonly type: 'container-kill'; readonly containerNames: readonly string[] }
     | { readonly type: 'pod-failure' }
+    | { readonly type: 'pod-pause'; readonly containerNames?: readonly string[] }
+    | SplitFault
     | ({ readonly type: 'pod-partition' } & Peers)
     | ({ readonly type: 'pod-traffic' } & Peers & TrafficEffects)
     | { readonly type: 'pod-stress'; readonly stressors: Stressors; readonly containerNames?: readonly string[] }
@@ -36,8 +39,16 @@ export type PodFault = PodTarget &
     | ({ readonly type: 'pod-http' } & HttpEffect)
   )
 
-export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-traffic', 'pod-dns', 'pod-http']
-export const ociFaultTypes = [...networkFaultTypes, 'pod-stress', 'pod-io-error', 'pod-io-latency', 'pod-disk-full', 'pod-clock-skew']
+export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-split', 'pod-traffic', 'pod-dns', 'pod-http']
+export const ociFaultTypes = [
+  ...networkFaultTypes,
+  'pod-pause',
+  'pod-stress',
+  'pod-io-error',
+  'pod-io-latency',
+  'pod-disk-full',
+  'pod-clock-skew',
+]
 export const netemFields = ['delay', 'loss', 'duplicate', 'corrupt', 'rate'] as const
 
 const object = (about: string, parse: (reader: PlanReader, name: string) => unknown): Parameter => ({
@@ -106,7 +117,26 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
     lasts: false,
   },
   'pod-failure': podKind("Kills the pod's containers and keeps them from starting.", 'container killed or kept from starting'),
+  'pod-pause': podKind("Pauses a container's processes with SIGSTOP. Needs the oci runtime.", 'container paused', {
+    containerNames: { type: 'list', about: 'Containers to pause (default: all)' },
+  }),
   'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', 'packet dropped', peers),
+  'pod-split': podKind(
+    'Partitions the selected pods into two sides, which clients can still reach. Needs the oci runtime.',
+    'packet dropped',
+    {
+      shape: {
+        type: 'choice',
+        about: 'One pod against its peers, a majority and a minority, or two halves with one pod that reaches both',
+        choices: splitShapes,
+        default: 'one',
+      },
+      around: object(
+        'A pod selector for the member that is isolated, in the minority, or the bridge (default: a random one)',
+        parseSelector,
+      ),
+    },
+  ),
   'pod-traffic': podKind(
     "Degrades a pod's outgoing traffic. Needs the oci runtime. Uses netem, or a packet relay if the kernel lacks it.",
     'packet affected',
@@ -168,6 +198,13 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
   ),
 }
 
+/** Each of a fault's pod selectors, with its path in the fault. */
+export function selectorsOf(fault: PodFault): { readonly field: string; readonly selector: PodSelector }[] {
+  const target = 'target' in fault && typeof fault.target === 'object' ? fault.target.selector : undefined
+  const all = { selector: fault.selector, 'target.selector': target, around: fault.type === 'pod-split' ? aroundOf(fault) : undefined }
+  return Object.entries(all).flatMap(([field, selector]) => (selector ? { field, selector } : []))
+}
+
 /** Refuses combinations of parameters that would have no effect. */
 export function checkCombination(fault: PodFault, reader: PlanReader): void {
   if (fault.type === 'pod-traffic') {
@@ -175,6 +212,11 @@ export function checkCombination(fault: PodFault, reader: PlanReader): void {
       refusePlan(reader.path, `must set either bandwidth, or any of ${netemFields.join(', ')}`)
     if (fault.direction !== 'to' && (!fault.target || fault.externalTargets))
       refusePlan(reader.at('direction'), `is "${fault.direction}", which needs target and excludes externalTargets`)
+  }
+  if (fault.type === 'pod-split') {
+    const needed = membersMin[fault.shape]
+    if (fault.mode === 'one' || (fault.mode === 'fixed' && (fault.value ?? 0) < needed))
+      refusePlan(reader.at('mode'), `selects fewer than the ${needed} pods that shape ${fault.shape} needs`)
   }
   if (fault.type !== 'pod-http') return
   const { target, abort, delay, replace, patch, code, response_headers } = fault

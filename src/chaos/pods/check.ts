@@ -52,6 +52,8 @@ function effectOf(fault: PodFault): PodEffect | undefined {
   switch (fault.type) {
     case 'pod-partition':
       return { type: 'partition', direction: fault.direction, peers: fault.externalTargets }
+    case 'pod-split':
+      return { type: 'partition', direction: 'from', peers: [] }
     case 'pod-traffic':
       return { ...fault, type: 'traffic', peers: fault.externalTargets }
     case 'pod-stress':

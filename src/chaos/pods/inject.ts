@@ -2,23 +2,30 @@
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
-import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { type AppliedEffect, clientOf, type FaultTarget, type InjectOptions, type NodeControl } from '../fault-target.js'
 import type { Peers, PodFault } from '../faults/pods.js'
-import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
+import { hasRunningContainer, isTerminal } from '../invariants/kubernetes/pods.js'
 import type { TargetActor } from '../vocabulary.js'
 import { failPod } from './failure.js'
 import { containerEffectOf } from './io-time.js'
 import { type AffectedPod, PodInjection } from './pod-injection.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
+import { aroundOf, noSplit, type Split, type SplitFault, splitMembers } from './split.js'
 
 /** The part of a fault for one pod. */
 interface Action extends Omit<AffectedPod, 'effect'> {
   /** Resolves with false or 0 if there was nothing to act on. */
   apply(): Promise<AppliedEffect | number | false>
+}
+
+/** The state of one injection. */
+interface Context extends InjectOptions {
+  readonly cluster: FaultTarget
+  /** The parts of the injection's `detail`. */
+  readonly details: string[]
 }
 
 export const nodeNames = (actors: readonly TargetActor[]): string[] =>
@@ -27,7 +34,9 @@ export const nodeNames = (actors: readonly TargetActor[]): string[] =>
 /** If one pod fails, the others are healed and it rejects with code 'InjectionFailed'. */
 export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, options: InjectOptions): Promise<PodInjection> {
   const failures: string[] = []
-  const applying = (await podActions(cluster, fault, options.id, options.random)).map(async ({ apply, ...part }) => {
+  const context: Context = { ...options, cluster, details: [] }
+  const actions = await (fault.type === 'pod-split' ? splitActions(context, fault) : podActions(context, fault))
+  const applying = actions.map(async ({ apply, ...part }) => {
     try {
       const effect = await apply()
       return effect ? [{ ...part, effect }] : []
@@ -36,7 +45,8 @@ export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, opti
       return []
     }
   })
-  const injection = new PodInjection(cluster, fault, (await Promise.all(applying)).flat(), options)
+  const affected = (await Promise.all(applying)).flat()
+  const injection = new PodInjection(cluster, fault, affected, options, [...new Set(context.details)].sort().join('; '))
   if (failures.length > 0) {
     await injection.heal().catch((error: unknown) => codeOf(error) === 'InjectionFailed' || Promise.reject(error))
     throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${failures.sort()[0]}`)
@@ -50,14 +60,41 @@ function controlOf({ nodes }: FaultTarget): NodeControl {
   return nodes
 }
 
-async function podActions(cluster: FaultTarget, fault: PodFault, id: string, random: Random): Promise<Action[]> {
+async function findPods({ cluster }: Context, fault: PodFault, target: PodTarget): Promise<Pod[]> {
+  const candidates = await candidatesOf(clientOf(cluster), fault, target)
+  const refusal = remotePodRefusal(cluster, fault, candidates)
+  if (refusal) throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${refusal}`)
+  return candidates
+}
+
+async function chooseSplit(context: Context, fault: SplitFault): Promise<Split> {
+  const { cluster, random } = context
+  const members = random.shuffle(await findPods(context, fault, fault))
+  const count = sample(members, fault, random).length
+  const around = aroundOf(fault)
+  if (!around) return splitMembers(fault.shape, members.slice(0, count))
+  const matching = new Set((await matchingPods(clientOf(cluster), around)).map(keyOf))
+  const [first] = members.filter((pod) => matching.has(keyOf(pod)))
+  if (!first) return noSplit('"around" matches no member')
+  return splitMembers(fault.shape, [first, ...members.filter((pod) => pod !== first)].slice(0, count))
+}
+
+/** Each side drops what it receives from the other. A drop at the sender would fail its system call, whereas a real partition is silent. */
+async function splitActions(context: Context, fault: SplitFault): Promise<Action[]> {
+  const { sides, detail } = await chooseSplit(context, fault)
+  context.details.push(detail)
+  const direction = 'from'
+  const ends = sides.flatMap((side, i) => side.flatMap((pod) => endOf(pod, sides[1 - i] ?? [], { direction })))
+  return ends.map(({ peers, ...end }) => ({
+    ...end,
+    apply: () => controlOf(context.cluster).affectPod(end.pod.metadata.uid ?? '', { type: 'partition', direction, peers }),
+  }))
+}
+
+async function podActions(context: Context, fault: Exclude<PodFault, SplitFault>): Promise<Action[]> {
+  const { cluster, id, random } = context
   const client = clientOf(cluster)
-  const select = async (target: PodTarget) => {
-    const candidates = await candidatesOf(client, fault, target)
-    const refusal = remotePodRefusal(cluster, fault, candidates)
-    if (refusal) throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${refusal}`)
-    return sample(candidates, target, random)
-  }
+  const select = async (target: PodTarget) => sample(await findPods(context, fault, target), target, random)
   const selected = await select(fault)
   const each = (apply: (pod: Pod) => ReturnType<Action['apply']>): Action[] => selected.map((pod) => ({ pod, apply: () => apply(pod) }))
   const affectPod = (pod: Pod, effect: PodEffect) => controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect)
@@ -71,6 +108,11 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
       )
     case 'pod-failure':
       return each((pod) => failPod(cluster, pod, id))
+    case 'pod-pause':
+      return each(async (pod) => {
+        const { containerNames } = fault
+        return (!containerNames || containerIds(pod, containerNames).length > 0) && affectPod(pod, { type: 'pause', containerNames })
+      })
     case 'pod-stress':
       return affect((pod) => ({ type: 'stress', stressors: fault.stressors, containerIds: containerIds(pod, fault.containerNames) }))
     case 'pod-io-error':
@@ -103,8 +145,11 @@ async function podActions(cluster: FaultTarget, fault: PodFault, id: string, ran
 
 /** The pods that a fault's mode chooses from. */
 export async function candidatesOf(client: Client, { type }: PodFault, { selector }: PodTarget): Promise<Pod[]> {
-  const isEligible = (pod: Pod): boolean =>
-    type === 'pod-kill' || (type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
+  const isEligible = (pod: Pod): boolean => {
+    // A member whose container is restarting would otherwise come back connected to both sides.
+    if (type === 'pod-split') return Boolean(pod.status?.podIP) && !isTerminal(pod)
+    return type === 'pod-kill' || (type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
+  }
   return (await matchingPods(client, selector)).filter(isEligible)
 }
 

@@ -29,6 +29,8 @@ export class PodInjection {
   readonly id: string
   readonly fault: PodFault
   readonly actors: readonly string[]
+  /** What was chosen at injection, in words, such as the sides of a split. */
+  readonly detail?: string
   readonly #cluster: FaultTarget
   readonly #parts: readonly Part[]
   readonly #onHit: InjectOptions['onHit']
@@ -36,10 +38,11 @@ export class PodInjection {
   readonly #healing = new AbortController()
   #healed: Promise<number> | undefined
 
-  constructor(cluster: FaultTarget, fault: PodFault, affected: readonly AffectedPod[], { id, onHit }: InjectOptions) {
+  constructor(cluster: FaultTarget, fault: PodFault, affected: readonly AffectedPod[], { id, onHit }: InjectOptions, detail?: string) {
     this.id = id
     this.fault = fault
     this.actors = affected.map(({ pod }) => keyOf(pod))
+    if (detail) this.detail = detail
     this.#cluster = cluster
     this.#onHit = onHit
     const confirmedAtMs = cluster.clock.monotonic()

@@ -4,6 +4,7 @@
  */
 import type { RequiredRight, ResourceRight } from '../../api/chaos-rights.js'
 import type { Fault, FaultType } from '../catalog.js'
+import { selectorsOf } from '../faults/pods.js'
 import type { Check, PodRef } from '../plan/plan.js'
 import { show } from '../plan/plan-reader.js'
 import type { PodSelector } from '../pods/selector.js'
@@ -18,7 +19,9 @@ const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
   'pod-kill': ['gracePeriod'],
   'container-kill': ['containerNames'],
   'pod-failure': [],
+  'pod-pause': ['containerNames'],
   'pod-partition': peers,
+  'pod-split': ['shape', 'around'],
   'pod-traffic': [...peers, 'delay', 'loss', 'duplicate', 'corrupt', 'rate', 'bandwidth'],
   'pod-stress': ['containerNames', 'stressors'],
   'pod-io-error': [...io, 'errno'],
@@ -87,15 +90,10 @@ export function requiredRights(object: ChaosObject, { plan, writes, sources }: O
 function faultRights(path: string, fault: Fault, select: SelectRight): RequiredRight[] {
   const parameters = namespacedFaults[fault.type]
   if (!parameters || !('selector' in fault)) return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
-  const rights = selectorRights(`${path}.selector`, fault.selector, select)
+  const rights = selectorsOf(fault).flatMap(({ field, selector }) => selectorRights(`${path}.${field}`, selector, select))
   if (fault.type === 'pod-stress' && (fault.stressors.memory?.oomScoreAdj ?? 0) < 0)
     rights.push(administrator(`${path}.stressors.memory.oomScoreAdj`, "protect a process from the host's OOM killer"))
-  const target = 'target' in fault && typeof fault.target === 'object' ? fault.target.selector : undefined
-  return [
-    ...rights,
-    ...(target ? selectorRights(`${path}.target.selector`, target, select) : []),
-    ...unlisted(path, fault, [...namespacedFields.fault, ...parameters]),
-  ]
+  return [...rights, ...unlisted(path, fault, [...namespacedFields.fault, ...parameters])]
 }
 
 /** Names become part of a URL that the controller requests. */

@@ -1,6 +1,5 @@
 /** Run by pods.test.ts, as root and as an ordinary user: the pod and node rows, and faults that end before they are healed. */
 import t from 'tap'
-import { PodInjection } from '../../../src/chaos/pods/pod-injection.js'
 import { openImageStore } from '../../../src/index.js'
 import { loopObstacle } from '../../../src/kernel/drivers/loop-support.js'
 import { startCluster, until } from '../../support/cluster.js'
@@ -8,6 +7,7 @@ import { eventually, nodePortService } from '../../support/network-cluster.js'
 import { programsOf } from '../../support/troupe.js'
 import { outputOf } from '../power-support.js'
 import { pod, workload } from '../support.js'
+import { injectPodFault } from './injection.js'
 import { nodeRows } from './node-rows.js'
 import { podRows } from './pod-rows.js'
 
@@ -72,7 +72,7 @@ for (const [type, variants] of Object.entries(podRows))
       const observe = () => sh(row.from ?? name, row.busy)
       const idle = await during({ ...fault, ...row.idleFault }, () => sh(row.from ?? name, row.idle ?? 'true'), 800)
       t.same(summaryOf(idle), ['inconclusive', false, false], 'with nothing to act on')
-      t.same(idle.events.find(({ type }) => type === 'injected').actors.length, type === 'container-kill' ? 0 : 1)
+      t.same(idle.events.find(({ type }) => type === 'injected').actors.length, row.idleTargets ?? 1)
 
       const busy = row.kills ? await run(fault, 1_000) : await during(fault, observe, 1_800)
       t.same(summaryOf(busy), ['passed', true, true], 'with something to act on', { reasons: busy.verdict.reasons })
@@ -83,17 +83,7 @@ for (const [type, variants] of Object.entries(podRows))
     })
   }
 
-/** Injects a fault, and resolves with the Injection that a plan's verdict is built on. */
-async function inject(fault): Promise<PodInjection> {
-  const { start } = PodInjection.prototype
-  let injection: PodInjection | undefined
-  PodInjection.prototype.start = function () {
-    injection = this
-    start.call(this)
-  }
-  await chaos.inject(fault).finally(() => Object.assign(PodInjection.prototype, { start }))
-  return injection
-}
+const inject = (fault: object) => injectPodFault(cluster, fault)
 
 async function lapseOf(injection) {
   await until(`${injection.fault.type} ends`, () => injection.measure().then(() => injection.lapses().length > 0), 100_000)

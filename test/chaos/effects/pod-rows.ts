@@ -11,6 +11,8 @@ interface Variant {
   readonly hits?: number
   readonly idle?: string
   readonly idleFault?: object
+  /** The number of pods that get the fault in the idle run. Default: 1. */
+  readonly idleTargets?: number
   /** The pod that runs the scripts, if not the victim. */
   readonly from?: string
   /** The fault kills the container, so it gets a pod of its own, and `busy` runs after the restart. */
@@ -50,6 +52,18 @@ const http = { target: 'Request', port: 80, path: '/name', replace: { path: '/lo
 
 export const podRows: Readonly<Record<string, Readonly<Record<string, Variant>>>> = {
   'pod-partition': { to: blocked({}), from: blocked({ direction: 'from' }), 'through a Service': viaService({}) },
+  'pod-split': { one: { ...blocked({}), fault: { selector: { pods: { default: ['victim', 'peer'] } } }, idleTargets: 2 } },
+  'pod-pause': {
+    server: {
+      fault: {},
+      from: 'other',
+      busy: 'timeout 1 wget -qO- $VICTIM/name || echo no response',
+      sees: /no response/,
+      hits: 1,
+      idleFault: { selector: { pods: { default: ['finished'] } } },
+      idleTargets: 0,
+    },
+  },
   'pod-traffic': {
     loss: { ...blocked({ loss: { loss: 100 } }), idle: ping('$PEER'), idleFault: { loss: { loss: 0 } } },
     duplication: {
@@ -117,6 +131,8 @@ export const podRows: Readonly<Record<string, Readonly<Record<string, Variant>>>
       needs: 'cgroups',
     },
   },
-  'container-kill': { running: { ...restarted, fault: { containerNames: ['app'] }, hits: 1, idleFault: { containerNames: ['init'] } } },
+  'container-kill': {
+    running: { ...restarted, fault: { containerNames: ['app'] }, hits: 1, idleFault: { containerNames: ['init'] }, idleTargets: 0 },
+  },
   'pod-failure': { running: { ...restarted, fault: {}, idleFault: { selector: { pods: { default: ['finished'] } } } } },
 }

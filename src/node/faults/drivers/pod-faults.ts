@@ -6,6 +6,7 @@ import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
 import type { ContainerFaults } from '../../runtime/drivers/oci/tracer/container-faults.js'
 import type { FaultRequests, FaultResponses } from '../protocol.js'
+import { type PausableContainer, pauseContainers } from './pause.js'
 import { NodeClasses } from './qdisc.js'
 import { relayTraffic } from './relayed-traffic.js'
 import { FaultScope } from './scope.js'
@@ -16,21 +17,28 @@ import { dropRandomly, isPlainLoss, partition, shape } from './traffic.js'
 /** The previous step of a Workflow may still be healing. */
 const handOverMs = 5_000
 
-export function servePodFaults(
-  network: PodNetwork,
-  config: PodNetworkConfig,
-  containerOf: (id: string) => StressedContainer,
-  hasCgroups: boolean,
-  containerFaults: ContainerFaults,
-): void {
+/** The part of the runtime's container table that faults use. */
+interface Containers {
+  readonly faults: ContainerFaults
+  running(id: string): StressedContainer
+  runningInPod(uid: string, names?: readonly string[]): PausableContainer[]
+}
+
+export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, containers: Containers, hasCgroups: boolean): void {
   /** A fault that has ended with its pod stays here until it is healed. */
   const faults = new Map<number, { readonly scope: FaultScope; close(): Promise<void> }>()
   const claims = new Map<string, FaultScope>()
   const classes = new NodeClasses()
 
   async function apply(scope: FaultScope, effect: PodEffect): Promise<void> {
-    if (effect.type === 'stress') return stress(scope, effect.containerIds.map(containerOf), effect.stressors)
-    if (effect.type === 'io' || effect.type === 'clock') return containerFaults.apply(scope, effect)
+    if (effect.type === 'stress')
+      return stress(
+        scope,
+        effect.containerIds.map((id) => containers.running(id)),
+        effect.stressors,
+      )
+    if (effect.type === 'pause') return pauseContainers(scope, containers.runningInPod(scope.pod.config.uid, effect.containerNames))
+    if (effect.type === 'io' || effect.type === 'clock') return containers.faults.apply(scope, effect)
     if (scope.pod.config.hostNetwork) throw new Error('the pod uses hostNetwork, so the fault would affect its whole node')
     if (effect.type === 'partition') return partition(scope, effect, network)
     if (effect.type === 'traffic' && isPlainLoss(effect)) return dropRandomly(scope, effect, network)
@@ -92,7 +100,7 @@ export function servePodFaults(
   }
 
   async function check({ effect }: FaultRequests['check']): Promise<boolean> {
-    if (effect.type === 'io' || effect.type === 'clock') await containerFaults.check(effect)
+    if (effect.type === 'io' || effect.type === 'clock') await containers.faults.check(effect)
     else await checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns), namespace: network.routerNamespace })
     return true
   }

@@ -184,11 +184,17 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     )
   }
 
+  /** Without `names`, all of the pod's running containers. */
+  runningInPod(uid: string, names?: readonly string[]): OciEntry[] {
+    return this.all().filter(
+      ({ sandbox, config, engine }) =>
+        sandbox.config.uid === uid && (names?.includes(config.name) ?? true) && engine && isRunning(engine.child),
+    )
+  }
+
   #findRunning(podUid: string, name: string): RunningContainer | undefined {
-    for (const { sandbox, config, engine } of this.containers.values())
-      if (sandbox.config.uid === podUid && config.name === name && engine && isRunning(engine.child))
-        return { pid: engine.pid, killsOnUnknownCall: () => killsOnUnknownCall(config.security) }
-    return undefined
+    const [found] = this.runningInPod(podUid, [name])
+    return found?.engine && { pid: found.engine.pid, killsOnUnknownCall: () => killsOnUnknownCall(found.config.security) }
   }
 
   async exec({ id, sandbox, config, spec, group, engine }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {

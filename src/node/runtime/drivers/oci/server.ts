@@ -49,7 +49,7 @@ async function main(options: OciServerOptions): Promise<void> {
     },
   )
   const containers = new OciContainers(host, images, network)
-  servePodFaults(network, options.network, (id) => containers.running(id), host.groups !== undefined, containers.faults)
+  servePodFaults(network, options.network, containers, host.groups !== undefined)
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
     pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),
