@@ -60,6 +60,21 @@ export interface HttpEffect {
   readonly patch?: { readonly body?: { readonly type: 'JSON'; readonly value: string }; readonly queries?: Pairs; readonly headers?: Pairs }
 }
 
+/** A pod's volume that is a claim, and where its containers mount it for writing. */
+export interface ClaimMounts {
+  readonly volume: string
+  readonly mounts: readonly { readonly container: string; readonly mountPath: string }[]
+}
+
+export interface FileEffect extends ClaimMounts {
+  readonly type: 'file'
+  /** A glob relative to the claim's root. */
+  readonly path: string
+  /** The bytes to remove from the end, or the bits to flip. */
+  readonly damage: { readonly bytes: number } | { readonly bits: number }
+  readonly seed: number
+}
+
 /** What happens to one pod. A peer is an IPv4 address, a range or a host name, with an optional port. No list means all traffic. */
 export type PodEffect =
   | { readonly type: 'partition'; readonly direction: 'to' | 'from' | 'both'; readonly peers: readonly string[] | undefined }
@@ -71,6 +86,7 @@ export type PodEffect =
   | ({ readonly type: 'dns' } & DnsEffect)
   | ({ readonly type: 'http' } & HttpEffect)
   | ContainerEffect
+  | FileEffect
 
 /** Why a fault ended before it was healed. */
 export interface EarlyEnd {
@@ -82,6 +98,8 @@ export interface EarlyEnd {
 /** What a fault has done to one pod so far. */
 export interface EffectReport {
   readonly hits: number
+  /** What the runtime chose, in words, such as the damaged file. */
+  readonly detail?: string | undefined
   readonly ended?: (EarlyEnd & { readonly agoMs: number }) | undefined
   /** Why Troupe could not keep the fault in force all the time. */
   readonly interruption?: string | undefined

@@ -64,20 +64,21 @@ function lookUp<T>({ clock }: FaultTarget, ref: object, find: () => Promise<T>):
   })
 }
 
-const containerOf = ({ metadata, spec }: Pod, { container }: PodRef): string =>
+export const containerOf = ({ metadata, spec }: Pod, { container }: Pick<PodRef, 'container'>): string =>
   container ?? metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name ?? ''
+
+export const runsContainer = ({ status }: Pod, container: string): boolean =>
+  [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(
+    ({ name, state }) => name === container && state?.running,
+  )
 
 export const podsOf = (cluster: FaultTarget, { namespace, name, labels = {} }: PodRef): Promise<Pod[]> =>
   matchingPods(clientOf(cluster), name ? { pods: { [namespace]: [name] } } : { namespaces: [namespace], labelSelectors: labels })
 
 export function findPod(cluster: FaultTarget, ref: PodRef): Promise<Pod> {
-  const runs = (pod: Pod): boolean =>
-    [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])].some(
-      ({ name, state }) => name === containerOf(pod, ref) && state?.running,
-    )
   return lookUp(cluster, ref, async () => {
     const found = await podsOf(cluster, ref)
-    const running = found.filter((pod) => runs(pod) && !pod.metadata.deletionTimestamp)
+    const running = found.filter((pod) => runsContainer(pod, containerOf(pod, ref)) && !pod.metadata.deletionTimestamp)
     const local = running.find(({ spec }) => cluster.actors().some(({ name }) => name === `kubelet-${spec?.nodeName}`))
     if (local) return local
     if (running.length > 0)
@@ -104,7 +105,7 @@ function findAddress(cluster: FaultTarget, ref: ServiceRef): Promise<{ host: str
   })
 }
 
-const accessOf = ({ pods }: FaultTarget): PodAccess => pods as PodAccess
+export const accessOf = ({ pods }: FaultTarget): PodAccess => pods as PodAccess
 
 /** Resolves with the exit code. Rejects with code 'Unavailable' or 'InvalidPlan' if the command cannot run. */
 export async function runInPod(cluster: FaultTarget, ref: PodRef, command: readonly string[], options: ProgramOptions): Promise<number> {

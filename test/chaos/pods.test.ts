@@ -51,6 +51,14 @@ test('selection by zone', async (t) => {
   await t.rejects(run({ name: 'p', duration: 1, steps }), /zone "west", which matches no node/)
 })
 
+test('simulated pods have no processes, files or role commands', async (t) => {
+  const plan = (fault: object) => run({ name: 'p', duration: 1, steps: [{ fault }] })
+  for (const type of ['pod-pause', 'pod-split', 'pod-file-truncate', 'pod-file-bitflip'])
+    await t.rejects(plan({ type, selector: {} }), /needs the oci runtime/)
+  for (const start of [plan, chaos.inject])
+    await t.rejects(start({ type: 'pod-kill', selector: { role: { command: 'true' } } }), /simulated pods cannot run commands/)
+})
+
 test('selectors and modes', async (t) => {
   const namespace = 'shop'
   await cluster.apply([

@@ -140,10 +140,16 @@ test('what reaches beyond the namespace is refused, except to an administrator',
   }
 })
 
-test('probes and clients need their own rights', async (t) => {
+test('probes, clients, role commands and file damage need their own rights', async (t) => {
+  const role = { command: 'true' }
   for (const [object, resource] of [
     [get('/api/v1/namespaces/team/secrets/a'), 'secrets'],
     [get('/apis/apps/v1/namespaces/team/deployments?labelSelector=a%3Db'), 'deployments'],
+    [step({ type: 'pod-kill', selector: { ...own, role } }), 'pods/exec'],
+    [step({ type: 'pod-partition', selector: own, target: { selector: { pods: { team: 'a' }, role } } }), 'pods/exec'],
+    [step({ type: 'pod-split', selector: own, around: { role } }), 'pods/exec'],
+    [step({ type: 'pod-file-truncate', selector: own, volume: 'data' }), 'pods/exec'],
+    [step({ type: 'pod-file-bitflip', selector: own, path: '*' }), 'pods/exec'],
     [probe({ type: 'exec', pod: 'team/a', command: 'true' }), 'pods/exec'],
     [probe({ type: 'http', service: 'team/a', from: 'team/b' }), 'services/proxy'],
     [plan({ clients: [{ name: 'c', model: 'register', command: 'true', pod: 'team/a' }] }), 'pods/exec'],
@@ -151,7 +157,12 @@ test('probes and clients need their own rights', async (t) => {
     t.equal((await dev.dryRun(object)).status, 201)
     refused(t, await tester.dryRun(object), `resource "${resource}"`)
   }
-  for (const object of [get('/readyz'), step({ type: 'pod-kill', selector: { namespaces: ['shop'] } })])
+  for (const object of [
+    get('/readyz'),
+    step({ type: 'pod-pause', selector: own }),
+    step({ type: 'pod-split', selector: own, around: {} }),
+    step({ type: 'pod-kill', selector: { namespaces: ['shop'] } }),
+  ])
     t.equal((await tester.dryRun(object)).status, 201)
 })
 

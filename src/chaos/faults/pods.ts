@@ -2,6 +2,7 @@
 import { clockNames, ioMethods } from '../../base/container-effects.js'
 import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
 import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
+import { type FileFault, fileFaultTypes, parseClaimGlob } from '../pods/file-damage.js'
 import { type IoTimeFault, parseAbsolutePath, parseMethods, parsePathGlob, parseTimeOffset } from '../pods/io-time.js'
 import {
   parseBandwidth,
@@ -35,6 +36,7 @@ export type PodFault = PodTarget &
     | ({ readonly type: 'pod-traffic' } & Peers & TrafficEffects)
     | { readonly type: 'pod-stress'; readonly stressors: Stressors; readonly containerNames?: readonly string[] }
     | IoTimeFault
+    | FileFault
     | ({ readonly type: 'pod-dns' } & DnsEffect)
     | ({ readonly type: 'pod-http' } & HttpEffect)
   )
@@ -42,6 +44,7 @@ export type PodFault = PodTarget &
 export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-split', 'pod-traffic', 'pod-dns', 'pod-http']
 export const ociFaultTypes = [
   ...networkFaultTypes,
+  ...fileFaultTypes,
   'pod-pause',
   'pod-stress',
   'pod-io-error',
@@ -93,13 +96,31 @@ const podKind = (about: string, hit: string, parameters: FaultKind['parameters']
   stages: ['threads'],
   within: 'safe',
   lasts: true,
-  parameters: { selector: required(object('A pod selector, as in Chaos Mesh', parseSelector)), ...sampleParameters, ...parameters },
+  parameters: {
+    selector: required(object('A pod selector, as in Chaos Mesh, with an optional `role` command', parseSelector)),
+    ...sampleParameters,
+    ...parameters,
+  },
 })
 
 /** A fault that the ptrace tracer of the oci runtime applies. */
 const tracerKind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
   ...podKind(`${about} Needs the oci runtime on x86-64.`, hit, parameters),
   experimental: true,
+})
+
+const fileKind = (about: string, parameters: FaultKind['parameters']): FaultKind => ({
+  ...podKind(`${about} The damage is permanent. Needs the oci runtime.`, 'file damaged', {
+    volume: { type: 'text', about: "The name of the pod's volume, which must be a claim (default: its first claim)" },
+    path: {
+      type: 'text',
+      about: "A glob relative to the claim's root, such as `wal/*.log`. One random match is damaged (default: any file)",
+      parse: parseClaimGlob,
+    },
+    ...parameters,
+  }),
+  lasts: false,
+  notChecked: 'whether the application read the damaged file: many do so only when they restart',
 })
 
 export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
@@ -170,6 +191,12 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
     volumePath,
     containerNames,
   }),
+  'pod-file-truncate': fileKind("Cuts off the end of a file in a pod's claim.", {
+    bytes: { type: 'integer', about: 'Bytes to remove; a shorter file becomes empty', default: 64, min: 1 },
+  }),
+  'pod-file-bitflip': fileKind("Flips random bits of a file in a pod's claim.", {
+    bits: { type: 'integer', about: 'Number of bits to flip', default: 1, min: 1, max: 4_096 },
+  }),
   'pod-clock-skew': tracerKind('Shifts the clocks of a container.', 'read of a shifted clock', {
     timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
     clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
@@ -203,6 +230,12 @@ export function selectorsOf(fault: PodFault): { readonly field: string; readonly
   const target = 'target' in fault && typeof fault.target === 'object' ? fault.target.selector : undefined
   const all = { selector: fault.selector, 'target.selector': target, around: fault.type === 'pod-split' ? aroundOf(fault) : undefined }
   return Object.entries(all).flatMap(([field, selector]) => (selector ? { field, selector } : []))
+}
+
+/** For a cluster with simulated pods, which would pass every command without running it. */
+export function refuseRoles(fault: PodFault, path: string): void {
+  for (const { field, selector } of selectorsOf(fault))
+    if (selector.role) refusePlan(path, `sets ${field}.role, but simulated pods cannot run commands; select the role by a label`)
 }
 
 /** Refuses combinations of parameters that would have no effect. */

@@ -68,7 +68,15 @@ function selected(selector: PlanReader): readonly string[] {
     }
     labels.end()
   }
-  for (const field of ['fieldSelectors', 'expressionSelectors', 'annotationSelectors', 'nodes', 'nodeSelectors', 'podPhaseSelectors'])
+  for (const field of [
+    'fieldSelectors',
+    'expressionSelectors',
+    'annotationSelectors',
+    'nodes',
+    'nodeSelectors',
+    'podPhaseSelectors',
+    'role',
+  ])
     if (selector.has(field)) refusePlan(selector.at(field), 'is not supported: select actors with pods or labelSelectors')
   if (found.length === 0) refusePlan(selector.path, 'selects no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role')
   return found

@@ -5,6 +5,7 @@
 
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault, faultCatalog, withinOf } from '../catalog.js'
+import { refuseRoles } from '../faults/pods.js'
 import { nodeNames } from '../pods/inject.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import type { Plan } from './plan.js'
@@ -44,6 +45,7 @@ export function checkFault(fault: Fault, mode: ExecutionMode, actors: readonly T
   const kind = faultCatalog[fault.type]
   if (!kind.stages.includes(mode))
     refusePlan(path, `has type ${fault.type}, which mode ${show(mode)} does not support; supported modes: ${kind.stages.join(', ')}`)
+  if (mode === 'sim' && 'selector' in fault) refuseRoles(fault, path)
   for (const { parameter, globs } of actorGlobs(fault)) requireMatch(globs, actors, `${path}.${parameter}`)
   for (const glob of 'nodes' in fault ? fault.nodes : [])
     if (!nodeNames(actors).some((node) => matchesGlob(glob, node)))

@@ -4,7 +4,7 @@ import { keyOf, namespaces, pods } from '../../client/resources.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
-import { ociFaultTypes } from '../faults/pods.js'
+import { ociFaultTypes, refuseRoles } from '../faults/pods.js'
 import { checkRuntime } from '../in-cluster.js'
 import { registeredNodes } from '../nodes/select.js'
 import { checkPodFault } from '../pods/check.js'
@@ -36,6 +36,7 @@ export async function checkNodes(cluster: FaultTarget, fault: Fault, path: strin
   const runtime = cluster.nodes?.runtime
   if (runtime !== 'oci' && ociFaultTypes.includes(fault.type))
     refusePlan(path, `has type ${fault.type}, which needs the oci runtime; this cluster uses ${runtime}`)
+  if ('selector' in fault && (runtime === 'sim' || !cluster.pods)) refuseRoles(fault, path)
   if (!('nodes' in fault)) return
   const obstacle = fault.type === 'power-loss' && cluster.nodes?.powerLossObstacle
   if (obstacle) refusePlan(path, `has type ${fault.type}, which ${obstacle}`)

@@ -7,9 +7,10 @@ import { reasonOf } from '../../client/status-error.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import { networkFaultTypes, type PodFault } from '../faults/pods.js'
 import { refusePlan } from '../plan/plan-reader.js'
+import { claimOf, isFileFault } from './file-damage.js'
 import { candidatesOf, remotePodRefusal } from './inject.js'
 import { containerEffectOf } from './io-time.js'
-import type { PodTarget } from './selector.js'
+import { type PodTarget, whyNoContainer } from './selector.js'
 
 /** Throws code 'InvalidPlan'. A selector that matches nothing yet is accepted: its pods may come later. */
 export async function checkPodFault(cluster: FaultTarget, fault: PodFault, path: string): Promise<void> {
@@ -25,7 +26,8 @@ export async function checkPodFault(cluster: FaultTarget, fault: PodFault, path:
     const remote = remotePodRefusal(cluster, fault, candidates)
     if (remote) refuse(` into ${remote}`)
     const unfit = isAffected ? candidates.flatMap((pod) => whyUnfit(fault, pod) ?? []) : []
-    if (unfit[0] && (target.mode === 'all' || unfit.length === candidates.length)) refuse(` into ${unfit[0]}`)
+    const affectsAll = target.mode === 'all' && !target.selector.role
+    if (unfit[0] && (affectsAll || unfit.length === candidates.length)) refuse(` into ${unfit[0]}`)
   }
 }
 
@@ -39,12 +41,12 @@ function sidesOf(fault: PodFault): { target: PodTarget; isAffected: boolean }[] 
 }
 
 function whyUnfit(fault: PodFault, pod: Pod): string | undefined {
-  const { hostNetwork, containers = [], initContainers = [] } = pod.spec ?? {}
-  if (hostNetwork && networkFaultTypes.includes(fault.type))
+  if (pod.spec?.hostNetwork && networkFaultTypes.includes(fault.type))
     return `${keyOf(pod)}: the pod uses hostNetwork, so the fault would affect its whole node`
-  const names = [...containers, ...initContainers].map(({ name }) => name)
-  const missing = 'containerNames' in fault ? fault.containerNames?.find((name) => !names.includes(name)) : undefined
-  return missing && `${keyOf(pod)}: the pod has no container "${missing}"; its containers: ${names.join(', ')}`
+  const claim = isFileFault(fault) && claimOf(pod, fault)
+  if (typeof claim === 'string') return `${keyOf(pod)}: ${claim}`
+  const missing = 'containerNames' in fault ? whyNoContainer(pod, fault.containerNames) : undefined
+  return missing && `${keyOf(pod)}: ${missing}`
 }
 
 /** The part of a fault that does not depend on the pod. */

@@ -10,8 +10,10 @@ import type { Peers, PodFault } from '../faults/pods.js'
 import { hasRunningContainer, isTerminal } from '../invariants/kubernetes/pods.js'
 import type { TargetActor } from '../vocabulary.js'
 import { failPod } from './failure.js'
+import { fileEffectOf } from './file-damage.js'
 import { containerEffectOf } from './io-time.js'
 import { type AffectedPod, PodInjection } from './pod-injection.js'
+import { podsInRole } from './role.js'
 import { matchingPods, type PodTarget, sample } from './selector.js'
 import { aroundOf, noSplit, type Split, type SplitFault, splitMembers } from './split.js'
 
@@ -49,7 +51,9 @@ export async function injectIntoPods(cluster: FaultTarget, fault: PodFault, opti
   const injection = new PodInjection(cluster, fault, affected, options, [...new Set(context.details)].sort().join('; '))
   if (failures.length > 0) {
     await injection.heal().catch((error: unknown) => codeOf(error) === 'InjectionFailed' || Promise.reject(error))
-    throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${failures.sort()[0]}`)
+    // Healing does not undo the damage to the other pods' files.
+    const detail = injection.detail ? ` (${injection.detail})` : ''
+    throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${failures.sort()[0]}${detail}`)
   }
   injection.start()
   return injection
@@ -60,11 +64,12 @@ function controlOf({ nodes }: FaultTarget): NodeControl {
   return nodes
 }
 
-async function findPods({ cluster }: Context, fault: PodFault, target: PodTarget): Promise<Pod[]> {
+async function findPods(context: Context, fault: PodFault, target: PodTarget): Promise<Pod[]> {
+  const { cluster } = context
   const candidates = await candidatesOf(clientOf(cluster), fault, target)
   const refusal = remotePodRefusal(cluster, fault, candidates)
   if (refusal) throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${refusal}`)
-  return candidates
+  return podsInRole(context, candidates, target.selector.role)
 }
 
 async function chooseSplit(context: Context, fault: SplitFault): Promise<Split> {
@@ -74,7 +79,11 @@ async function chooseSplit(context: Context, fault: SplitFault): Promise<Split> 
   const around = aroundOf(fault)
   if (!around) return splitMembers(fault.shape, members.slice(0, count))
   const matching = new Set((await matchingPods(clientOf(cluster), around)).map(keyOf))
-  const [first] = members.filter((pod) => matching.has(keyOf(pod)))
+  const [first] = await podsInRole(
+    context,
+    members.filter((pod) => matching.has(keyOf(pod))),
+    around.role,
+  )
   if (!first) return noSplit('"around" matches no member')
   return splitMembers(fault.shape, [first, ...members.filter((pod) => pod !== first)].slice(0, count))
 }
@@ -123,6 +132,9 @@ async function podActions(context: Context, fault: Exclude<PodFault, SplitFault>
         const effect = containerEffectOf(fault, fault.containerNames ?? firstContainer(pod), random.fork(keyOf(pod)).uint32())
         return containerIds(pod, effect.containerNames).length > 0 && affectPod(pod, effect)
       })
+    case 'pod-file-truncate':
+    case 'pod-file-bitflip':
+      return each((pod) => affectOnce(context, pod, fileEffectOf(pod, fault, random.fork(keyOf(pod)).uint32())))
     case 'pod-dns':
       return affect(() => ({ ...fault, type: 'dns' }))
     case 'pod-http':
@@ -143,7 +155,17 @@ async function podActions(context: Context, fault: Exclude<PodFault, SplitFault>
   }
 }
 
-/** The pods that a fault's mode chooses from. */
+/** Applies an effect that leaves nothing to undo, and resolves with its hits. */
+async function affectOnce({ cluster, details }: Context, pod: Pod, effect: PodEffect): Promise<number> {
+  const applied = await controlOf(cluster).affectPod(pod.metadata.uid ?? '', effect)
+  if (!applied) return 0
+  const report = await applied.heal()
+  if (!report) throw new Error('the runtime server ended before it reported the effect')
+  if (report.detail) details.push(`${keyOf(pod)}: ${report.detail}`)
+  return report.hits
+}
+
+/** The pods that a fault's role and mode choose from. */
 export async function candidatesOf(client: Client, { type }: PodFault, { selector }: PodTarget): Promise<Pod[]> {
   const isEligible = (pod: Pod): boolean => {
     // A member whose container is restarting would otherwise come back connected to both sides.
@@ -154,12 +176,12 @@ export async function candidatesOf(client: Client, { type }: PodFault, { selecto
 }
 
 /** Checked before sampling, so that the result does not depend on which pod the mode picks. */
-export function remotePodRefusal(cluster: FaultTarget, { type }: PodFault, candidates: readonly Pod[]): string | undefined {
+export function remotePodRefusal(cluster: FaultTarget, { type, selector }: PodFault, candidates: readonly Pod[]): string | undefined {
   const local = new Set(nodeNames(cluster.actors()))
-  const remote = type === 'pod-kill' ? undefined : candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
+  const remote = type === 'pod-kill' && !selector.role ? undefined : candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
   return (
     remote &&
-    `${keyOf(remote)}: node "${remote.spec?.nodeName}" has no kubelet in this cluster's process. Use pod-kill, or narrow the selector`
+    `${keyOf(remote)}: node "${remote.spec?.nodeName}" has no kubelet in this cluster's process. Use pod-kill${selector.role ? ' without a role' : ''}, or narrow the selector`
   )
 }
 

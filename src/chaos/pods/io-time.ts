@@ -14,7 +14,7 @@ const ENOSPC = 28
 const allocatingMethods: readonly IoMethod[] = ['write', 'create', 'mkdir', 'mknod', 'symlink', 'link']
 /** Chaos Mesh accepts them, but only the kernel makes these requests. */
 const kernelMethods = ['forget', 'release', 'releasedir', 'bmap']
-const pathLengthMax = 1_024
+export const pathLengthMax = 1_024
 const offsetMsMax = 100 * 365 * 86_400_000
 
 export function containerEffectOf(fault: IoTimeFault, containerNames: readonly string[], seed = 0): ContainerEffect {
@@ -32,11 +32,12 @@ export function parseAbsolutePath(reader: PlanReader, name: string): string {
   return `/${names.join('/')}`
 }
 
+export const isValidGlob = (glob: string): boolean =>
+  typeof regexOf(pathPattern(glob)) !== 'string' && glob.split('/').every((name) => name === '**' || !name.includes('**'))
+
 export function parsePathGlob(reader: PlanReader, name: string): string {
   const [glob, volumePath] = [parseAbsolutePath(reader, name), parseAbsolutePath(reader, 'volumePath')]
-  const names = glob.split('/')
-  if (typeof regexOf(pathPattern(glob)) === 'string' || names.some((one) => one !== '**' && one.includes('**')))
-    refusePlan(reader.at(name), `is ${show(glob)}, which is not a valid glob`)
+  if (!isValidGlob(glob)) refusePlan(reader.at(name), `is ${show(glob)}, which is not a valid glob`)
   const [literal = '', directory] = [`${glob}/`.split(/[*?[]/)[0], volumePath.replace(/\/?$/, '/')]
   if (!literal.startsWith(directory) && !(/[*?[]/.test(glob) && directory.startsWith(literal)))
     refusePlan(reader.at(name), `is ${show(glob)}, which is outside volumePath ${show(volumePath)}`)

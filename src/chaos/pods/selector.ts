@@ -11,6 +11,17 @@ type Labels = Readonly<Record<string, string>>
 /** Pod names by namespace. */
 export type PodNames = Readonly<Record<string, readonly string[]>>
 
+/** A pod has the role if the command exits with 0 in it. */
+export interface PodRole {
+  readonly command: readonly string[]
+  /** Default: the container that kubectl exec would use. */
+  readonly container?: string
+  /** Text that stdout must contain. */
+  readonly output?: string
+  /** In milliseconds. Default: 5 s. */
+  readonly timeout?: number
+}
+
 /** All given fields must match, except that `pods` overrides the others, and a node may match either `nodes` or `nodeSelectors`. */
 export interface PodSelector {
   /** Default: the namespace `default`. */
@@ -23,6 +34,8 @@ export interface PodSelector {
   readonly podPhaseSelectors?: readonly string[]
   readonly nodes?: readonly string[]
   readonly nodeSelectors?: Labels
+  /** Narrows the other fields' matches, including `pods`, at the moment of injection. Chaos Mesh does not have it. */
+  readonly role?: PodRole
 }
 
 export const modes = ['one', 'all', 'fixed', 'fixed-percent', 'random-max-percent'] as const
@@ -66,7 +79,14 @@ export function parseSelector(reader: PlanReader): PodSelector {
     podPhaseSelectors: (name) => reader.choices(name, ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown']),
     nodes: texts,
     nodeSelectors: labels,
+    role: (name) => parseRole(reader.object(name)),
   })
+}
+
+function parseRole(reader: PlanReader): PodRole {
+  const text = (name: string): string => reader.text(name)
+  const timeout = (name: string): number => reader.duration(name, { min: 10, max: 60_000 })
+  return { command: reader.texts('command'), ...reader.optional({ container: text, output: text, timeout }) }
 }
 
 function parseExpression(reader: PlanReader) {
@@ -84,6 +104,14 @@ export function sample<T>(items: readonly T[], { mode, value = 0 }: Sample, rand
   return random.shuffle([...items]).slice(0, count)
 }
 
+/** Describes the first of `wanted` that is not a container of the pod. */
+export function whyNoContainer({ spec }: Pod, wanted: readonly string[] = []): string | undefined {
+  const names = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ name }) => name)
+  const missing = wanted.find((name) => !names.includes(name))
+  return missing && `the pod has no container "${missing}"; its containers: ${names.join(', ')}`
+}
+
+/** Runs no command: podsInRole() applies `role`. */
 export async function matchingPods(client: Client, selector: PodSelector): Promise<Pod[]> {
   const named = Object.entries(selector.pods ?? {}).flatMap(([namespace, names]) =>
     [...new Set(names)].map((name) => ({ namespace, name })),

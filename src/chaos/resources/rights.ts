@@ -7,6 +7,7 @@ import type { Fault, FaultType } from '../catalog.js'
 import { selectorsOf } from '../faults/pods.js'
 import type { Check, PodRef } from '../plan/plan.js'
 import { show } from '../plan/plan-reader.js'
+import { isFileFault } from '../pods/file-damage.js'
 import type { PodSelector } from '../pods/selector.js'
 import { chaosKinds } from './definitions.js'
 import { type ChaosObject, type ObjectPlan, planOf } from './experiment.js'
@@ -27,6 +28,8 @@ const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
   'pod-io-error': [...io, 'errno'],
   'pod-io-latency': [...io, 'delay'],
   'pod-disk-full': ['containerNames', 'volumePath'],
+  'pod-file-truncate': ['volume', 'path', 'bytes'],
+  'pod-file-bitflip': ['volume', 'path', 'bits'],
   'pod-clock-skew': ['containerNames', 'timeOffset', 'clockIds'],
   'pod-dns': ['action', 'patterns'],
   'pod-http': ['target', 'port', 'path', 'method', 'code', 'request_headers', 'response_headers', 'abort', 'delay', 'replace', 'patch'],
@@ -48,6 +51,7 @@ const namespacedFields = {
     'podPhaseSelectors',
     'nodes',
     'nodeSelectors',
+    'role',
   ],
 }
 
@@ -90,7 +94,11 @@ export function requiredRights(object: ChaosObject, { plan, writes, sources }: O
 function faultRights(path: string, fault: Fault, select: SelectRight): RequiredRight[] {
   const parameters = namespacedFaults[fault.type]
   if (!parameters || !('selector' in fault)) return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
-  const rights = selectorsOf(fault).flatMap(({ field, selector }) => selectorRights(`${path}.${field}`, selector, select))
+  const rights = selectorsOf(fault).flatMap(({ field, selector }) => [
+    ...selectorRights(`${path}.${field}`, selector, select),
+    ...(selector.role ? execInSelected(`${path}.${field}.role`, selector) : []),
+  ])
+  if (isFileFault(fault)) rights.push(...execInSelected(`${path}.selector`, fault.selector))
   if (fault.type === 'pod-stress' && (fault.stressors.memory?.oomScoreAdj ?? 0) < 0)
     rights.push(administrator(`${path}.stressors.memory.oomScoreAdj`, "protect a process from the host's OOM killer"))
   return [...rights, ...unlisted(path, fault, [...namespacedFields.fault, ...parameters])]
@@ -114,6 +122,13 @@ function selectorRights(path: string, { namespaces = [], pods = {}, ...filters }
 
 const exec = (field: string, { namespace, name = '' }: PodRef): RequiredRight =>
   access(field, { verb: 'create', group: '', resource: 'pods', subresource: 'exec', namespace, name })
+
+/** The right to run a command in each pod that the selector can match. */
+function execInSelected(field: string, { namespaces = [], pods = {} }: PodSelector): RequiredRight[] {
+  const named = Object.entries(pods).flatMap(([namespace, names]) => names.map((name) => exec(field, { namespace, name })))
+  if (named.length > 0) return named
+  return (namespaces.length > 0 ? [...new Set(namespaces)] : ['default']).map((namespace) => exec(field, { namespace }))
+}
 
 function checkRights(path: string, check: Check): RequiredRight[] {
   if (check.type === 'object') return [{ type: 'get', field: `${path}.path`, url: check.path }]

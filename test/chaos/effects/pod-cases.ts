@@ -5,7 +5,7 @@ import { loopObstacle } from '../../../src/kernel/drivers/loop-support.js'
 import { startCluster, until } from '../../support/cluster.js'
 import { eventually, nodePortService } from '../../support/network-cluster.js'
 import { programsOf } from '../../support/troupe.js'
-import { outputOf } from '../power-support.js'
+import { claim, outputOf } from '../power-support.js'
 import { pod, workload } from '../support.js'
 import { injectPodFault } from './injection.js'
 import { nodeRows } from './node-rows.js'
@@ -66,8 +66,13 @@ for (const [type, variants] of Object.entries(podRows))
   for (const [variant, row] of Object.entries(variants)) {
     if (row.needs && !has[row.needs]) continue
     test(`${type}: ${variant}`, async (t) => {
-      const name = row.kills ? type : 'victim'
+      const name = row.kills || row.damages ? type : 'victim'
       if (row.kills) await start(name, { initContainers: [container('init', 'true')] })
+      if (row.damages) {
+        await cluster.apply(claim(name, { storageClassName: undefined }))
+        await start(name, { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: name } }] })
+        await outputOf(cluster, name, 'cat /data/loud')
+      }
       const fault = { type, ...named(name), ...row.fault }
       const observe = () => sh(row.from ?? name, row.busy)
       const idle = await during({ ...fault, ...row.idleFault }, () => sh(row.from ?? name, row.idle ?? 'true'), 800)
@@ -79,7 +84,7 @@ for (const [type, variants] of Object.entries(podRows))
       if (row.hits) t.equal(busy.steps[0].hits, row.hits)
       if (row.kills) return eventually(t, observe, row.sees, 'it was restarted')
       t.match(busy.output, row.sees)
-      await until('the effect is gone', async () => !row.sees.test(await observe()), 30_000)
+      if (!row.damages) await until('the effect is gone', async () => !row.sees.test(await observe()), 30_000)
     })
   }
 

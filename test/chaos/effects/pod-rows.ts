@@ -17,6 +17,8 @@ interface Variant {
   readonly from?: string
   /** The fault kills the container, so it gets a pod of its own, and `busy` runs after the restart. */
   readonly kills?: boolean
+  /** The damage outlasts the fault, so it gets a pod of its own, with a claim at /data. */
+  readonly damages?: boolean
   readonly needs?: 'cgroups' | 'tracer'
 }
 
@@ -48,6 +50,15 @@ const io = (fault: object, busy: string, sees: RegExp): Variant => ({
 })
 const mkdirTwice = 'mkdir /data/a /data/b; rmdir /data/a /data/b'
 const restarted = { busy: 'wc -l </data/starts', sees: /^2$/m, kills: true }
+const damaged = (fault: object, busy: string, sees: RegExp): Variant => ({
+  fault: { path: 'name', ...fault },
+  busy,
+  sees,
+  hits: 1,
+  idleFault: { path: 'absent' },
+  idleTargets: 0,
+  damages: true,
+})
 const http = { target: 'Request', port: 80, path: '/name', replace: { path: '/loud' } }
 
 export const podRows: Readonly<Record<string, Readonly<Record<string, Variant>>>> = {
@@ -110,6 +121,9 @@ export const podRows: Readonly<Record<string, Readonly<Record<string, Variant>>>
     mkdir: { ...io({ methods: ['mkdir'], delay: '1h' }, 'timeout -s KILL 1 mkdir /data/a; rmdir /data/a', /No such file/), hits: 1 },
   },
   'pod-disk-full': { mkdir: io({}, mkdirTwice, /No space left/) },
+  'pod-file-truncate': { end: damaged({ bytes: 10 }, 'cat /data/name', /^pod-file$/) },
+  // The file holds one newline.
+  'pod-file-bitflip': { 'every bit': damaged({ path: 'starts', bits: 9 }, 'od -An -tx1 /data/starts', /^ f5$/m) },
   'pod-clock-skew': {
     'no read': { fault: { timeOffset: '800000h' }, busy: 'date +%Y; date +%Y', sees: /^21\d\d$/m, hits: 2, needs: 'tracer' },
     'another clock': {

@@ -5,6 +5,7 @@ import type { EarlyEnd, EffectReport } from '../../../base/pod-effects.js'
 export class FaultMeter {
   /** Fractional only under netem: see affectedShare(). */
   hits = 0
+  detail: string | undefined
   interruption: string | undefined
   readonly #sources: (() => Promise<unknown>)[] = []
   #ended: { readonly end: EarlyEnd; readonly atMs: number } | undefined
@@ -34,6 +35,6 @@ export class FaultMeter {
 
   report(): EffectReport {
     const ended = this.#ended && { ...this.#ended.end, agoMs: performance.now() - this.#ended.atMs }
-    return { hits: Math.floor(this.hits), ended, interruption: this.interruption }
+    return { hits: Math.floor(this.hits), detail: this.detail, ended, interruption: this.interruption }
   }
 }

@@ -6,6 +6,7 @@ import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
 import type { ContainerFaults } from '../../runtime/drivers/oci/tracer/container-faults.js'
 import type { FaultRequests, FaultResponses } from '../protocol.js'
+import type { MountingContainer } from './file-damage.js'
 import { type PausableContainer, pauseContainers } from './pause.js'
 import { NodeClasses } from './qdisc.js'
 import { relayTraffic } from './relayed-traffic.js'
@@ -21,7 +22,7 @@ const handOverMs = 5_000
 interface Containers {
   readonly faults: ContainerFaults
   running(id: string): StressedContainer
-  runningInPod(uid: string, names?: readonly string[]): PausableContainer[]
+  runningInPod(uid: string, names?: readonly string[]): (PausableContainer & MountingContainer)[]
 }
 
 export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, containers: Containers, hasCgroups: boolean): void {
@@ -38,6 +39,8 @@ export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, co
         effect.stressors,
       )
     if (effect.type === 'pause') return pauseContainers(scope, containers.runningInPod(scope.pod.config.uid, effect.containerNames))
+    if (effect.type === 'file')
+      return (await import('./file-damage.js')).damageFile(scope.meter, containers.runningInPod(scope.pod.config.uid), effect)
     if (effect.type === 'io' || effect.type === 'clock') return containers.faults.apply(scope, effect)
     if (scope.pod.config.hostNetwork) throw new Error('the pod uses hostNetwork, so the fault would affect its whole node')
     if (effect.type === 'partition') return partition(scope, effect, network)
@@ -90,7 +93,8 @@ export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, co
     faults.set(id, { scope, close })
     try {
       await applied
-      signal.throwIfAborted()
+      // File damage outlasts the pod, so it must be reported.
+      if (effect.type !== 'file') signal.throwIfAborted()
       return true
     } catch (error) {
       await heal({ id }).catch(() => {})
