@@ -34,6 +34,7 @@ const benchmarks = [
   'sim',
   'model',
   'hunt',
+  'histories',
   'dashboard',
   'study-site',
   'images',

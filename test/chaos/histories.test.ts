@@ -1,26 +1,16 @@
-/** Histories as clients print them: the reader, the four models and the reports. */
+/** Histories as clients print them: the reader, the models and the reports. */
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { createRandom } from '../../src/base/random.js'
-import { checkHistory } from '../../src/chaos/clients/check-history.js'
 import { HistoryReader } from '../../src/chaos/clients/history-reader.js'
 import { checkLinearizable } from '../../src/chaos/invariants/linearizable.js'
 import { registerModel } from '../../src/chaos/invariants/models/register.js'
 import { anomalyLines } from '../../src/chaos/report/history.js'
 import { reportHistoryHtml } from '../../src/chaos/report/html.js'
 import { noReference, reference } from '../api/reference.js'
+import { check, generate, op, read, workloads } from './history-support.js'
 
 const skip = noReference
 t.setTimeout(300_000)
-
-function read(model, events) {
-  const reader = new HistoryReader(model)
-  reader.write(events.map((event) => (typeof event === 'string' ? event : JSON.stringify(event))).join('\n'))
-  reader.end()
-  return reader
-}
-const check = (model, events, options?) => checkHistory(read(model, events), options)
-const op = (f, value, type = 'ok', more = {}) => ['invoke', type].map((type) => ({ process: 0, type, f, value, ...more }))
 
 t.test('published histories have their known verdicts', { skip, timeout: 300_000 }, async (t) => {
   const text = (path) => readFileSync(reference('histories', path), 'utf8')
@@ -38,76 +28,6 @@ t.test('published histories have their known verdicts', { skip, timeout: 300_000
     const lines = [...text(`kv/${name}`).matchAll(/:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (.*)\}$/gm)]
     const events = lines.map(([, process, type, f, key, value]) => ({ process, type, f, key, value: edn(value) }))
     t.equal((await check('key-value', events)).outcome, name.endsWith('-ok.txt') ? 'passed' : 'failed', name)
-  }
-})
-
-/** Sequential specifications without any shortcut: [state, f, value] → [state, result]. */
-const plain = {
-  register: [null, (state, f, value) => (f === 'read' ? [state, state] : [value, null])],
-  'key-value': ['', (state, f, value) => (f === 'get' ? [state, state] : [f === 'put' ? value : state + value, null])],
-  set: [[], (state, f, value) => (f === 'read' ? [state, state] : [[...new Set([...state, value])].sort(), null])],
-  counter: [0, (state, f, value) => (f === 'read' ? [state, state] : [state + value, null])],
-}
-
-/** A concurrent run of `plain`, in which a write is dropped or a read is stale with the given probability. */
-function generate(model, random, { length, wrong, unknown = 0.2, values = 4 }) {
-  let [state, apply] = plain[model]
-  const [events, open, states] = [[], new Map(), [state]]
-  while (events.length < length) {
-    const process = random.below(3)
-    const pending = open.get(process)
-    if (!pending) {
-      const isRead = random.chance(model === 'set' && length > 100 ? 0.02 : 0.4)
-      const write = { register: 'write', 'key-value': random.pick(['put', 'append']) }[model] ?? 'add'
-      const value =
-        model === 'key-value' ? `<${random.below(values)}>` : model === 'counter' ? random.pick([1, 1, 2, -1]) : random.below(values)
-      const event = { process, f: isRead ? (model === 'key-value' ? 'get' : 'read') : write, value: isRead ? null : value }
-      open.set(process, { event, isRead, type: random.chance(unknown) ? 'info' : 'ok' })
-      events.push({ ...event, type: 'invoke' })
-    } else if (!('result' in pending)) {
-      const [next, result] = apply(random.chance(wrong) ? random.pick(states) : state, pending.event.f, pending.event.value)
-      if (!pending.isRead && (pending.type === 'ok' || random.chance(0.5))) states.push((state = next))
-      pending.result = result
-    } else {
-      events.push({ ...pending.event, type: pending.type, value: pending.result })
-      open.delete(process)
-    }
-  }
-  return events
-}
-
-function isLinearizable(model, events) {
-  const [initial, apply] = plain[model]
-  const spec = {
-    initial,
-    apply: (state, { f, value }) => (([state, output]) => ({ state, output }))(apply(state, f, value)),
-    accepts: (expected, seen) => JSON.stringify(expected) === JSON.stringify(seen ?? null),
-    changesNothing: () => false,
-    key: (state) => JSON.stringify(state),
-  }
-  return checkLinearizable(spec, read(model, events).operations).verdict === 'ok'
-}
-
-t.test('the shortcuts of each model agree with a plain search', async (t) => {
-  for (const model of Object.keys(plain)) {
-    const counts = { legal: 0, illegal: 0, differing: [] }
-    for (let seed = 0; seed < 400; seed++) {
-      const events = generate(model, createRandom(`${model}/${seed}`), { length: 24, wrong: 0.2 })
-      const [isLegal, hasFailed] = [isLinearizable(model, events), (await check(model, events)).outcome === 'failed']
-      counts[hasFailed ? 'illegal' : 'legal']++
-      const isRelaxed = model === 'counter' && read(model, events).operations.some(({ outcome }) => outcome === 'unknown')
-      if (isLegal ? hasFailed : !hasFailed && !isRelaxed) counts.differing.push(seed)
-    }
-    t.same(counts.differing, [], model)
-    t.ok(counts.legal > 40 && counts.illegal > 40, JSON.stringify(counts))
-  }
-})
-
-t.test('a long history with many unknown outcomes is decided', async (t) => {
-  for (const model of Object.keys(plain)) {
-    const options = { length: 6_000, unknown: 0.1, values: 1e9 }
-    t.equal((await check(model, generate(model, createRandom(1), { ...options, wrong: 0 }))).outcome, 'passed', model)
-    t.equal((await check(model, generate(model, createRandom(1), { ...options, wrong: 0.01 }))).outcome, 'failed', model)
   }
 })
 
@@ -136,7 +56,7 @@ t.test('outcomes', async (t) => {
 })
 
 t.test('a search that ends early is not a pass', async (t) => {
-  const events = generate('register', createRandom(1), { length: 20_000, wrong: 0, unknown: 0 })
+  const events = generate(workloads.register, 1, { operations: 10_000, unknown: 0 })
   t.match(await check('register', events, { stepsMax: 100 }), { outcome: 'inconclusive', reasons: [/limit of 100 steps/] })
   t.match(await check('register', events, { pause: async () => false }), { outcome: 'inconclusive', reasons: [/cancelled/] })
   const writes = Array.from({ length: 10_000 }, (_, i) => ({
@@ -163,8 +83,8 @@ t.test('a malformed line is named', async (t) => {
     [[invoke, { ...ok, value: 2 }], /line 2 has another/],
     [[invoke, { ...ok, key: 'b' }], /line 2 has another/],
     [op('read', undefined), /line 2 has no "value"/],
-    [['x'.repeat(5 * 2 ** 20)], /longer than 4 MiB/],
-    [['\n'.repeat(200_001)], /limit of 200000 lines/],
+    [['x'.repeat(17 * 2 ** 20)], /longer than 16 MiB/],
+    [['\n'.repeat(400_001)], /limit of 400000 lines/],
     [Array(33).fill(' '.repeat(2 ** 20)), /limit of 32 MiB/],
   ])
     t.match(read('register', events).problem, problem)

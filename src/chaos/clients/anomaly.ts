@@ -1,10 +1,8 @@
 /** Explains why a history is not linearizable, with the few operations that show it. */
 import type { Counterexample } from '../invariants/linearizable.js'
-import type { Scalar } from '../invariants/models/register.js'
-import { describeElements } from '../invariants/models/set.js'
 import { show } from '../plan/plan-reader.js'
 import type { ClientOperation } from './history-reader.js'
-import { elementsOf, type Translation } from './translate.js'
+import type { Translation } from './translate.js'
 
 export interface ShownOperation {
   readonly process: string
@@ -27,15 +25,21 @@ export interface Anomaly {
 
 const contextShown = 5
 const problemsShown = 8
+const valuesShown = 8
 
 const clipped = (text: string): string => (text.length > 120 ? `${text.slice(0, 117)}...` : text)
 
-function textOf({ input: { f, value }, output }: ClientOperation): string {
-  if (value !== null) return `${f} ${show(value)}`
-  return clipped(`${f} → ${Array.isArray(output) ? `[${describeElements(output)}]` : show(output)}`)
+export function describeValues(values: readonly unknown[]): string {
+  const shown = clipped(values.slice(0, valuesShown).map(show).join(', '))
+  return values.length > valuesShown ? `${shown} and ${values.length - valuesShown} more` : shown
 }
 
-function anomalyOf(summary: string, context: readonly ClientOperation[], problems: ReadonlyMap<ClientOperation, string>): Anomaly {
+export function textOf({ input: { f, value }, output }: ClientOperation): string {
+  if (value !== null) return `${f} ${show(value)}`
+  return clipped(`${f} → ${Array.isArray(output) ? `[${describeValues(output)}]` : show(output)}`)
+}
+
+export function anomalyOf(summary: string, context: readonly ClientOperation[], problems: ReadonlyMap<ClientOperation, string>): Anomaly {
   const all = [...new Set([...context, ...[...problems.keys()].slice(0, problemsShown)])].sort((a, b) => a.call - b.call)
   const key = all[0]?.input.key
   const operations = all.map((operation): ShownOperation => {
@@ -69,35 +73,4 @@ export function explain(all: readonly ClientOperation[], { model }: Translation,
   // The write that a stale read saw.
   const source = prefix.findLast(({ input }) => input.value !== null && input.value === culprit?.output)
   return anomalyOf(summary, [...[source, lastWrite].flatMap((write) => write ?? []), ...prefix.slice(-contextShown)], problems)
-}
-
-/** Names the elements of a set that a read has lost, invented or repeated. The search would find these too, but cannot count them. */
-export function findSetAnomaly(all: readonly ClientOperation[]): Anomaly | undefined {
-  const adds = all.filter(({ input }) => input.f === 'add')
-  const firstCalls = new Map(adds.toReversed().map(({ input, call }) => [input.value, call]))
-  const byReturn = adds.filter(({ outcome }) => outcome === 'ok').sort((a, b) => (b.return ?? 0) - (a.return ?? 0))
-  const firstAcknowledged = [...new Map(byReturn.map((add) => [add.input.value, add])).values()].sort(
-    (a, b) => (a.return ?? 0) - (b.return ?? 0),
-  )
-  // The last read comes first, because it shows what was lost for good.
-  for (const read of all.filter(({ input }) => input.f === 'read').reverse()) {
-    const elements = elementsOf(read)
-    const seen = new Set<unknown>(elements)
-    const where = `the read in line ${read.return}`
-    const end = firstAcknowledged.findIndex((add) => (add.return ?? 0) > read.call)
-    const due = end === -1 ? firstAcknowledged : firstAcknowledged.slice(0, end)
-    const lost = due.filter(({ input }) => !seen.has(input.value))
-    if (lost.length > 0) {
-      const values = describeElements(lost.map(({ input }) => input.value as Scalar))
-      const problems = new Map([[read, `lacks ${values}`], ...lost.map((add) => [add, 'acknowledged, but missing'] as const)])
-      return anomalyOf(`${where} lacks ${lost.length} of ${due.length} acknowledged adds: ${clipped(values)}`, [], problems)
-    }
-    const invented = elements.filter((element) => (firstCalls.get(element) ?? Number.POSITIVE_INFINITY) > (read.return ?? 0))
-    const problem =
-      invented.length > 0
-        ? `has elements that were not added: ${clipped(describeElements(invented))}`
-        : seen.size < elements.length && 'has an element twice'
-    if (problem) return anomalyOf(`${where} ${problem}`, [], new Map([[read, problem]]))
-  }
-  return undefined
 }

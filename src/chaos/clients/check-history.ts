@@ -1,14 +1,13 @@
 /** Decides whether a client's history is linearizable, and whether it shows enough for that to mean something. */
 import { decide, type Obligation, type Outcome, outOfScope, unmeasured } from '../../base/obligations.js'
-import { searchLinearizable } from '../invariants/linearizable.js'
-import { show } from '../plan/plan-reader.js'
 import { count } from '../report/parts.js'
-import { type Anomaly, explain, findSetAnomaly } from './anomaly.js'
+import type { Anomaly } from './anomaly.js'
+import { checkKeys, type HistoryCheckOptions } from './check-keys.js'
+import { unaccounted } from './checks/key-check.js'
 import { evidenceOf } from './evidence.js'
 import type { ClientOperation, HistoryReader } from './history-reader.js'
-import { isRead, type ModelName, observes } from './signatures.js'
-import { groupBy } from './streams.js'
-import { translators } from './translate.js'
+import { type CheckedModel, dequeued, isRead, isTransactional, type ModelName, observes } from './signatures.js'
+import { groupBy, isOk } from './streams.js'
 
 export interface HistoryResult {
   readonly model: ModelName
@@ -20,21 +19,30 @@ export interface HistoryResult {
   readonly checked?: readonly string[]
   readonly notChecked: readonly string[]
   readonly anomaly?: Anomaly
+  readonly loss?: Loss
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
 }
 
-export interface HistoryCheckOptions {
-  /** For all keys together. Default: 5,000,000. */
-  readonly stepsMax?: number | undefined
-  /** Called every few thousand steps. The check ends as inconclusive if it resolves with false. */
-  readonly pause?: () => Promise<boolean>
+/** The acknowledged writes that the last read of their key lacks, over all keys. */
+export interface Loss {
+  readonly lost: number
+  readonly acknowledged: number
+  /** Set if the history does not show exactly which writes were lost, as with a counter. */
+  readonly atLeast?: boolean
+  /** The `invoke` lines of the writes that are known to be missing. */
+  readonly lines: readonly number[]
 }
 
-const stepsMaxDefault = 5_000_000
-const searchMiBMax = 512
-/** Keys that are not decided within this many steps wait until the others have been searched. */
-const firstRoundSteps = 100_000
+interface ValueCheck extends Pick<HistoryResult, 'anomaly' | 'loss'> {
+  readonly consistency: Obligation
+  readonly caveats: readonly Obligation[]
+}
+
+const transactions: ValueCheck = {
+  consistency: unmeasured('Troupe does not check the isolation or the values of transactions: save the history and check it with Elle'),
+  caveats: [],
+}
 
 export async function checkHistory(history: HistoryReader, options: HistoryCheckOptions = {}): Promise<HistoryResult> {
   return (await assessHistory(history, options)).result
@@ -47,28 +55,48 @@ export async function assessHistory(
 ): Promise<{ result: HistoryResult; obligations: Obligation[] }> {
   const { model, operations } = history
   const total = (wanted: ClientOperation['outcome']): number => operations.filter(({ outcome }) => outcome === wanted).length
-  const effective = operations.filter(({ input, outcome }) => outcome === 'ok' || (outcome === 'unknown' && !isRead(model, input)))
-  const keys = groupBy(effective, ({ input }) => input.key).map((key) => [...key.operations])
-  const unread = keys.reduce((sum, part) => sum + unreadWrites(model, part).length, 0)
-  const writes = operations.filter(({ input, outcome }) => outcome === 'ok' && !isRead(model, input)).length
-  const found = await search(model, keys, options)
-  const [anomaly, unfinished] = typeof found === 'object' ? [found, undefined] : [undefined, found]
+  const { consistency, caveats, ...found } = isTransactional(model) ? transactions : await checkValues(model, operations, options)
+  const { anomaly } = found
   const order = history.hasTimeGoneBack ? ['the "time" fields are out of order, and only the order of the lines counts'] : []
   const incomplete = whyIncomplete(history)
   const evidence = evidenceOf(history)
-  const linearizability: Obligation = {
-    measured: anomaly ? total('ok') : unfinished ? 0 : writes - unread,
-    met: `linearizability of ${count(total('ok'), 'successful operation')}, with the model ${model}`,
-    unmet: unfinished ?? whyEmpty(operations.length, writes),
-  }
   const obligations = [
     // Whatever else an incomplete history lacks follows from that.
-    ...(incomplete ? [unmeasured(incomplete)] : [linearizability, ...evidence.obligations]),
-    ...(unread > 0 ? [outOfScope(`${unread} of the acknowledged writes, which no read followed`)] : []),
+    ...(incomplete ? [unmeasured(incomplete)] : [consistency, ...evidence.obligations]),
+    ...caveats,
   ]
   const failures = [...(anomaly ? [`not linearizable: ${anomaly.summary}`, ...order] : []), ...evidence.failures]
   const counts = { ok: total('ok'), fail: total('failed'), info: total('unknown') }
-  return { result: { model, operations: counts, ...decide(failures, obligations), ...(anomaly && { anomaly }) }, obligations }
+  return { result: { model, operations: counts, ...decide(failures, obligations), ...found }, obligations }
+}
+
+async function checkValues(model: CheckedModel, operations: readonly ClientOperation[], options: HistoryCheckOptions): Promise<ValueCheck> {
+  const mayChange = ({ input }: ClientOperation): boolean => model === 'queue' || !isRead(model, input)
+  const effective = operations.filter((one) => isOk(one) || (one.outcome === 'unknown' && mayChange(one)))
+  const keys = groupBy(effective, ({ input }) => input.key).map((key) => key.operations)
+  const unread = keys.reduce((sum, part) => sum + unreadWrites(model, part).length, 0)
+  const successes = operations.filter(isOk)
+  const acknowledged = successes.filter(({ input }) => !isRead(model, input)).length
+  const { anomaly, undecided, weaker, lost: losses, obligations } = await checkKeys(model, keys, options)
+  const lost = losses.reduce((sum, one) => sum + one.count, 0)
+  const lines = losses.flatMap(({ writes }) => writes.map(({ call }) => call)).sort((a, b) => a - b)
+  const atLeast = losses.some((one) => one.count !== one.writes.length)
+  return {
+    ...(anomaly && { anomaly }),
+    ...(lost > 0 && { loss: { lost, acknowledged, ...(atLeast && { atLeast }), lines } }),
+    consistency: {
+      measured: anomaly ? successes.length : undecided ? 0 : acknowledged - unread,
+      met: `${weaker ? `${weaker.checked}, in` : 'linearizability of'} ${count(successes.length, 'successful operation')}, with the model ${model}`,
+      unmet: undecided ?? whyEmpty(operations.length, acknowledged),
+    },
+    caveats: [
+      ...obligations,
+      ...(weaker && !anomaly ? [outOfScope(weaker.notChecked)] : []),
+      ...(unread > 0
+        ? [outOfScope(`${unread} of the acknowledged writes, which no ${model === 'queue' ? 'drain' : 'read'} followed`)]
+        : []),
+    ],
+  }
 }
 
 function whyIncomplete(history: HistoryReader): string | undefined {
@@ -82,36 +110,8 @@ function whyEmpty(operations: number, writes: number): string {
 }
 
 function unreadWrites(model: ModelName, part: readonly ClientOperation[]): ClientOperation[] {
-  const lastRead = part.findLast(({ input, outcome }) => outcome === 'ok' && observes(model, input))?.call ?? 0
-  return part.filter(({ input, outcome, return: returned = 0 }) => outcome === 'ok' && !isRead(model, input) && returned > lastRead)
-}
-
-/** Resolves with an anomaly, with the reason that the search did not finish, or with undefined if every key is linearizable. */
-async function search(
-  model: ModelName,
-  keys: readonly ClientOperation[][],
-  { stepsMax = stepsMaxDefault, pause }: HistoryCheckOptions,
-): Promise<Anomaly | string | undefined> {
-  let [open, left] = [keys, stepsMax]
-  for (let roundSteps = keys.length > 1 ? firstRoundSteps : stepsMax; open.length > 0; roundSteps *= 8) {
-    const hard: ClientOperation[][] = []
-    for (const part of open) {
-      const anomaly = model === 'set' && findSetAnomaly(part)
-      if (anomaly) return anomaly
-      const translation = translators[model](part)
-      const limits = { stepsMax: Math.min(roundSteps, left), bytesMax: searchMiBMax * 2 ** 20 }
-      const steps = searchLinearizable(translation.model, translation.operations, limits)
-      let step = steps.next()
-      for (; !step.done; step = steps.next()) if ((await pause?.()) === false) return 'the check was cancelled'
-      left -= step.value.steps
-      if (step.value.verdict === 'illegal') return explain(part, translation, step.value.counterexample)
-      if (step.value.verdict === 'unknown') hard.push(part)
-    }
-    open = hard
-    if (left <= 0 || roundSteps >= stepsMax) break
-  }
-  if (open.length === 0) return undefined
-  const key = open[0]?.[0]?.input.key
-  const limit = left <= 0 ? `${stepsMax} steps` : `${searchMiBMax} MiB`
-  return `the search${key ? ` for the key ${show(key)}` : ''} reached its limit of ${limit}; use more keys, fewer processes or unique values`
+  const lastRead = part.findLast((one) => isOk(one) && observes(model, one))?.call ?? 0
+  const writes = part.filter((one) => isOk(one) && !isRead(model, one.input))
+  const open = model === 'queue' ? unaccounted(writes, part.flatMap(dequeued)) : writes
+  return open.filter(({ return: returned = 0 }) => returned > lastRead)
 }

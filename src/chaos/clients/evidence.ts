@@ -6,7 +6,7 @@ import { type Obligation, outOfScope, unmeasured } from '../../base/obligations.
 import { show } from '../plan/plan-reader.js'
 import { count, some } from '../report/parts.js'
 import type { HistoryReader } from './history-reader.js'
-import { isRead, observes } from './signatures.js'
+import { isRead, isTransactional, observes } from './signatures.js'
 import { exposedKeys, groupBy, isOk, lastFailures, type Stream, streamsOf, succeededAfter } from './streams.js'
 
 /** Fewer failures in a row can be chance, such as conflicts between transactions. */
@@ -74,6 +74,8 @@ function hungOperations(history: HistoryReader): Obligation[] {
 }
 
 function readBack(history: HistoryReader, line: number): Obligation[] {
+  if (isTransactional(history.model)) return []
+  const verb = history.model === 'queue' ? 'drain' : 'read'
   const { all, unread } = exposedKeys(history, line)
   if (all.length === 0) return [unmeasured('no write succeeded before the last fault ended')]
   const which = unread.join('') === '' ? 'its data' : `${unread.length} of ${count(all.length, 'key')} (${some(unread.map(show))})`
@@ -83,7 +85,7 @@ function readBack(history: HistoryReader, line: number): Obligation[] {
       measured: all.length - unread.length,
       needed: all.length,
       met: `read ${all.length === 1 ? 'its data' : `all ${all.length} keys`} after the last fault`,
-      unmet: `did not read ${which} after the last fault; a client must read every key once its stdin is closed`,
+      unmet: `did not ${verb} ${which} after the last fault; a client must ${verb} every key once its stdin is closed`,
     },
     ...(overwritten > 0
       ? [outOfScope(`whether ${overwritten} of ${count(all.length, 'key')} survived the last fault: overwritten before the next read`)]
@@ -93,8 +95,8 @@ function readBack(history: HistoryReader, line: number): Obligation[] {
 
 function overwrittenKeys({ model, operations, lastFaultLine }: HistoryReader, keys: ReadonlySet<string>): number {
   const later = operations.filter((one) => isOk(one) && one.call > lastFaultLine && keys.has(one.input.key))
-  const decisive = later.filter(({ input }) => input.f !== 'add' && input.f !== 'append')
-  return groupBy(decisive, ({ input }) => input.key).filter(({ operations: [first] }) => first && !observes(model, first.input)).length
+  const decisive = later.filter((one) => observes(model, one) || one.input.f === 'write' || one.input.f === 'put')
+  return groupBy(decisive, ({ input }) => input.key).filter(({ operations: [first] }) => first && !observes(model, first)).length
 }
 
 function writesAgain({ model, operations }: HistoryReader, line: number): Obligation {

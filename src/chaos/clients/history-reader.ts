@@ -8,9 +8,9 @@ import { messageOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import type { Operation } from '../history.js'
 import { show } from '../plan/plan-reader.js'
-import { type Invocation, type ModelName, signatures } from './signatures.js'
+import { type Invocation, isTransactional, type MicroOperation, type ModelName, signatures } from './signatures.js'
 
-/** `call`, `return` and `end` are line numbers, and `output` is the value of a read. `end` is any completion, including `info`. */
+/** `call`, `return` and `end` are line numbers, and `output` is the value of a read or transaction. `end` includes `info`. */
 export type ClientOperation = Operation<Invocation, unknown> & { readonly end?: number }
 
 const markNames = ['start', 'stop', 'healed', 'settled', 'timeout', 'end'] as const
@@ -34,8 +34,8 @@ interface Mark {
 
 type Open = { -readonly [Key in keyof ClientOperation]: ClientOperation[Key] }
 
-const linesMax = 200_000
-const lineMiBMax = 4
+const linesMax = 400_000
+const lineMiBMax = 16
 export const historyMiBMax = 32
 const outcomes: Readonly<Record<string, ClientOperation['outcome']>> = { ok: 'ok', fail: 'failed', info: 'unknown' }
 
@@ -146,7 +146,10 @@ export class HistoryReader {
     if (type !== 'invoke' && !outcome) refuse('type', type, 'one of invoke, ok, fail, info')
     if (!signature) refuse('f', f, `one of ${Object.keys(functions).join(', ')} in the model ${this.model}`)
     if (key !== undefined && !isScalar(key)) refuse('key', key, 'a string or a number')
-    if (type === (signature.isRead ? 'ok' : 'invoke') && !signature.accepts(value)) refuse('value', value, signature.expected)
+    const isTransaction = isTransactional(this.model)
+    if (isTransaction && key !== undefined) refuse('key', key, 'left out: a transaction has its keys in "value"')
+    const hasOutput = type === 'ok' && (signature.isRead || isTransaction)
+    if ((hasOutput || (type === 'invoke' && !signature.isRead)) && !signature.accepts(value)) refuse('value', value, signature.expected)
     if (typeof time === 'number') {
       this.hasTimeGoneBack ||= time < this.#time
       this.#time = time
@@ -162,18 +165,24 @@ export class HistoryReader {
       return
     }
     if (!open) throw new Error(`completes an operation of process ${show(process)}, which has invoked none`)
-    const isOtherValue = outcome === 'ok' && !signature.isRead && (value ?? null) !== null && !isSameValue(value, open.input.value)
+    const isSame = isTransaction ? isSameTransaction : isSameValue
+    const isOtherValue = outcome === 'ok' && !signature.isRead && (value ?? null) !== null && !isSame(value, open.input.value)
     if (open.input.f !== f || (key !== undefined && String(key) !== open.input.key) || isOtherValue)
       throw new Error(`has another "f", "key" or "value" than its invocation in line ${open.call}`)
     this.#open.delete(client)
     open.end = line
-    if (outcome !== 'unknown')
-      Object.assign(open, { outcome, return: line, ...(outcome === 'ok' && signature.isRead ? { output: value } : {}) })
+    if (outcome !== 'unknown') Object.assign(open, { outcome, return: line, ...(hasOutput ? { output: value } : {}) })
   }
 }
 
 const isSameValue = (a: unknown, b: unknown): boolean =>
   Array.isArray(a) && Array.isArray(b) ? a.length === b.length && a.every((one, i) => one === b[i]) : a === b
+
+function isSameTransaction(a: unknown, b: unknown): boolean {
+  const withoutResults = (steps: unknown): unknown[] =>
+    (steps as MicroOperation[]).flatMap(([f, key, value]) => [f, key, f === 'r' ? null : value])
+  return isSameValue(withoutResults(a), withoutResults(b))
+}
 
 function markOf({ process, troupe, f, value, id }: Record<string, unknown>): Omit<Mark, 'line'> | undefined {
   if (process !== 'nemesis' || troupe !== true) return undefined

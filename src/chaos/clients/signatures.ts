@@ -1,7 +1,15 @@
 /** The operations of each model, as a client prints them. */
 
-export const modelNames = ['register', 'key-value', 'set', 'counter'] as const
+export const modelNames = ['register', 'key-value', 'set', 'counter', 'queue', 'list-append', 'rw-register'] as const
 export type ModelName = (typeof modelNames)[number]
+type TransactionModel = 'list-append' | 'rw-register'
+export type CheckedModel = Exclude<ModelName, TransactionModel>
+
+/** Troupe records transactions for Elle, and does not check their values. */
+export const isTransactional = (model: ModelName): model is TransactionModel => model === 'list-append' || model === 'rw-register'
+
+/** One read or write in a transaction. */
+export type MicroOperation = readonly [f: 'r' | 'w' | 'append', key: string | number, value: unknown]
 
 export interface Invocation {
   readonly f: string
@@ -16,7 +24,7 @@ interface ValueType {
   accepts(value: unknown): boolean
 }
 
-/** A read has its value in the completion, and any other operation in the invocation. */
+/** A read has its value in the completion, a transaction in both lines, and any other operation in the invocation. */
 interface Signature extends ValueType {
   readonly isRead: boolean
 }
@@ -42,14 +50,38 @@ const read = ({ expected, accepts }: ValueType): Signature => ({
   isRead: true,
 })
 
+function transaction(writes: MicroOperation[0], result: ValueType): Signature {
+  const isStep = ([f, key, value]: readonly unknown[]): boolean =>
+    (text.accepts(key) || integer.accepts(key)) && (f === 'r' ? value === null || result.accepts(value) : f === writes && isScalar(value))
+  return write({
+    expected: `a list of ["${writes}", key, value] and ["r", key, result], where a key is a string or an integer, and a result is null or ${result.expected}`,
+    accepts: (value) =>
+      Array.isArray(value) && value.length > 0 && value.every((step) => Array.isArray(step) && step.length === 3 && isStep(step)),
+  })
+}
+
 export const signatures: Readonly<Record<ModelName, Readonly<Record<string, Signature>>>> = {
   register: { read: read(scalar), write: write(scalar), cas: write(pair) },
   'key-value': { get: read(text), put: write(text), append: write(text) },
   set: { read: read(elements), add: write(scalar) },
   counter: { read: read(integer), add: write(integer) },
+  queue: { enqueue: write(scalar), dequeue: read(scalar), drain: read(elements) },
+  'list-append': { txn: transaction('append', elements) },
+  'rw-register': { txn: transaction('w', scalar) },
 }
 
-export const isRead = (model: ModelName, { f }: Invocation): boolean => signatures[model][f]?.isRead ?? false
+/** Includes dequeues and drains, and transactions that only read. */
+export const isRead = (model: ModelName, { f, value }: Invocation): boolean =>
+  isTransactional(model) ? (value as MicroOperation[]).every(([step]) => step === 'r') : (signatures[model][f]?.isRead ?? false)
 
-/** Whether a success shows the object's state. */
-export const observes = (model: ModelName, input: Invocation): boolean => isRead(model, input) || input.f === 'cas'
+interface Completed {
+  readonly input: Invocation
+  readonly output?: unknown
+}
+
+/** Whether a successful operation shows the object's whole state. A queue shows it only by being empty. */
+export const observes = (model: ModelName, { input, output }: Completed): boolean =>
+  input.f === 'dequeue' ? output === null : isRead(model, input) || input.f === 'cas'
+
+/** The values that an operation took from a queue. */
+export const dequeued = ({ output = null }: Completed): unknown[] => (output === null ? [] : Array.isArray(output) ? output : [output])

@@ -1,6 +1,7 @@
 /** Splits a history into streams, which can each fail on their own: all reads, all writes, those of one key, and one process. */
 import { show } from '../plan/plan-reader.js'
 import type { ClientOperation, HistoryReader } from './history-reader.js'
+import { grouped } from './lists.js'
 import { isRead, observes } from './signatures.js'
 
 export interface Stream {
@@ -19,14 +20,7 @@ export const succeededAfter = (operations: readonly ClientOperation[], line: num
   (operations.findLast(isOk)?.call ?? 0) > line
 
 export function groupBy(operations: readonly ClientOperation[], nameOf: (operation: ClientOperation) => string): Stream[] {
-  const groups = new Map<string, ClientOperation[]>()
-  for (const operation of operations) {
-    const name = nameOf(operation)
-    const group = groups.get(name) ?? []
-    group.push(operation)
-    groups.set(name, group)
-  }
-  return [...groups].map(([name, operations]) => ({ name, operations }))
+  return [...grouped(operations, nameOf)].map(([name, operations]) => ({ name, operations }))
 }
 
 /** `keys` and `processes` have only the streams that began before `line`, because some clients use new ones all the time. */
@@ -52,9 +46,10 @@ export function lastFailures({ operations }: Stream): ClientOperation[] {
 /** The keys with a write from before the end of the last fault, and those among them that were not read after `line`. */
 export function exposedKeys({ model, operations, lastFaultLine }: HistoryReader, line: number): { all: string[]; unread: string[] } {
   const [written, read] = [new Set<string>(), new Set<string>()]
-  for (const { input, call } of operations.filter(isOk)) {
+  for (const operation of operations.filter(isOk)) {
+    const { input, call } = operation
     if (!isRead(model, input) && call < lastFaultLine) written.add(input.key)
-    if (observes(model, input) && call > line) read.add(input.key)
+    if (observes(model, operation) && call > line) read.add(input.key)
   }
   return { all: [...written], unread: [...written].filter((key) => !read.has(key)) }
 }

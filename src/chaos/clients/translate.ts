@@ -7,24 +7,17 @@ import type { Model } from '../invariants/model.js'
 import { type CounterInput, counterModel } from '../invariants/models/counter.js'
 import { type KeyValueInput, keyValueModel } from '../invariants/models/key-value.js'
 import { type RegisterInput, type RegisterOutput, registerModel, type Scalar } from '../invariants/models/register.js'
-import { type SetInput, setModelOf } from '../invariants/models/set.js'
 import type { ClientOperation } from './history-reader.js'
-import type { ModelName } from './signatures.js'
+import { bisect } from './lists.js'
 
 export interface Translation {
   readonly model: Model<unknown, unknown, unknown>
   readonly operations: readonly Operation[]
+  /** Whether the model also accepts some histories that are not linearizable. */
+  readonly isLenient?: boolean
 }
 
-/** The operations are in call order, without failed ones and without reads that have no value. */
-export const translators: Readonly<Record<ModelName, (operations: readonly ClientOperation[]) => Translation>> = {
-  register: asRegister,
-  'key-value': asKeyValue,
-  set: asSet,
-  counter: asCounter,
-}
-
-function asRegister(all: readonly ClientOperation[]): Translation {
+export function asRegister(all: readonly ClientOperation[]): Translation {
   const operations = all.map((operation): Operation<RegisterInput, RegisterOutput> => {
     const { f, value } = operation.input
     if (f === 'read') return { ...operation, input: { type: f }, output: { type: 'value', value: operation.output as Scalar | null } }
@@ -43,8 +36,9 @@ function asRegister(all: readonly ClientOperation[]): Translation {
 /** The most characters that are searched for the values of unknown writes. */
 const scannedMax = 1e9
 
-function asKeyValue(all: readonly ClientOperation[]): Translation {
-  const seen = [...new Set(all.map(({ output }) => output ?? ''))].join('\n')
+export function asKeyValue(all: readonly ClientOperation[]): Translation {
+  const texts = [...new Set(all.map(({ output }) => String(output ?? '')))].sort()
+  const seen = texts.join('\n')
   let scanned = 0
   const operations = all
     .filter(({ input, outcome }) => outcome === 'ok' || (scanned += seen.length) > scannedMax || seen.includes(String(input.value)))
@@ -52,24 +46,13 @@ function asKeyValue(all: readonly ClientOperation[]): Translation {
       const { f, key, value } = operation.input
       return { ...operation, input: { type: f, key, value } as KeyValueInput, output: f === 'get' ? (operation.output ?? '') : null }
     })
-  return { model: keyValueModel, operations }
+  // States that no read begins with are all alike. Their keys keep their length, from which the search estimates its memory.
+  const key = (state: string): string =>
+    texts[bisect(0, texts.length, (at) => (texts[at] as string) >= state)]?.startsWith(state) ? `=${state}` : ' '.repeat(state.length)
+  return { model: { ...keyValueModel, key }, operations }
 }
 
-export const elementsOf = ({ output }: ClientOperation): readonly Scalar[] => (output ?? []) as Scalar[]
-
-function asSet(all: readonly ClientOperation[]): Translation {
-  const seen = new Set<unknown>()
-  for (const operation of all) for (const element of elementsOf(operation)) seen.add(element)
-  const operations = all
-    .filter(({ input, outcome }) => outcome === 'ok' || seen.has(input.value))
-    .map((operation) => {
-      const { f, value } = operation.input
-      return { ...operation, input: { type: f, value } as SetInput, output: f === 'read' ? elementsOf(operation) : null }
-    })
-  return { model: setModelOf(operations), operations }
-}
-
-function asCounter(all: readonly ClientOperation[]): Translation {
+export function asCounter(all: readonly ClientOperation[]): Translation {
   const instantOf = ({ call, return: returned }: ClientOperation): number => returned ?? call
   const operations: Operation<CounterInput, number | null>[] = []
   let [up, down] = [0, 0]
@@ -80,5 +63,5 @@ function asCounter(all: readonly ClientOperation[]): Translation {
     else if (value > 0) up += value
     else down -= value
   }
-  return { model: counterModel, operations }
+  return { model: counterModel, operations, isLenient: up + down > 0 }
 }

@@ -276,7 +276,7 @@ class Search<State, Input, Output> {
     let state = model.initial
     for (const at of this.longest) state = model.apply(state, (operations[at] as Operation<Input, Output>).input).state
     const rest = operations.filter((operation, at) => operation.outcome === 'ok' && !placed.has(at))
-    const deadline = Math.min(...rest.map((operation) => operation.return ?? Number.POSITIVE_INFINITY))
+    const deadline = rest.reduce((first, operation) => Math.min(first, operation.return ?? first), Number.POSITIVE_INFINITY)
     return {
       prefix: this.longest.map((at) => operations[at] as Operation<Input, Output>),
       unplaced: rest
