@@ -1,6 +1,8 @@
 /** The test API over HTTPS: who may call it, and what it refuses. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { request } from 'node:https'
+import { json } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { controlsOf } from '../../src/cli/socket/control.js'
@@ -65,7 +67,6 @@ t.test('bad input is refused by name', async (t) => {
     ['reset?checkpoint=one', {}, 'InvalidOption', /JSON body/],
     ['reset', '[]', 'InvalidOption', /JSON object/],
     ['reset', '['.repeat(5_000), 'InvalidOption', /max depth/],
-    ['reset', Buffer.alloc(2 ** 26 + 1), 'RequestEntityTooLarge', /64 MiB/],
     ['checkpoint', {}, 'InvalidOption', /"name"/],
     ['clock.advance', {}, 'InvalidOption', /"duration" is missing/],
     ['kill', { name: 1 }, 'InvalidOption', /"name" must be a string/],
@@ -79,6 +80,16 @@ t.test('bad input is refused by name', async (t) => {
   ])
     t.match((await call(method, body)).body, { reason, message }, method)
   t.equal((await api.request('GET', '/troupe/v1/reset')).status, 405)
+})
+
+t.test('a body over the limit is refused before its end, and the client can finish sending', async (t) => {
+  const { server } = JSON.parse(cluster.kubeconfig).clusters[0].cluster
+  const sending = request(`${server}/troupe/v1/reset`, { method: 'POST', ...api.tls, signal: AbortSignal.timeout(60_000) })
+  t.teardown(() => sending.destroy())
+  sending.write(Buffer.alloc(2 ** 26 + 1))
+  const [response] = await once(sending, 'response')
+  await once(sending.end(Buffer.alloc(2 ** 24)), 'finish')
+  t.match(await json(response), { code: 413, reason: 'RequestEntityTooLarge', message: /64 MiB/ })
 })
 
 t.test('what cannot work from another process says so', async (t) => {

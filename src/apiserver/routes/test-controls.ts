@@ -48,9 +48,12 @@ async function forward(context: Context, incoming: HttpRequest): Promise<HttpRes
   context.signal.addEventListener('abort', leave)
   try {
     let size = 0
-    for await (const bytes of incoming.bodyStream()) if ((size += bytes.length) <= limits.testCallBytesMax) await stream.send({ bytes })
-    if (size > limits.testCallBytesMax)
-      throw new ApiError(413, 'RequestEntityTooLarge', `the body of a call is limited to ${limits.testCallBytesMax / 2 ** 20} MiB`)
+    for await (const bytes of incoming.bodyStream()) {
+      size += bytes.length
+      if (size > limits.testCallBytesMax)
+        throw new ApiError(413, 'RequestEntityTooLarge', `the body of a call is limited to ${limits.testCallBytesMax / 2 ** 20} MiB`)
+      await stream.send({ bytes })
+    }
     stream.end()
     const frames = stream[Symbol.asyncIterator]()
     const first = await frames.next()

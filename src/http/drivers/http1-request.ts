@@ -73,8 +73,8 @@ class Http1Request implements HttpRequest {
     return readBody(this.#request, this.headers)
   }
 
-  async *bodyStream(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of this.#request) yield chunk as Uint8Array
+  bodyStream(): AsyncGenerator<Uint8Array> {
+    return streamBody(this.#request)
   }
 }
 
@@ -88,6 +88,15 @@ export function headerValues(rawHeaders: readonly string[], name: string): strin
   const found: string[] = []
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === name) found.push(rawHeaders[i + 1] as string)
   return found
+}
+
+/** If the caller stops early, the rest is discarded, so that a client that is still sending gets the response. */
+export async function* streamBody(request: Readable): AsyncGenerator<Uint8Array> {
+  try {
+    yield* request.iterator({ destroyOnReturn: false })
+  } finally {
+    request.resume()
+  }
 }
 
 /** Reads a whole request body. Rejects with 413 when it is over the limit. */

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { ClientCertificate, HttpRequest } from '../listener.js'
 import type { PeerCertificate } from './client-verifier.js'
-import { clientGone, headerValues, readBody } from './http1-request.js'
+import { clientGone, headerValues, readBody, streamBody } from './http1-request.js'
 import type { Headers, ResponseWriter } from './response-writer.js'
 
 /** What all requests of a connection have in common. */
@@ -73,7 +73,7 @@ export class Http2Request implements HttpRequest, ResponseWriter {
   }
 
   async *bodyStream(): AsyncGenerator<Uint8Array> {
-    yield* this.#stream.iterator({ destroyOnReturn: false })
+    yield* streamBody(this.#stream)
     if (this.#stream.aborted) throw clientGone()
   }
 
