@@ -1,6 +1,7 @@
 /** The application's figures in a chaos result, as plain JSON. */
 import type { PodIncident } from './invariants/pod-log.js'
 import type { Interval, Sample } from './outages.js'
+import type { WriteCounts } from './write-counts.js'
 
 export interface OperationFigures {
   /** `client "NAME"` or `probe "NAME"`. */
@@ -33,7 +34,11 @@ export interface ApplicationResult {
   readonly underFaults: ApplicationFigures
   readonly withoutFaults: ApplicationFigures
   /** The clients and the probes. `samples` has a selection of their operations, for charts, and `outages` the 200 longest. */
-  readonly sources: readonly (Source & { readonly outages: readonly Interval[] })[]
+  readonly sources: readonly (Source & {
+    readonly outages: readonly Interval[]
+    /** For a client with writes that are known to be lost: its writes in equal parts of the run. */
+    readonly writes?: readonly WriteCounts[]
+  })[]
   readonly workloadsWatched: number
   /** Those of them to which something happened. */
   readonly workloads: readonly {
@@ -47,3 +52,5 @@ export interface Source {
   readonly source: string
   readonly samples: readonly Sample[]
 }
+
+export const clientSource = (name: string): string => `client "${name}"`

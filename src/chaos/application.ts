@@ -1,15 +1,16 @@
 /** What the user's application did in a run, under each fault and without faults, from clients, probes and the status of pods. */
-import type { ApplicationFigures, ApplicationResult, Source } from './application-result.js'
+import { type ApplicationFigures, type ApplicationResult, clientSource, type Source } from './application-result.js'
 import type { PodIncident, WorkloadLog } from './invariants/pod-log.js'
 import { type Interval, merge, outagesOf, type Sample } from './outages.js'
 import { percentile } from './report/parts.js'
 import type { ChaosResult } from './result.js'
+import { countWrites, type WriteCounts } from './write-counts.js'
 
-type Run = Pick<ChaosResult, 'plan' | 'events' | 'lengthMs'>
+type Run = Pick<ChaosResult, 'plan' | 'events' | 'lengthMs' | 'clients'>
 type Observed = Pick<ApplicationResult, 'sources' | 'workloads'>
-type Injected = Interval & { readonly step: string }
+type Injected = Interval & { readonly step: string; readonly beganMs: number }
 
-/** A fault acts a little before its injection is confirmed. */
+/** An effect can be dated a little before its fault. */
 const leadMs = 1_000
 /** An effect can show this long after its fault has ended. */
 const lagMs = 5_000
@@ -40,7 +41,7 @@ export function applicationOf(run: Run, beganMs: number, clients: readonly Sourc
   }))
   return {
     ...periodsOf(run, { sources, workloads }),
-    sources: sources.map((one) => ({ source: one.source, samples: thin(one.samples, run.lengthMs), outages: longestOf(one.outages) })),
+    sources: sources.map((one) => ({ source: one.source, ...chartsOf(one, run), outages: longestOf(one.outages) })),
     workloadsWatched: logs.filter((log) => isEventful(log) || !log.workload.includes(' kube-system/')).length,
     workloads,
   }
@@ -52,7 +53,7 @@ function injectionsOf({ events, lengthMs }: Run): Injected[] {
   return events.flatMap((event) => {
     if (event.type !== 'injected' || event.actors.length === 0) return []
     const { atMs = lengthMs, inForceMs = lengthMs } = healed.get(event.id) ?? {}
-    return { step: event.step, fromMs: event.atMs, toMs: Math.min(atMs, event.atMs + inForceMs) }
+    return { step: event.step, beganMs: event.atMs - (event.tookMs ?? 0), fromMs: event.atMs, toMs: Math.min(atMs, event.atMs + inForceMs) }
   })
 }
 
@@ -75,11 +76,11 @@ function probeSources({ plan, events }: Run): Source[] {
     }))
 }
 
-/** The faults in force when an effect began, and the nearest one that was being injected or had just ended. */
-function causesOf({ fromMs: atMs }: Interval, faults: readonly Injected[]): Injected[] {
-  const next = faults.find(({ fromMs }) => fromMs > atMs && fromMs - atMs <= leadMs)
+/** The faults in force or being injected when an effect began, and the nearest one that was about to begin or had just ended. */
+function causesOf({ fromMs: atMs, evidentMs = atMs }: Interval, faults: readonly Injected[]): Injected[] {
+  const next = faults.find(({ beganMs }) => beganMs > evidentMs && beganMs - atMs <= leadMs)
   const past = faults.filter(({ toMs }) => toMs < atMs && atMs - toMs <= lagMs)
-  const distance = ({ fromMs, toMs }: Injected): number => Math.max(fromMs - atMs, atMs - toMs)
+  const distance = ({ beganMs, toMs }: Injected): number => Math.max(beganMs - evidentMs, atMs - toMs)
   const [nearest] = [...past, ...(next ? [next] : [])].sort((a, b) => distance(a) - distance(b))
   const active = faults.filter((fault) => distance(fault) <= 0)
   // A kill is never in force, and can fall in the time of a lasting fault.
@@ -90,9 +91,10 @@ function periodsOf(run: Run, observed: Observed): Pick<ApplicationResult, 'total
   const faults = injectionsOf(run)
   const outages = [...observed.sources, ...observed.workloads].flatMap((one) => one.outages)
   const effects = [...outages, ...observed.workloads.flatMap(({ incidents }) => incidents.map(instant))]
-  const causes = new Map(effects.map((effect) => [effect.fromMs, causesOf(effect, faults)]))
+  const onsetOf = ({ fromMs, evidentMs }: Interval): string => `${fromMs} ${evidentMs}`
+  const causes = new Map(effects.map((effect) => [onsetOf(effect), causesOf(effect, faults)]))
   const periodOf = (isOwn: (fault: Injected) => boolean): Period => {
-    const owns = ({ fromMs }: Interval): boolean => causes.get(fromMs)?.some(isOwn) ?? false
+    const owns = (effect: Interval): boolean => causes.get(onsetOf(effect))?.some(isOwn) ?? false
     const inForce = faults
       .filter(isOwn)
       .map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.min(run.lengthMs, Math.max(toMs, fromMs + faultMsMin)) }))
@@ -146,12 +148,23 @@ function longestOf(outages: readonly Interval[]): Interval[] {
   return kept.sort((a, b) => a.fromMs - b.fromMs)
 }
 
-/** Keeps the slowest successful and the slowest failed operation of each slot of time. */
-function thin(samples: readonly Sample[], lengthMs: number): Sample[] {
+function chartsOf({ source, samples }: Source, { clients, lengthMs }: Run): { samples: Sample[]; writes?: WriteCounts[] } {
+  const { loss, anomaly } = clients?.find(({ name }) => source === clientSource(name)) ?? {}
+  const lost = new Set(loss?.lines)
+  const wrong = new Set([...lost, ...(anomaly?.operations ?? []).flatMap(({ line, problem }) => (problem ? line : []))])
+  const writes = samples
+    .filter(({ ok, kind }) => ok && kind === 'write')
+    .map(({ atMs, line = 0 }) => ({ at: atMs, isLost: lost.has(line) }))
+  return { samples: thin(samples, wrong, lengthMs), ...(lost.size > 0 && { writes: countWrites(writes, lengthMs) }) }
+}
+
+/** Keeps the slowest successful, failed and wrong operation of each slot of time. */
+function thin(samples: readonly Sample[], wrongLines: ReadonlySet<number>, lengthMs: number): Sample[] {
   const kept = new Map<string, Sample>()
-  for (const { atMs, ms, ok } of samples) {
-    const slot = `${Math.floor((atMs / lengthMs) * chartSlots)} ${ok}`
-    if (ms >= (kept.get(slot)?.ms ?? 0)) kept.set(slot, { atMs, ms: round(ms), ok })
+  for (const { atMs, ms, ok, line = 0 } of samples) {
+    const wrong = ok && wrongLines.has(line)
+    const slot = `${Math.floor((atMs / lengthMs) * chartSlots)} ${ok} ${wrong}`
+    if (ms >= (kept.get(slot)?.ms ?? 0)) kept.set(slot, { atMs, ms: round(ms), ok, ...(wrong && { wrong }) })
   }
   return [...kept.values()]
 }

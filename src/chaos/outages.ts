@@ -10,11 +10,17 @@ export interface Sample {
   readonly kind?: 'read' | 'write' | 'rejected'
   /** Nothing was observed for some time before it. */
   readonly afterPause?: boolean
+  /** For a client: its `invoke` line in the history. */
+  readonly line?: number
+  /** It succeeded, but its write was lost or it is part of an anomaly. */
+  readonly wrong?: boolean
 }
 
 export interface Interval {
   readonly fromMs: number
   readonly toMs: number
+  /** For an outage of operations: when the first of them had failed or was overdue. Its cause can be as late as this. */
+  readonly evidentMs?: number
   /** It had not ended when it was last observed. */
   readonly ongoing?: boolean
   /** It ended at some time after `toMs`, while nothing observed it. */
@@ -36,7 +42,8 @@ export function outagesOf(samples: readonly Sample[]): Interval[] {
 /** A gap ends with the next success, or with its last failure, which suits operations that are tried seldom. */
 function gapsOf(samples: readonly Sample[], endsWith: 'success' | 'failure'): Interval[] {
   const times = samples.filter(({ ok }) => ok).map(({ ms }) => ms)
-  const blockedMs = Math.max(blocked.msMin, blocked.factor * percentile(times, 0.5))
+  const overdueMs = blocked.factor * percentile(times, 0.5)
+  const blockedMs = Math.max(blocked.msMin, overdueMs)
   const gaps: Interval[] = []
   let lastSuccessMs = Number.NEGATIVE_INFINITY
   let open: Interval | undefined
@@ -46,7 +53,8 @@ function gapsOf(samples: readonly Sample[], endsWith: 'success' | 'failure'): In
       open = undefined
     }
     const [fromMs, toMs] = [Math.max(lastSuccessMs, sample.atMs), endOf(sample)]
-    if (!sample.ok || toMs - fromMs >= blockedMs) open = { fromMs: Math.min(fromMs, open?.fromMs ?? fromMs), toMs }
+    const evidentMs = Math.min(toMs, Math.ceil(fromMs + overdueMs), open?.evidentMs ?? toMs)
+    if (!sample.ok || toMs - fromMs >= blockedMs) open = { fromMs: Math.min(fromMs, open?.fromMs ?? fromMs), toMs, evidentMs }
     if (!sample.ok) continue
     if (open) gaps.push(endsWith === 'success' ? { ...open, toMs } : open)
     open = undefined
@@ -61,7 +69,14 @@ export function merge(intervals: readonly Interval[]): Interval[] {
   for (const next of intervals.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = merged.at(-1)
     if (!last || next.fromMs >= last.toMs) merged.push(next)
-    else merged[merged.length - 1] = { ...last, ...next, fromMs: last.fromMs, toMs: Math.max(last.toMs, next.toMs) }
+    else
+      merged[merged.length - 1] = {
+        ...last,
+        ...next,
+        ...(last.evidentMs !== undefined && { evidentMs: last.evidentMs }),
+        fromMs: last.fromMs,
+        toMs: Math.max(last.toMs, next.toMs),
+      }
   }
   return merged
 }

@@ -3,6 +3,7 @@ import type { ApplicationFigures, ApplicationResult, OperationFigures } from '..
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { type Band, dotPlot } from './charts.js'
+import { dataFacts } from './loss.js'
 import { alignedLines, cards, count, some, table, text } from './parts.js'
 
 /** With more steps, the first table has one row for all of them. */
@@ -13,7 +14,7 @@ const outageOf = (ms: number): string => (ms > 0 ? timeOf(ms) : 'none')
 const isObserved = ({ ok, failed }: OperationFigures): boolean => ok + failed > 0
 
 /** The headline figures by their labels. What nothing measured is left out. */
-export function applicationFacts({ application }: ChaosResult): Record<string, string> {
+export function applicationFacts({ application, clients }: ChaosResult): Record<string, string> {
   if (!application) return {}
   const { total, underFaults, sources, workloadsWatched } = application
   const sum = (field: 'ok' | 'failed'): number => total.operations.reduce((all, one) => all + one[field], 0)
@@ -23,6 +24,7 @@ export function applicationFacts({ application }: ChaosResult): Record<string, s
   const bound = longest.some(({ endUnknown }) => endUnknown) ? 'at least ' : ''
   const sawOutages = outageMs > 0 || underFaults.operations.some(isObserved)
   return {
+    ...dataFacts(clients),
     ...(sources.length > 0 && { 'operations failed': `${sum('failed')} of ${sum('ok') + sum('failed')}` }),
     ...(sawOutages && { [isOngoing ? 'longest outage, not over' : 'longest outage']: bound + outageOf(outageMs) }),
     ...(workloadsWatched > 0 && {
@@ -97,15 +99,21 @@ export function applicationSection(result: ChaosResult): string {
     return head ? table(head, rows) : ''
   }
   const all = application && application.steps.length > stepsShown && tableOf(application.steps.length)
-  return `<section><h2>Application</h2>${cards(applicationFacts(result))}${tableOf(stepsShown)}
+  return `<section><h2>Application</h2>${cards(applicationFacts(result), Object.keys(dataFacts(result.clients)))}${tableOf(stepsShown)}
 ${all ? `<details class="inline"><summary>Each step</summary>${all}</details>` : ''}<p>${applicationNotes(result).map(text).join('<br>')}</p></section>`
 }
 
 export function applicationCharts({ application, lengthMs }: ChaosResult, faults: readonly Band[]): string {
   const charts = (application?.sources ?? []).map(({ source, samples }) => {
-    const dots = samples.map(({ atMs, ms, ok }) => ({ atMs, ms, kind: ok ? 'acknowledged' : 'unknown', title: timeOf(ms) }))
+    const dots = samples.map(({ atMs, ms, ok, wrong }) => ({
+      atMs,
+      ms,
+      kind: wrong ? 'lost' : ok ? 'acknowledged' : 'refused',
+      title: timeOf(ms),
+    }))
+    const wrongLegend = samples.some(({ wrong }) => wrong) ? ' <i class="lost"></i>lost write or wrong result' : ''
     return `<section><h2>Latency of ${text(source)}</h2>${dotPlot(dots, faults, lengthMs, `latency of ${source}`)}
-<p class="legend">The slowest operations over time: <i class="acknowledged"></i>ok <i class="unknown"></i>failed or unknown</p></section>`
+<p class="legend">The slowest operations over time: <i class="acknowledged"></i>ok <i class="refused"></i>failed or unknown${wrongLegend}</p></section>`
   })
   return charts.join('')
 }

@@ -2,6 +2,7 @@
 
 import type { ApplicationResult } from '../application-result.js'
 import { formatDuration } from '../plan/duration.js'
+import { describeFault } from '../plan/random-plan.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult, Write } from '../workload.js'
 import { text } from './parts.js'
@@ -41,7 +42,7 @@ export function bandsOf({ plan, events, recoveries, lengthMs, application }: Cha
         row: byKind ? event.fault.type : event.step,
         fromMs: event.atMs,
         toMs: Math.min(healed?.atMs ?? lengthMs, event.atMs + (healed?.inForceMs ?? lengthMs)),
-        title: `${byKind ? `${event.step}: ` : ''}${event.fault.type} on ${event.actors.join(', ')}${hits}`,
+        title: `${byKind ? `${event.step}: ` : ''}${describeFault(event.fault)} → ${event.actors.join(', ')}${hits}`,
       })
     }
     if (event.type === 'probe' && !event.ok && !application?.sources.some(({ source }) => source === `probe "${event.probe}"`))
@@ -68,7 +69,7 @@ function applicationBands({ sources, workloads }: ApplicationResult): Band[] {
   return [...ofSources, ...ofPods]
 }
 
-export function timelineChart(bands: readonly Band[], lengthMs: number): string {
+export function timelineChart(bands: readonly Band[], lengthMs: number, format = formatDuration): string {
   const rows = bandKinds.flatMap((kind) =>
     [...new Set(bands.filter((band) => band.kind === kind).map(({ row }) => row))].map((row) => ({ kind, row })),
   )
@@ -80,11 +81,11 @@ export function timelineChart(bands: readonly Band[], lengthMs: number): string 
     const own = bands.filter((band) => band.kind === kind && band.row === row)
     const marks = own.map(
       ({ fromMs, toMs, title }) =>
-        `<rect class="${kind}" x="${at(fromMs, lengthMs)}" y="${y}" width="${Math.max(3, at(toMs, lengthMs) - at(fromMs, lengthMs))}" height="${rowHeight - 6}" rx="2"><title>${text(title)} (${formatDuration(toMs - fromMs)})</title></rect>`,
+        `<rect class="${kind}" x="${at(fromMs, lengthMs)}" y="${y}" width="${Math.max(3, at(toMs, lengthMs) - at(fromMs, lengthMs))}" height="${rowHeight - 6}" rx="2"><title>${text(title)} (${format(toMs - fromMs)})</title></rect>`,
     )
     return `<text class="label" x="${left - 8}" y="${y + 12}">${text(shorten(row))}</text>${marks.join('')}`
   })
-  return svg(height, 'timeline of faults, crashes and failed probes', axis(height - 24, lengthMs) + parts.join(''))
+  return svg(height, 'timeline of faults, crashes and failed probes', axis(height - 24, lengthMs, format) + parts.join(''))
 }
 
 /** One timed operation. */
@@ -126,7 +127,7 @@ export function dotPlot(all: readonly Dot[], bands: readonly Band[], lengthMs: n
     )
   const dots = all.map(
     ({ atMs, ms, kind, title }) =>
-      `<circle class="${kind}" cx="${at(atMs, lengthMs)}" cy="${y(ms)}" r="2"><title>${text(title)}</title></circle>`,
+      `<circle class="${kind}" cx="${at(atMs, lengthMs)}" cy="${y(ms)}" r="${kind === 'lost' ? 3.5 : 2}"><title>${text(title)}</title></circle>`,
   )
   return svg(height, label, shades(bands, lengthMs, top, bottom) + grid.join('') + axis(bottom, lengthMs) + dots.join(''))
 }
@@ -158,31 +159,43 @@ export function curves(
 
 /** Plots writes per second, stacked by outcome. */
 export function rateChart(workload: WorkloadResult, bands: readonly Band[], lengthMs: number): string {
-  const height = 130
-  const [top, bottom] = [8, height - 24]
   const slots = 96
   const slotMs = Math.max(1, lengthMs / slots)
-  const outcomes = ['acknowledged', 'refused', 'unknown'] as const
   const counts = Array.from({ length: slots }, () => ({ acknowledged: 0, refused: 0, unknown: 0 }))
   for (const { atMs, ms, outcome } of workload.writes) {
     const slot = counts[Math.min(slots - 1, Math.floor((atMs + ms) / slotMs))]
     if (slot) slot[outcome]++
   }
-  const most = Math.max(1, ...counts.map((slot) => slot.acknowledged + slot.refused + slot.unknown))
+  const peak = (most: number): string => `${Math.round((most * 1_000) / slotMs)}/s`
+  return stackedBars(counts, ['acknowledged', 'refused', 'unknown'], bands, lengthMs, { chart: 'writes per second by outcome', peak })
+}
+
+/** One bar for each entry of `counts`. The outcomes are CSS classes, from the bottom up. */
+export function stackedBars<Outcome extends string>(
+  counts: readonly Readonly<Record<Outcome, number>>[],
+  outcomes: readonly Outcome[],
+  bands: readonly Band[],
+  lengthMs: number,
+  labels: { readonly chart: string; readonly peak: (most: number) => string; readonly format?: (ms: number) => string },
+): string {
+  const height = 130
+  const [top, bottom] = [8, height - 24]
+  const slots = counts.length
+  const most = Math.max(1, ...counts.map((slot) => outcomes.reduce((sum, outcome) => sum + slot[outcome], 0)))
   const bars = counts.map((slot, i) => {
     let base = bottom
     return outcomes
       .map((outcome) => {
-        const tall = (slot[outcome] / most) * (bottom - top)
+        // A single write among thousands must still show.
+        const tall = slot[outcome] > 0 ? Math.max(2, (slot[outcome] / most) * (bottom - top)) : 0
         base -= tall
         if (tall === 0) return ''
         return `<rect class="${outcome}" x="${round(left + (i * plotWidth) / slots)}" y="${round(base)}" width="${round(plotWidth / slots - 1)}" height="${round(tall)}"/>`
       })
       .join('')
   })
-  const perSecond = Math.round((most * 1_000) / slotMs)
-  const label = `<text class="label" x="${left - 8}" y="${top + 8}">${perSecond}/s</text>`
-  return svg(height, 'writes per second by outcome', shades(bands, lengthMs, top, bottom) + label + bars.join('') + axis(bottom, lengthMs))
+  const label = `<text class="label" x="${left - 8}" y="${top + 8}">${labels.peak(most)}</text>`
+  return svg(height, labels.chart, shades(bands, lengthMs, top, bottom) + label + bars.join('') + axis(bottom, lengthMs, labels.format))
 }
 
 /** Samples the acknowledged writes down to about `dotsMax`, and keeps all others. */
@@ -201,11 +214,11 @@ function shades(bands: readonly Band[], lengthMs: number, top: number, bottom: n
     .join('')
 }
 
-function axis(y: number, lengthMs: number): string {
+function axis(y: number, lengthMs: number, format = formatDuration): string {
   const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => {
     const x = round(left + share * plotWidth)
     const anchor = share === 1 ? 'end' : share === 0 ? 'start' : 'middle'
-    return `<line class="grid" x1="${x}" x2="${x}" y1="${y}" y2="${y + 4}"/><text class="tick" text-anchor="${anchor}" x="${x}" y="${y + 17}">${formatDuration(share * lengthMs)}</text>`
+    return `<line class="grid" x1="${x}" x2="${x}" y1="${y}" y2="${y + 4}"/><text class="tick" text-anchor="${anchor}" x="${x}" y="${y + 17}">${format(share * lengthMs)}</text>`
   })
   return `<line class="grid" x1="${left}" x2="${width - right}" y1="${y}" y2="${y}"/>${ticks.join('')}`
 }

@@ -5,6 +5,7 @@
 import { producerOf } from '../../base/version.js'
 import { causeLines } from '../causes.js'
 import type { HistoryResult } from '../clients/check-history.js'
+import type { HistoryReader } from '../clients/history-reader.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult } from '../workload.js'
@@ -12,6 +13,7 @@ import { applicationCharts, applicationSection } from './application.js'
 import { bandsOf, latencyPlot, rateChart, timelineChart } from './charts.js'
 import { checksSection, commandsSection, memorySection, type ReportMore } from './extra-sections.js'
 import { historySection } from './history.js'
+import { dataFacts, lossCharts, lossLines, savedLossChart } from './loss.js'
 import { cards, percentile, rowsShown, table, text, without } from './parts.js'
 import { stepTable } from './steps.js'
 import { style } from './style.js'
@@ -26,8 +28,8 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
 <p class="meta">${text(producerOf(result))} · ${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
       verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
     }</p></header>
-${reasonList(workload?.lost.length ? verdict.reasons : verdict.reasons.slice(1))}
-${applicationSection(result)}
+${reasonList(workload?.lost.length || lossLines(result).length > 0 ? verdict.reasons : verdict.reasons.slice(1))}
+${applicationSection(result)}${lossCharts(result, faultBands(result))}
 <section><h2>Timeline</h2>${timelineChart(
       bands.filter(({ kind }) => kind !== 'down'),
       lengthMs,
@@ -57,10 +59,15 @@ ${recoverySection(result)}
 }
 
 /** The report of a saved history. */
-export function reportHistoryHtml(name: string, result: HistoryResult): string {
+export function reportHistoryHtml(name: string, result: HistoryResult, history?: HistoryReader): string {
+  const facts = result.loss ? dataFacts([result]) : {}
+  const loss = cards(facts, Object.keys(facts)) + (history ? savedLossChart(result, history) : '')
   const coverage =
     listSection('Checked', result.checked, 'plain') + listSection('Not checked', without(result.notChecked, result.reasons), 'plain')
-  return page(`${name}: ${result.outcome}`, `${historySection(name, result)}${coverage}<p class="meta">${text(producerOf(result))}</p>`)
+  return page(
+    `${name}: ${result.outcome}`,
+    `${loss}${historySection(name, result)}${coverage}<p class="meta">${text(producerOf(result))}</p>`,
+  )
 }
 
 function page(title: string, body: string): string {
@@ -92,9 +99,12 @@ function listSection(title: string, items: readonly string[] = [], kind?: string
   return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items, kind)}</section>` : ''
 }
 
-function headline({ verdict, workload, worse = [] }: ChaosResult): string {
+function headline(result: ChaosResult): string {
+  const { verdict, workload, worse = [] } = result
+  const losses = lossLines(result)
   const words = { passed: 'Passed', failed: 'Failed', aborted: 'Aborted', inconclusive: 'Inconclusive' }[verdict.outcome]
   if (workload?.lost.length) return `${words}: ${workload.lost.length} acknowledged writes were lost by the cluster's store`
+  if (losses.length > 0) return `${words}: ${losses.join('; ')}`
   if (verdict.outcome !== 'passed') return [words, ...verdict.reasons.slice(0, 1)].join(': ')
   if (worse.length > 0) return `${words}, but ${worse.length === 1 ? 'a workload' : `${worse.length} workloads`} ended worse`
   return words

@@ -31,8 +31,11 @@ export const without = (lines: readonly string[] | undefined, shown: readonly st
 /** A longer table is summarized, and its rows are collapsed. */
 export const rowsShown = 24
 
-export function cards(facts: Readonly<Record<string, string>>): string {
-  const all = Object.entries(facts).map(([label, value]) => `<div><b>${text(value)}</b><span>${text(label)}</span></div>`)
+/** `alarming` has the labels of the cards to show in red. */
+export function cards(facts: Readonly<Record<string, string>>, alarming: readonly string[] = []): string {
+  const all = Object.entries(facts).map(
+    ([label, value]) => `<div${alarming.includes(label) ? ' class="alarm"' : ''}><b>${text(value)}</b><span>${text(label)}</span></div>`,
+  )
   return all.length > 0 ? `<div class="cards">${all.join('')}</div>` : ''
 }
 

@@ -12,11 +12,12 @@ h1{margin:0;font-size:28px}h2{margin:36px 0 8px;font-size:18px}
 .cards{display:flex;flex-wrap:wrap;gap:10px;margin:12px 0}
 .cards div{flex:1 1 110px;padding:12px;border-radius:8px;background:var(--card)}
 .cards b{display:block;font-size:20px;font-variant-numeric:tabular-nums}.cards span{color:var(--soft);font-size:13px}
+.cards .alarm{flex-basis:170px;background:#c62f2f}.cards .alarm *{color:#fff}
 svg{display:block;width:100%;height:auto;margin:6px 0}
 svg text{font:11px system-ui,sans-serif;fill:var(--soft)}.label{text-anchor:end}
 .grid{stroke:var(--line)}
 rect.fault{fill:var(--fault)}rect.down,rect.outage{fill:var(--bad)}rect.probe,rect.restart{fill:var(--warn)}rect.shade{fill:var(--shade)}
-.acknowledged{fill:var(--good);background:var(--good)}.refused{fill:var(--warn);background:var(--warn)}.unknown{fill:var(--bad);background:var(--bad)}
+.acknowledged{fill:var(--good);background:var(--good)}.refused{fill:var(--warn);background:var(--warn)}.unknown,.lost{fill:var(--bad);background:var(--bad)}
 circle{opacity:.75}
 .legend{margin:0 0 0 18%;color:var(--soft);font-size:13px}.legend i{display:inline-block;width:9px;height:9px;margin:0 5px 0 14px;border-radius:5px}
 .scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;font-size:14px}

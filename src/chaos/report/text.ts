@@ -5,6 +5,7 @@ import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
 import { anomalyLines, describeCounts } from './history.js'
+import { lossLines } from './loss.js'
 import { without } from './parts.js'
 import { stepLines } from './steps.js'
 
@@ -25,7 +26,11 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
   ]
   const sections: Record<string, readonly string[] | undefined> = {
     Plan: [`${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}, ${producerOf(result)}`],
-    Verdict: [`${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`, ...verdict.reasons],
+    Verdict: [
+      `${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`,
+      ...lossLines(result),
+      ...verdict.reasons,
+    ],
     Application: applicationLines(result),
     Clients: clients,
     Faults: stepLines(result),

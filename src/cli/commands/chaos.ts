@@ -6,13 +6,15 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { producerOf } from '../../base/version.js'
 import { faultCatalog, faultTypes } from '../../chaos/catalog.js'
 import { checkHistory } from '../../chaos/clients/check-history.js'
+import { formatForElle } from '../../chaos/clients/elle.js'
 import { HistoryReader, historyMiBMax } from '../../chaos/clients/history-reader.js'
-import type { ModelName } from '../../chaos/clients/signatures.js'
+import { isTransactional, type ModelName } from '../../chaos/clients/signatures.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan, parseWarnings, summarize } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { anomalyLines, describeCounts } from '../../chaos/report/history.js'
 import { reportHistoryHtml } from '../../chaos/report/html.js'
+import { describeLoss } from '../../chaos/report/loss.js'
 import { without } from '../../chaos/report/parts.js'
 import { formatSections } from '../../chaos/report/text.js'
 import type { Verdict } from '../../chaos/result.js'
@@ -33,23 +35,26 @@ interface ChaosOptions {
 interface CheckOptions {
   readonly model: ModelName
   readonly maxSteps?: number
+  readonly elle?: string
   readonly report?: string
   readonly json?: boolean
 }
 
 /** Checks a saved history. The exit code reflects the outcome. */
-export async function check({ model, maxSteps, report, json = false }: CheckOptions, path: string): Promise<number> {
+export async function check({ model, maxSteps, elle, report, json = false }: CheckOptions, path: string): Promise<number> {
+  if (elle && !isTransactional(model)) throw new CodedError('InvalidOption', '--elle needs the model list-append or rw-register')
   const history = new HistoryReader(model)
   // The reader applies the limit to the client's own lines, and a run adds others.
   history.write(readTextFile(path, { role: 'the history', maxMiB: 2 * historyMiBMax }))
   history.end()
   if (history.problem) throw new CodedError('InvalidHistory', `Invalid history "${path}": ${history.problem}`)
   const result = await checkHistory(history, { stepsMax: maxSteps })
-  if (report) await writeText(report, reportHistoryHtml(path, result))
-  print(result, json, ({ outcome, reasons, anomaly, checked, notChecked }) =>
+  if (elle) await writeText(elle, formatForElle(history))
+  if (report) await writeText(report, reportHistoryHtml(path, result, history))
+  print(result, json, ({ outcome, reasons, anomaly, loss, checked, notChecked }) =>
     formatSections({
       History: [`${path}: ${describeCounts(result)}`],
-      Verdict: [outcome, ...reasons],
+      Verdict: [outcome, ...(loss ? [describeLoss(loss)] : []), ...reasons],
       Operations: anomaly && anomalyLines(anomaly),
       Checked: checked,
       'Not checked': without(notChecked, reasons),

@@ -22,6 +22,8 @@ export interface RunDetails extends RunSummary {
   readonly elapsedMs: number
   /** Steps whose fault happens once and does not last, such as a kill. */
   readonly instantSteps: readonly string[]
+  /** Each step's fault in words, by the step's name. */
+  readonly faults: Readonly<Record<string, string>>
   readonly events: readonly ChaosEvent[]
   readonly latency: readonly LatencyPoint[]
   readonly writes: { readonly acknowledged: number; readonly failed: number }

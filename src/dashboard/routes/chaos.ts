@@ -5,6 +5,7 @@ import { CodedError } from '../../base/errors.js'
 import { faultCatalog } from '../../chaos/catalog.js'
 import { parsePlanText } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
+import { describeFault } from '../../chaos/plan/random-plan.js'
 import { applicationFacts, applicationNotes } from '../../chaos/report/application.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { Write } from '../../chaos/workload.js'
@@ -80,6 +81,7 @@ class Run {
       durationMs: this.#plan.durationMs,
       elapsedMs: this.#result?.lengthMs ?? this.#clock.now() - this.#startedAt,
       instantSteps: this.#plan.steps.filter(({ fault }) => !faultCatalog[fault.type].lasts).map(({ name }) => name),
+      faults: Object.fromEntries(this.#plan.steps.map(({ name, fault }) => [name, describeFault(fault)])),
       events: this.#events,
       latency: [...this.#latency.values()].sort((a, b) => a.atMs - b.atMs),
       writes: this.#writes,

@@ -98,12 +98,12 @@ export function Timeline({ run }: { run: RunDetails }) {
   )
 }
 
-function describe(event: ChaosEvent, { instantSteps }: RunDetails): string | false {
+function describe(event: ChaosEvent, { instantSteps, faults }: RunDetails): string | false {
   switch (event.type) {
     case 'begun':
       return `Started ${event.plan}`
     case 'injected':
-      return `${event.step}: injected ${event.fault.type} into ${event.actors.join(', ') || 'no target'}`
+      return `${event.step}: ${faults[event.step]} → ${event.actors.join(', ') || 'no target'}`
     case 'healed':
       return !instantSteps.includes(event.step) && `${event.step}: healed`
     case 'actor':
