@@ -329,7 +329,7 @@ function allocationOf(
 ): Allocation {
   const addresses = registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'IPAddress' })
   const ranges = registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'ServiceCIDR' })
-  if (!addresses || !ranges) return { claim: () => undefined }
+  if (!addresses || !ranges) return { claim: () => undefined, releaseByName: () => undefined }
   return createServiceAllocation({
     gates: registry.gates,
     context,
