@@ -12,10 +12,11 @@ import { type ClockFault, clockCommands, clockFaults } from './faults/clock.js'
 import { type DiskFault, diskCommands, diskFaults } from './faults/disk.js'
 import { type MessageFault, messageCommands, messageFaults } from './faults/message.js'
 import { type NodeFault, nodeFaults } from './faults/nodes.js'
+import { type Operation, operations } from './faults/operations.js'
 import { type PodFault, podFaults } from './faults/pods.js'
 import type { FaultCommand, FaultKind, FaultSafety, Pick, TargetActor } from './vocabulary.js'
 
-export type Fault = ActorFault | MessageFault | ApiFault | DiskFault | ClockFault | PodFault | NodeFault
+export type Fault = ActorFault | MessageFault | ApiFault | DiskFault | ClockFault | PodFault | NodeFault | Operation
 export type FaultType = Fault['type']
 
 export const faultCatalog: Readonly<Record<FaultType, FaultKind>> = {
@@ -26,6 +27,7 @@ export const faultCatalog: Readonly<Record<FaultType, FaultKind>> = {
   ...clockFaults,
   ...podFaults,
   ...nodeFaults,
+  ...operations,
 }
 
 export const faultTypes = Object.keys(faultCatalog) as readonly FaultType[]

@@ -6,6 +6,9 @@ export class FaultPhase {
   readonly #end = new AbortController()
   readonly #sleepers = new Set<() => void>()
   readonly signal: AbortSignal = this.#end.signal
+  readonly #early = new AbortController()
+  /** Aborted by endEarly(), even after the phase. Operations outlast the phase, but not this. */
+  readonly abandoned: AbortSignal = this.#early.signal
   endedEarly = false
 
   constructor(clock: Clock) {
@@ -25,6 +28,7 @@ export class FaultPhase {
 
   endEarly(): void {
     this.endedEarly ||= !this.ended
+    this.#early.abort()
     this.end()
   }
 

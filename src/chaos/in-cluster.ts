@@ -14,10 +14,11 @@ export const unavailable = (message: string): CodedError => new CodedError('Unav
 const describePod = ({ namespace, name, labels }: PodRef): string =>
   name ? `the pod ${namespace}/${name}` : `a pod with the labels ${show(labels)} in the namespace ${namespace}`
 
-/** Each pod and Service that a plan's probes and clients use, with its path in the plan. */
-export function inClusterUses({ probes, clients = [] }: Plan): { path: string; namespace: string; pod?: PodRef }[] {
+/** Each pod and Service that a plan's probes, clients and commands use, with its path in the plan. */
+export function inClusterUses({ steps, probes, clients = [] }: Plan): { path: string; namespace: string; pod?: PodRef }[] {
   const usesOf = (path: string, pod: PodRef | undefined) => (pod ? [{ path, namespace: pod.namespace, pod }] : [])
   return [
+    ...steps.flatMap(({ fault }, i) => (fault.type === 'command' ? usesOf(`steps[${i}].fault.pod`, fault.pod) : [])),
     ...clients.flatMap(({ pod }, i) => usesOf(`clients[${i}].pod`, pod)),
     ...probes.flatMap(({ check }, i) => {
       const path = `probes[${i}].check`

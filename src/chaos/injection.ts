@@ -3,7 +3,9 @@
 import { chooseActors, commandsOf, type Fault } from './catalog.js'
 import { sendCommands } from './commands.js'
 import type { FaultTarget, InjectOptions, Lapse } from './fault-target.js'
+import { isOperation } from './faults/operations.js'
 import { injectIntoNodes } from './nodes/inject.js'
+import { refusePlan } from './plan/plan-reader.js'
 import { injectIntoPods } from './pods/inject.js'
 
 export interface Injection {
@@ -11,6 +13,8 @@ export interface Injection {
   readonly fault: Fault
   /** The affected actors, nodes, or pods as `namespace/name`. */
   readonly actors: readonly string[]
+  /** The random choices that `actors` does not show, such as the sides of a partition. */
+  readonly detail?: string | undefined
   /** Returns how often the fault is known to have taken effect. */
   hits(): number
   /** Brings hits() and lapses() up to date, and resolves with the hit count. */
@@ -23,6 +27,7 @@ export interface Injection {
 
 /** Resolves when the fault is active. The caller must have validated it. */
 export async function inject(cluster: FaultTarget, fault: Fault, options: InjectOptions): Promise<Injection> {
+  if (isOperation(fault)) refusePlan('fault', `has type ${fault.type}, which is an operation and runs only as a step of a plan`)
   if (!('mode' in fault)) return selfReporting(await injectIntoActors(cluster, fault, options))
   if ('nodes' in fault) return selfReporting({ id: options.id, fault, ...(await injectIntoNodes(cluster, fault, options)) })
   return injectIntoPods(cluster, fault, options)

@@ -15,6 +15,8 @@ export interface LiveShrinkOptions {
   /** Includes the runs without faults. */
   readonly runsMax: number
   readonly signal: AbortSignal
+  /** No run starts once this returns true. */
+  readonly isOutOfTime?: (() => boolean) | undefined
 }
 
 export interface Shrunk {
@@ -30,18 +32,19 @@ export interface Shrunk {
 const shortMs = 2_000
 
 /** The part of a reason that stays the same between runs: the probe and its phase, the client, or the invariant. */
-function symptomOf(reason: string): string {
+export function symptomOf(reason: string): string {
   const probe = /^probe ".*?" failed(?: (?:before|after) the plan)?/.exec(reason)
   const named = /^(?:client ".*?"|not converged|invariant violated): [^:]*/.exec(reason)
   return probe?.[0] ?? named?.[0] ?? (reason.split(':')[0] ?? '').replace(/\d+/g, 'N')
 }
 
 /** `failed` must have the outcome 'failed'. Never rejects. */
-export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, signal }: LiveShrinkOptions): Promise<Shrunk> {
+export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, signal, isOutOfTime }: LiveShrinkOptions): Promise<Shrunk> {
   const symptom = symptomOf(failed.verdict.reasons[0] ?? '')
   let [plan, runs, undecided, needsControl] = [failed.plan, 0, 0, true]
   const counted = async (candidate: Plan): Promise<ChaosResult> => {
     if (runs === runsMax) throw new Error(`the budget of ${runsMax} runs is used up, so fewer steps may do`)
+    if (isOutOfTime?.()) throw new Error('the time budget is used up, so fewer steps may do')
     if (!signal.aborted) runs++
     const result = signal.aborted ? undefined : await run(candidate)
     if (!result || signal.aborted) throw new Error('it was interrupted')
@@ -77,7 +80,7 @@ export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, s
 }
 
 /** A workload that is already broken does not fail a run, so it is compared with the start of the first one. */
-function problemOf({ verdict, preexisting = [] }: ChaosResult, first: ChaosResult): string | undefined {
+export function problemOf({ verdict, preexisting = [] }: ChaosResult, first: ChaosResult): string | undefined {
   if (verdict.outcome !== 'passed') return `${verdict.outcome}: ${verdict.reasons.at(-1)}`
   const known = first.preexisting ?? []
   return preexisting.length > known.length ? `broken at its start: ${preexisting.find((problem) => !known.includes(problem))}` : undefined

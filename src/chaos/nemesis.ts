@@ -3,14 +3,15 @@
  *
  * 1. It runs the `before` probes, and starts the plan's clients.
  * 2. It starts the workload, the read check and the `during` probes, and injects each step at its time or on its trigger.
- * 3. It heals every fault and waits for the cluster to recover.
- * 4. It reads back the acknowledged writes, runs the `after` probes, and checks the clients' histories.
+ * 3. It heals every fault, and waits for the operations to end and for the cluster to recover.
+ * 4. It reads back the acknowledged writes, lets the clients go on through the observation period, and runs the `after` probes.
+ * 5. It checks the clients' histories.
  *
  * Once started it never rejects, and reports problems in the verdict. However a run ends, it heals all its faults.
  */
 
 import { messageOf } from '../base/errors.js'
-import { decide, type Obligation, unmeasured } from '../base/obligations.js'
+import { decide, type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
 import { applicationOf } from './application.js'
 import { ClientRunner } from './clients/client-runner.js'
@@ -18,8 +19,10 @@ import { obligationsOf } from './coverage.js'
 import { EventLog } from './event-log.js'
 import { FaultPhase } from './fault-phase.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
+import { isOperation } from './faults/operations.js'
 import { Findings } from './findings.js'
 import { LoadMeter } from './load.js'
+import { Observation, observationMsOf, rolesOf, signsOf } from './observation.js'
 import { checkPlan, type PlanSafety } from './plan/check-plan.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
 import { resolvePlan } from './plan/resolve-plan.js'
@@ -73,6 +76,7 @@ class Run {
   readonly #clients: readonly ClientRunner[]
   /** Why the run was aborted. */
   readonly #aborted: string[] = []
+  #observation: Observation | undefined
   #awaitedRecovery = false
   #reads = 0
 
@@ -118,6 +122,7 @@ class Run {
       this.#findings.failures.push(messageOf(error))
     } finally {
       await this.#steps.healAll()
+      this.#observation?.stop()
       this.#recovery.stop()
       for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
       this.#meter.stop()
@@ -147,6 +152,7 @@ class Run {
       recoveries: this.#log.recoveries as Recovery[],
       ...(workload ? { workload } : {}),
       ...(clients.length > 0 ? { clients } : {}),
+      ...(this.#observation?.result && { observation: this.#observation.result }),
       preexisting: this.#recovery.preexisting,
       warnings: [...planWarnings(this.#plan), ...steps.flatMap((step) => step.warnings()), ...warnings, ...this.#recovery.warnings()],
       worse: this.#recovery.summary()?.worse ?? [],
@@ -169,6 +175,8 @@ class Run {
       ...this.#findings.doubts,
       ...(summary?.targetedWhileBroken ?? []).map((name) => `a fault acted on ${name}, which was already down before the plan`),
     ]
+    if (doubts.length === 0 && this.#observation && !observed.observation && observed.clients?.every(({ outcome }) => outcome === 'passed'))
+      doubts.push('no client was working when the observation period was due')
     const steps = [...this.#steps.records.values()]
     const anyStep: Obligation = {
       measured: steps.filter((step) => step.effectiveRounds() > 0).length,
@@ -207,21 +215,41 @@ class Run {
       wanted === false ? undefined : startWorkload({ clock, transports: https ? [transport, https] : [transport] }, run, wanted)
     this.#log.emit({ type: 'phase', phase: 'during' })
     this.#steps.start()
+    const hasOperations = this.#plan.steps.some(({ fault }) => isOperation(fault))
+    // The checks go on for as long as an operation does.
+    const checking = hasOperations ? new FaultPhase(clock) : this.#phase
     const phase = {
       durationMs,
-      signal: this.#phase.signal,
-      rest: (ms: number) => this.#phase.sleep(ms),
+      limitMs: hasOperations ? Number.POSITIVE_INFINITY : durationMs,
+      signal: checking.signal,
+      rest: (ms: number) => checking.sleep(ms),
       abort: () => this.#phase.endEarly(),
     }
     const probing = this.#probes.filter(({ probe }) => probe.phases.includes('during')).map((probe) => probe.keepChecking(phase))
     const reading = workload ? checkReads({ cluster: this.#cluster, meter: this.#meter, findings: this.#findings }, phase) : 0
     await this.#phase.sleep(durationMs)
     this.#phase.end()
-    await Promise.all([...this.#steps.tasks, ...probing])
+    await Promise.all([Promise.all(this.#steps.tasks).then(() => checking.end()), ...probing])
     await this.#steps.healAll()
     this.#log.emit({ type: 'phase', phase: 'healed' })
+    this.#startObserving()
     this.#reads = await reading
     return this.#settle(workload)
+  }
+
+  #startObserving(): void {
+    if (this.#clients.length === 0 || !this.#log.events.some(({ type }) => type === 'injected')) return
+    const periodMs = observationMsOf(this.#plan)
+    if (periodMs === 0) {
+      this.#findings.obligations.push(outOfScope('data that is lost after the recovery: "observe" is 0'))
+      return
+    }
+    const context = { cluster: this.#cluster, meter: this.#meter, findings: this.#findings, signal: this.#cancelled.signal }
+    this.#observation = new Observation(periodMs, context, async (signal) => [
+      ...(await rolesOf(this.#cluster, this.#plan, signal)),
+      ...signsOf(this.#recovery.objects()),
+      ...this.#clients.flatMap((client) => [...client.signs()]),
+    ])
   }
 
   /** Waits for recovery and verifies the acknowledged writes. The workload keeps writing until then, to measure the whole outage. */
@@ -239,18 +267,24 @@ class Run {
     // A workload may have broken while the clients and probes ran.
     const hasWaited = this.#clients.length > 0 || this.#probes.some((one) => one.result('after'))
     if (failures.length === 0 && this.#cluster.monitor && hasWaited) await this.#awaitRecovery(() => true)
-    failures.push(...this.#recovery.violations(), ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
+    const violations = await this.#recovery.violations(this.#clients.map((client) => client.source()))
+    failures.push(...violations, ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
     if (result?.acknowledged === 0) this.#blame(['no write was acknowledged'])
     return result
   }
 
-  /** Waits for the clients to recover and runs the `after` probes, within `leftMs` together. */
+  /** Waits for the clients to recover and runs the `after` probes, within `leftMs` together. The observation period is extra. */
   async #checkApplication(leftMs: number): Promise<void> {
     const excuse = this.#steps.isUnhealed ? 'a fault may still be active' : this.#recovery.excuse()
-    const endMs = this.#meter.awakeMs() + leftMs
-    await Promise.all(this.#clients.map((client) => client.awaitRecovery(leftMs, excuse)))
+    const began = this.#meter.awakeMs()
+    const working = await Promise.all(this.#clients.map((client) => client.awaitRecovery('settled', leftMs, excuse)))
+    const probesMs = leftMs - (this.#meter.awakeMs() - began)
+    if (this.#observation && working.includes(true)) {
+      await this.#observation.complete()
+      await Promise.all(this.#clients.map((client, i) => working[i] && client.awaitRecovery('observed', this.#plan.settleMs, excuse)))
+    }
     this.#log.emit({ type: 'phase', phase: 'after' })
-    const problems = await this.#checkProbes('after', endMs - this.#meter.awakeMs())
+    const problems = await this.#checkProbes('after', probesMs)
     if (excuse) this.#findings.doubts.push(...problems.map((problem) => `${problem} (${excuse})`))
     else this.#blame(problems)
   }

@@ -81,7 +81,7 @@ export class ProbeRunner {
     const stop = new AbortController()
     const ended = AbortSignal.any([signal, stop.signal])
     const pending = new Set<Promise<void>>()
-    for (let slot = 0; !phase.signal.aborted && slot * everyMs < phase.durationMs; ) {
+    for (let slot = 0; !phase.signal.aborted && slot * everyMs < phase.limitMs; ) {
       const record = time.start(slot * everyMs)
       const checking = this.#check('during', ended).then((result) => {
         pending.delete(checking)

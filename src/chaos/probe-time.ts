@@ -8,6 +8,8 @@ import { type CheckResult, isInconclusive } from './probes.js'
 /** The time in which faults are injected. */
 export interface FaultPhase {
   readonly durationMs: number
+  /** Its greatest length. An operation can prolong it beyond `durationMs`. */
+  readonly limitMs: number
   /** Aborted at its end. */
   readonly signal: AbortSignal
   /** Sleeps, but not past its end. */
@@ -49,7 +51,7 @@ export class ProbeTime {
   }
 
   elapsedMs(): number {
-    return this.#end?.elapsedMs ?? Math.min(this.#phase.durationMs, this.#meter.awakeMs() - this.#began.awakeMs)
+    return this.#end?.elapsedMs ?? Math.min(this.#phase.limitMs, this.#meter.awakeMs() - this.#began.awakeMs)
   }
 
   /** Returns the function that records the check's result. */
@@ -57,7 +59,7 @@ export class ProbeTime {
     this.#extendLast(dueMs)
     // The check before it may have run into this one's turn.
     const fromMs = this.#last?.toMs ?? 0
-    const span: Span = { fromMs, toMs: Math.max(fromMs, Math.min(this.#phase.durationMs, dueMs + this.#probe.everyMs)) }
+    const span: Span = { fromMs, toMs: Math.max(fromMs, Math.min(this.#phase.limitMs, dueMs + this.#probe.everyMs)) }
     this.#last = span
     return (result) => {
       span.result = result

@@ -28,9 +28,9 @@ export interface CheckOptions {
   readonly usualMs: number | undefined
 }
 
-const outputMax = 2_000
+export const outputMax = 2_000
 const dayMs = 86_400_000
-const killedCode = 137
+export const killedCode = 137
 const outcomeByCode: Readonly<Record<string, CheckResult['outcome']>> = { InvalidPlan: 'unusable', Unavailable: 'unavailable' }
 
 export const isInconclusive = ({ outcome }: CheckResult): boolean =>

@@ -1,10 +1,13 @@
 /** Decides whether a cluster has recovered from a plan, and keeps apart what was broken before the plan. */
 import type { Explanation } from '../api/causes/explanation.js'
+import type { KubeObject } from '../api/meta/object.js'
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { outOfScope, unmeasured } from '../base/obligations.js'
-import { type Fault, faultCatalog } from './catalog.js'
+import type { Source } from './application-result.js'
+import type { Fault } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
+import { excuseOwnWrites } from './clients/own-writes.js'
 import type { FaultTarget } from './fault-target.js'
 import { stopsNode } from './faults/nodes.js'
 import type { Findings } from './findings.js'
@@ -141,7 +144,8 @@ export class RecoveryCheck {
     )
   }
 
-  violations(): string[] {
+  async violations(clients: readonly Source[]): Promise<string[]> {
+    if (this.#monitor) await excuseOwnWrites(this.#context, this.#monitor, this.#plan.clients ?? [], clients)
     return (this.#monitor?.violations() ?? []).map((violation) => `invariant violated: ${describeViolation(violation)}`)
   }
 
@@ -160,6 +164,10 @@ export class RecoveryCheck {
   /** Undefined if the cluster was not monitored. */
   summary(): MonitorSummary | undefined {
     return this.#monitor?.summary()
+  }
+
+  objects(): KubeObject[] {
+    return this.#monitor?.objects() ?? []
   }
 
   warnings(): string[] {
@@ -202,7 +210,7 @@ export class RecoveryCheck {
     this.#monitor?.fault(id, 'end')
     const injected = this.#injected.get(id)
     this.#injected.delete(id)
-    const kind = injected && { pod: 'Pod', node: 'Node' }[faultCatalog[injected.fault.type].layer as string]
+    const kind = injected && ('selector' in injected.fault ? 'Pod' : 'nodes' in injected.fault && 'Node')
     if (!kind || !this.#monitor) return
     const kills = containerKillers.includes(injected.fault.type)
     for (const name of injected.actors) this.#monitor.disturb(`${kind} ${name}`, kills)

@@ -10,7 +10,17 @@ import type { WorkloadResult } from './workload.js'
 
 export type ChaosEvent = { readonly atMs: number } & (
   | { readonly type: 'begun'; readonly plan: string; readonly within: 'safe' | 'unsafe' }
-  | { readonly type: 'injected'; readonly step: string; readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }
+  | {
+      readonly type: 'injected'
+      readonly step: string
+      readonly id: string
+      readonly fault: Fault
+      readonly actors: readonly string[]
+      /** How long the injection took. It was confirmed at `atMs`. */
+      readonly tookMs?: number
+      /** The random choices that `actors` does not show, such as the sides of a partition. */
+      readonly detail?: string
+    }
   /** A fault took effect for the first time. */
   | { readonly type: 'acted'; readonly step: string; readonly id: string }
   | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number; readonly inForceMs?: number }
@@ -34,7 +44,7 @@ export type ChaosEvent = { readonly atMs: number } & (
 
 /**
  * - passed: every check held, and every required step, probe and client was measured.
- * - failed: an acknowledged write was lost, a probe failed, a client's history is not linearizable, or a client or the cluster did not recover.
+ * - failed: an acknowledged write was lost, a probe or an operation failed, a client's history is not linearizable, or a client or the cluster did not recover.
  * - inconclusive: nothing failed, but something could not be injected or observed.
  * - aborted: the run ended early.
  */
@@ -78,6 +88,16 @@ export interface ClientResult extends HistoryResult {
   readonly stderr?: string
 }
 
+/** How long the clients went on between the end of the faults and their final reads. */
+export interface ObservationResult {
+  readonly observedMs: number
+  /** The time at its end without errors, restarts or a change of role. It is less than `periodMs` if the wait gave up. */
+  readonly quietMs: number
+  readonly periodMs: number
+  /** What last started the period again. */
+  readonly lastChange?: string
+}
+
 /** An actor's outage, from its exit until it is ready again. */
 export interface Recovery {
   readonly actor: string
@@ -102,6 +122,7 @@ export interface ChaosResult {
   readonly workload?: WorkloadResult
   /** Those of the plan's clients that were started. */
   readonly clients?: readonly ClientResult[]
+  readonly observation?: ObservationResult
   readonly verdict: Verdict
   /** The verdict's outcome, in the terms that all of Troupe's results share: an aborted run is inconclusive. */
   readonly outcome?: Outcome

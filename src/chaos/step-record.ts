@@ -55,6 +55,10 @@ export class StepRecord {
     return lasts ? { inForceMs } : {}
   }
 
+  addOperation(hits: number): void {
+    this.#rounds.push({ hits, plannedMs: 0, inForceMs: 0, isCutShort: false, lapses: [] })
+  }
+
   result(): StepResult {
     const { name, fault, optional } = this.#step
     const total = (field: 'hits' | 'inForceMs' | 'plannedMs'): number => Math.round(sum(this.#rounds.map((round) => round[field])))

@@ -1,13 +1,17 @@
-/** Injects and heals the faults of a plan's steps, and records their effects. */
+/** Injects and heals the faults of a plan's steps, runs their operations, and records their effects. */
 import { codeOf, messageOf } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import { faultCatalog } from './catalog.js'
 import type { EventLog } from './event-log.js'
 import type { FaultPhase } from './fault-phase.js'
 import type { FaultTarget } from './fault-target.js'
+import { isOperation, type Operation, timeoutMsDefault } from './faults/operations.js'
+import { selectorsOf } from './faults/pods.js'
 import type { Findings } from './findings.js'
 import { type Injection, inject } from './injection.js'
 import type { LoadMeter } from './load.js'
+import { operate } from './operations/operate.js'
+import { type OperationContext, OperationFailure, OperationRun } from './operations/operation-run.js'
 import type { Plan, Step } from './plan/plan.js'
 import { sampleActors } from './plan/resolve-plan.js'
 import { StepRecord } from './step-record.js'
@@ -16,7 +20,7 @@ import { runRounds } from './step-timing.js'
 interface RunContext {
   readonly cluster: FaultTarget
   readonly meter: LoadMeter
-  readonly findings: Pick<Findings, 'doubts'>
+  readonly findings: Pick<Findings, 'doubts' | 'failures'>
   readonly phase: FaultPhase
   readonly log: Pick<EventLog, 'emit' | 'now'>
   readonly random: Random
@@ -33,7 +37,7 @@ interface LiveFault {
 export class StepRunner {
   /** By step name. Empty before start(). */
   readonly records = new Map<string, StepRecord>()
-  /** The steps' background work. It never rejects, and ends with the fault phase. */
+  /** The steps' background work. It never rejects, and ends with the fault phase or else with its operation. */
   readonly tasks: Promise<void>[] = []
   /** Whether a fault could not be healed, and so may still be active. */
   isUnhealed = false
@@ -71,6 +75,7 @@ export class StepRunner {
     }
     const { signal } = phase
     const random = this.#context.random.fork(id)
+    if (isOperation(step.fault)) return this.#operate(step.name, step.fault, { id, random, onHit })
     const fault = sampleActors(step, cluster.actors(), random)
     const began = log.now()
     const { durationMs } = this.#plan
@@ -78,12 +83,47 @@ export class StepRunner {
     const plannedMs = Math.max(0, Math.min(step.forMs ?? leftMs, leftMs))
     const injection = await inject(cluster, fault, { id, random, signal, onHit })
     this.#live.set(id, { injection, step, plannedMs, sinceMs: meter.awakeMs(), injectedAtMs: cluster.clock.monotonic() })
-    log.emit({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
+    const { actors, detail } = injection
+    log.emit({ type: 'injected', step: step.name, id, fault, actors, tookMs: Math.round(log.now() - began), ...(detail && { detail }) })
     if (!faultCatalog[step.fault.type].lasts) return this.#heal(id)
     // A pod fault takes a while to apply, and must still end when the next step of a Workflow starts.
-    const spentMs = 'selector' in fault ? log.now() - began : 0
+    // A role command can wait for a hung pod for longer than the fault lasts, so that time is not deducted.
+    const spentMs = 'selector' in fault && !selectorsOf(fault).some(({ selector }) => selector.role) ? log.now() - began : 0
     await phase.sleep(Math.max(0, (step.forMs ?? Number.POSITIVE_INFINITY) - spentMs))
     await this.#heal(id)
+  }
+
+  async #operate(step: string, fault: Operation, { id, ...own }: { id: string; random: Random; onHit(): void }): Promise<void> {
+    const { cluster, meter, findings, phase, log } = this.#context
+    let hasBegun = false
+    const context: OperationContext = {
+      ...own,
+      cluster,
+      meter,
+      signal: phase.abandoned,
+      isDisturbed: () => this.#live.size > 0,
+      onBegin(actors) {
+        hasBegun = true
+        log.emit({ type: 'injected', step, id, fault, actors })
+      },
+      onUndoFailed: (problem) => {
+        this.isUnhealed = true
+        findings.doubts.push(`${problem} (step "${step}")`)
+      },
+    }
+    const run = new OperationRun(context, fault.timeout ?? timeoutMsDefault)
+    try {
+      await operate(run, fault)
+    } catch (error) {
+      if (error instanceof OperationFailure) findings[this.isUnhealed ? 'doubts' : 'failures'].push(`step "${step}" ${error.message}`)
+      else if (phase.abandoned.aborted) findings.doubts.push(`step "${step}" was stopped before it had finished`)
+      else throw error
+    } finally {
+      if (hasBegun) {
+        this.records.get(step)?.addOperation(run.hits)
+        log.emit({ type: 'healed', step, id, hits: run.hits })
+      }
+    }
   }
 
   async #heal(id: string): Promise<void> {

@@ -43,7 +43,7 @@ export interface Parameter {
 }
 
 export interface FaultKind {
-  readonly layer: FaultLayer | 'node'
+  readonly layer: FaultLayer | 'node' | 'operation'
   readonly about: string
   /** What one hit is, such as 'packet dropped'. A step without hits has tested nothing. */
   readonly hit: string

@@ -43,7 +43,12 @@ function run(behave, { model = 'set', keysOf = (_round) => ['a', 'b'], readsAtEn
     for (const key of readsAtEnd ? data.keys() : []) await perform(key, null, true)
     return 0
   }
-  return run({ settle: '20s', steps: [kill('first', '1s'), kill('second', '3s')], clients: [{ name: 'c', model, command: 'c' }] })
+  return run({
+    settle: '20s',
+    observe: 0,
+    steps: [kill('first', '1s'), kill('second', '3s')],
+    clients: [{ name: 'c', model, command: 'c' }],
+  })
 }
 
 function check(model, text) {

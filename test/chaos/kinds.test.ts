@@ -303,7 +303,7 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
 }
 
 /** Pod and node faults are tested in pods.test.ts and oci-cases.ts. Disk corruption runs last, because its victim may not recover. */
-const faultTypes = allTypes.filter((type) => !['pod', 'node'].includes(faultCatalog[type].layer))
+const faultTypes = allTypes.filter((type) => !['pod', 'node', 'operation'].includes(faultCatalog[type].layer))
 const lastKinds: readonly FaultType[] = ['disk-bit-flip', 'disk-misdirected-write']
 
 t.test('every fault type works on live threads', async (t) => {

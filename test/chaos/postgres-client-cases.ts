@@ -47,7 +47,7 @@ kubectl rollout status deploy/db; kubectl wait --for=condition=Ready --timeout 2
 /** Resolves with the text report, once the run and the check of its history have both exited with `code`. */
 async function run(plan, code) {
   const clients = [{ name: 'rows', model: 'set', pod: 'client', command: ['sh', '-c', client] }]
-  write('plan.json', { name: 'postgres', duration: '4s', stableFor: 0, clients, ...plan })
+  write('plan.json', { name: 'postgres', duration: '4s', stableFor: 0, observe: 0, clients, ...plan })
   const { stdout } = await sh('troupe chaos run plan.json --histories . --report report.html', code)
   await sh('troupe chaos check rows.jsonl --model set', code)
   return stdout

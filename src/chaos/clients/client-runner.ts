@@ -4,21 +4,24 @@
  */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
-import type { Source } from '../application-result.js'
+import { clientSource, type Source } from '../application-result.js'
 import { faultCatalog } from '../catalog.js'
 import type { ProgramOptions } from '../fault-target.js'
+import { isOperation } from '../faults/operations.js'
 import { findPod, runInPod } from '../in-cluster.js'
 import { Deadline } from '../load.js'
+import type { Signs } from '../observation.js'
 import { formatDuration } from '../plan/duration.js'
 import type { PlanClient } from '../plan/plan.js'
 import { lastLineOf } from '../probes.js'
 import { containerKillers, type RecoveryContext } from '../recovery.js'
 import type { ChaosEvent, ClientResult } from '../result.js'
 import { assessHistory } from './check-history.js'
+import { evidenceOf } from './evidence.js'
 import { HistoryReader } from './history-reader.js'
 import { RecoveryWait } from './recovery-wait.js'
 import { isRead } from './signatures.js'
-import { isOk, isRejectedCas } from './streams.js'
+import { isOk, isRejectedCas, succeededAfter } from './streams.js'
 
 const pollMs = 20
 /** Each of these polls reads the whole history. */
@@ -61,20 +64,32 @@ export class ClientRunner {
     if (event.type === 'injected' && event.actors.length > 0) {
       const { id, step, fault, actors } = event
       this.#history.mark({ f: 'start', value: step, id })
-      if (faultCatalog[fault.type].lasts) this.#lasting.add(id)
-      const kills = fault.type === 'pod-kill' || containerKillers.includes(fault.type)
+      if (faultCatalog[fault.type].lasts || isOperation(fault)) this.#lasting.add(id)
+      const kills = fault.type === 'pod-kill' || fault.type === 'drain' || containerKillers.includes(fault.type)
       if (kills && actors.some((target) => this.#hosts.includes(target))) this.#killedBy ??= step
     }
     if (event.type === 'healed' && this.#lasting.delete(event.id)) this.#history.mark({ f: 'stop', value: event.step, id: event.id })
     if (event.type === 'phase' && event.phase === 'healed') this.#history.mark({ f: 'healed' })
   }
 
-  /** Waits up to `limitMs` for the client to recover. With an `excuse`, one that does not is inconclusive instead of failed. */
-  async awaitRecovery(limitMs: number, excuse: string | undefined): Promise<void> {
-    this.#history.mark({ f: 'settled' })
-    const wait = new RecoveryWait(this.#history, this.#history.lines.length)
+  /**
+   * Waits up to `limitMs` for the client to recover. With an `excuse`, one that does not is inconclusive instead of failed. Resolves with
+   * whether it works.
+   */
+  async awaitRecovery(mark: 'settled' | 'observed', limitMs: number, excuse: string | undefined): Promise<boolean> {
+    this.#history.mark({ f: mark })
+    const line = this.#history.lines.length
+    const wait = new RecoveryWait(this.#history, line)
     const isOver = await this.#waitFor(() => wait.isOver(), limitMs, recoveryPollMs)
     if (!isOver && !this.#context.signal.aborted) this.#history.mark({ f: 'timeout', value: excuse })
+    const works = succeededAfter(this.#history.operations, line) && (isOver || evidenceOf(this.#history).failures.length === 0)
+    return works && this.#state === 'running' && !this.#kill.signal.aborted
+  }
+
+  /** For the observation period. */
+  signs(): Signs {
+    const errors = this.#history.operations.filter((one) => one.end !== undefined && !isOk(one) && !isRejectedCas(one))
+    return [[`an error of client "${this.#client.name}"`, String(errors.length)]]
   }
 
   /** Its operations, timed by the arrival of their lines. */
@@ -86,9 +101,9 @@ export class ClientRunner {
     const samples = counted.map((operation) => {
       const { call, end = history.lines.length, input } = operation
       const kind = isRejectedCas(operation) ? 'rejected' : isRead(history.model, input) ? 'read' : 'write'
-      return { atMs: history.timeOf(call), ms: history.timeOf(end) - history.timeOf(call), ok: isOk(operation), kind } as const
+      return { atMs: history.timeOf(call), ms: history.timeOf(end) - history.timeOf(call), ok: isOk(operation), kind, line: call } as const
     })
-    return { source: `client "${this.#client.name}"`, samples }
+    return { source: clientSource(this.#client.name), samples }
   }
 
   /** Ends the client, checks its history and adds to the findings. Resolves with undefined if it was never started. */

@@ -13,15 +13,18 @@ import { exposedKeys, groupBy, isOk, lastFailures, type Stream, streamsOf, succe
 const failuresMin = 3
 const never = Number.POSITIVE_INFINITY
 
+const lastWaitLine = (history: HistoryReader): number | undefined => (history.marked('observed') ?? history.marked('settled'))?.line
+const timeoutAfter = ({ marks }: HistoryReader, line: number) => marks.find((mark) => mark.f === 'timeout' && mark.line > line)
+
 export function evidenceOf(history: HistoryReader): { failures: string[]; obligations: Obligation[] } {
-  // A pod can go on serving for a while after it was killed, so a run counts only what follows the cluster's recovery.
-  const line = history.marked('settled')?.line ?? history.lastFaultLine
+  // A pod can go on serving for a while after it was killed, and data can be lost later still. So only what follows the waits counts.
+  const line = lastWaitLine(history) ?? history.lastFaultLine
   const stuck = stuckStreams(history, line).map((stream) => {
     const failures = lastFailures(stream)
     return `none of the last ${failures.length} ${stream.name} succeeded, from line ${failures[0]?.call} on`
   })
   const unrecovered = stuck.length > 0 ? [`did not recover: ${some(stuck, '; ')}`] : []
-  const timeout = history.marked('timeout')
+  const timeout = timeoutAfter(history, line)
   const excuse = timeout?.value ? ` (${timeout.value})` : ''
   const isFailure = timeout !== undefined && !excuse
   const recovery = history.lastFaultLine > 0 ? [...readBack(history, line), writesAgain(history, line)] : withoutFaults(history)
@@ -46,7 +49,7 @@ function stuckStreams(history: HistoryReader, line: number): Stream[] {
     return inARow >= failuresMin
   }
   if (kinds.some(keepsFailing)) return kinds.filter(keepsFailing)
-  const lastQuarter = line + 0.75 * ((history.marked('timeout')?.line ?? history.lines.length) - line)
+  const lastQuarter = line + 0.75 * ((timeoutAfter(history, line)?.line ?? history.lines.length) - line)
   const isInUse = ({ operations }: Stream): boolean => (operations.at(-1)?.end ?? never) > lastQuarter
   const parts = line > 0 ? [...keys, ...processes].filter(({ operations }) => !succeededAfter(operations, line)) : keys
   return parts.filter((stream) => keepsFailing(stream) && isInUse(stream))
@@ -68,7 +71,7 @@ function duringFaults(history: HistoryReader): Obligation[] {
 }
 
 function hungOperations(history: HistoryReader): Obligation[] {
-  const settled = history.marked('settled')?.line ?? 0
+  const settled = lastWaitLine(history) ?? 0
   const hung = history.operations.find(({ call, end }) => call < settled && end === undefined)
   return hung ? [unmeasured(`the ${hung.input.f} of process ${show(hung.client)} in line ${hung.call} never completed`)] : []
 }

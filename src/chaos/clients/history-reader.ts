@@ -13,7 +13,7 @@ import { type Invocation, isTransactional, type MicroOperation, type ModelName, 
 /** `call`, `return` and `end` are line numbers, and `output` is the value of a read or transaction. `end` includes `info`. */
 export type ClientOperation = Operation<Invocation, unknown> & { readonly end?: number }
 
-const markNames = ['start', 'stop', 'healed', 'settled', 'timeout', 'end'] as const
+const markNames = ['start', 'stop', 'healed', 'settled', 'observed', 'timeout', 'end'] as const
 
 /**
  * A line that the run adds to the history.
@@ -21,6 +21,7 @@ const markNames = ['start', 'stop', 'healed', 'settled', 'timeout', 'end'] as co
  * - start, stop: a fault of the step `value` began or ended. One that does not last has no `stop`.
  * - healed: the plan's duration is over.
  * - settled: the wait for the cluster is over.
+ * - observed: the observation period is over.
  * - timeout: `settle` ran out in the wait for the client. `value` is a cause for which the application is not to blame.
  * - end: the client has ended. `value` is why its history is incomplete.
  */

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../api/types/apps-v1.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
-import type { Node, Pod } from '../../api/types/core-v1.js'
+import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
 import { groupKindOf } from './cluster-state.js'
@@ -12,6 +12,7 @@ import { groupKindOf } from './cluster-state.js'
 export interface Kinds {
   Node: Node
   Pod: Pod
+  Service: Service
   'apps/DaemonSet': DaemonSet
   'apps/Deployment': Deployment
   'apps/ReplicaSet': ReplicaSet

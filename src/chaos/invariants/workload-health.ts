@@ -111,6 +111,10 @@ export class WorkloadHealth {
       const name = describeObject(event.object)
       this.#byName.set(name, kind === 'apps/ReplicaSet' ? this.#workloadOf(event.object) : this.#named(name, event.object.kind, undefined))
     }
+    const { replicas } = (ofKind('apps/Deployment', event.object) ?? ofKind('apps/StatefulSet', event.object))?.spec ?? {}
+    const scaled = replicas !== undefined && event.type === 'MODIFIED' && this.#byName.get(describeObject(event.object))
+    // The pods that a scale-down removes are not missing.
+    if (scaled) scaled.upAtStart = Math.min(scaled.upAtStart, replicas)
     if (job && !isFinished(ofKind('batch/Job', previous))) this.#observeJob(job)
   }
 

@@ -45,6 +45,8 @@ export function checkFault(fault: Fault, mode: ExecutionMode, actors: readonly T
   const kind = faultCatalog[fault.type]
   if (!kind.stages.includes(mode))
     refusePlan(path, `has type ${fault.type}, which mode ${show(mode)} does not support; supported modes: ${kind.stages.join(', ')}`)
+  if (fault.type === 'apply' && typeof fault.manifests === 'string')
+    refusePlan(`${path}.manifests`, 'is a path, which only the troupe command reads. Give a list of objects')
   if (mode === 'sim' && 'selector' in fault) refuseRoles(fault, path)
   for (const { parameter, globs } of actorGlobs(fault)) requireMatch(globs, actors, `${path}.${parameter}`)
   for (const glob of 'nodes' in fault ? fault.nodes : [])

@@ -12,7 +12,7 @@ function checked(path: string, text: unknown, pattern: RegExp): string {
     : refusePlan(path, `contains ${show(text)}, which is not a valid Kubernetes name`)
 }
 
-export const parseNamespace = (text: unknown): string => checked('the namespace', text, label)
+export const parseNamespace = (text: unknown, path = 'the namespace'): string => checked(path, text, label)
 
 /** Reads `NAME` or `NAMESPACE/NAME`. */
 function parseName(reader: PlanReader, field: string): { namespace: string; name: string } {
@@ -20,7 +20,7 @@ function parseName(reader: PlanReader, field: string): { namespace: string; name
   return { namespace: checked(reader.at(field), namespace, label), name: checked(reader.at(field), name, subdomain) }
 }
 
-function parsePodRef(parent: PlanReader, field: string): PodRef {
+export function parsePodRef(parent: PlanReader, field: string): PodRef {
   if (typeof parent.take(field) === 'string') return parseName(parent, field)
   const reader = parent.object(field)
   const pod: PodRef = {

@@ -6,6 +6,7 @@ import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
+import { isOperation } from '../faults/operations.js'
 import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
 import { parseFault, parseRequests } from './parse-fault.js'
@@ -42,6 +43,8 @@ export function parsePlan(value: unknown): Plan {
   const stableFor = reader.has('stableForMs') ? 'stableForMs' : 'stableFor'
   const clients = reader.list('clients').map((client, i) => parseClient(client, i))
   if (clients.length > clientsMax) refusePlan('clients', `has ${clients.length} entries, but at most ${clientsMax} are allowed`)
+  const observeMs = durationOf(reader, 'observe')
+  if (observeMs !== undefined && clients.length === 0) refusePlan('observe', 'applies only to a plan with clients')
   const plan: Plan = {
     name: reader.text('name'),
     stage: reader.choice('stage', ['threads', 'sim', 'any'], 'any'),
@@ -49,6 +52,7 @@ export function parsePlan(value: unknown): Plan {
     durationMs: reader.duration(reader.has('durationMs') ? 'durationMs' : 'duration', { min: 1, max: dayMs }),
     settleMs: reader.duration(reader.has('settleMs') ? 'settleMs' : 'settle', notOverADay, 60_000),
     ...(reader.has(stableFor) ? { stableForMs: reader.duration(stableFor, notOverADay) } : {}),
+    ...(observeMs === undefined ? {} : { observeMs }),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
     ...(clients.length > 0 ? { clients } : {}),
@@ -68,17 +72,21 @@ export function parsePlan(value: unknown): Plan {
   return warnings.length > 0 ? { ...plan, warnings } : plan
 }
 
-/** The paths of the fields without a value. One that a template left empty can widen a fault. Inside `equals`, null is a value. */
+/** The paths of the fields without a value. One that a template left empty can widen a fault. In `equals` and `manifests`, null is a value. */
 function emptyFields(value: unknown, path: string): string[] {
   if (value === null) return [path]
   if (Array.isArray(value)) return value.flatMap((item, i) => emptyFields(item, `${path}[${i}]`))
   if (!isRecord(value)) return []
-  return Object.entries(value).flatMap(([name, inner]) => (name === 'equals' ? [] : emptyFields(inner, path ? `${path}.${name}` : name)))
+  return Object.entries(value).flatMap(([name, inner]) =>
+    name === 'equals' || name === 'manifests' ? [] : emptyFields(inner, path ? `${path}.${name}` : name),
+  )
 }
 
 /** Rejects contradictions in a step's timing. */
 function checkTimes(step: Step, { durationMs }: Plan, path: string): void {
   const { lasts } = faultCatalog[step.fault.type]
+  if (step.forMs !== undefined && isOperation(step.fault))
+    refusePlan(`${path}.for`, `is not allowed: ${step.fault.type} runs until it is done. It has a "timeout", and a drain also has a "hold"`)
   if (step.forMs !== undefined && !lasts) refusePlan(`${path}.for`, `is not allowed: ${step.fault.type} is a one-time fault`)
   if (step.times !== undefined && step.everyMs === undefined && step.when === undefined)
     refusePlan(`${path}.times`, 'requires "every" or "when"')

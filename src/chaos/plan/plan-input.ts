@@ -1,6 +1,7 @@
 /** Plans and faults as users write them: defaults can be left out, a duration can be text, and a string can stand for a list. */
 import type { Fault } from '../catalog.js'
 import type { RequestSelector } from '../faults/api.js'
+import type { OperationOf } from '../faults/operations.js'
 import type { Plan, PlanClient, PodRef, ProbePhase } from './plan.js'
 import type { StepSchedule } from './schedule.js'
 
@@ -28,7 +29,11 @@ type Defaulted =
   | 'percent'
   | 'errno'
   | 'clockIds'
-type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay' | 'timeOffset'
+  | 'shape'
+  | 'nodes'
+  | 'bytes'
+  | 'bits'
+type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay' | 'timeOffset' | 'timeout' | 'hold'
 
 type Value<Key, T> = T extends number
   ? Key extends Timed
@@ -46,7 +51,7 @@ type Written<T> = T extends object
   : T
 
 /** One of the faults in docs/reference/faults.md. */
-export type FaultInput = Written<Fault>
+export type FaultInput = Written<Fault> | (Omit<Written<OperationOf<'command'>>, 'pod'> & { readonly pod: PodInput })
 
 export interface StepInput {
   readonly name?: string
@@ -116,6 +121,7 @@ export interface PlanInput {
   readonly duration: Duration
   readonly settle?: Duration
   readonly stableFor?: Duration
+  readonly observe?: Duration
   readonly seed?: string | number
   readonly stage?: Plan['stage']
   readonly steps?: readonly StepInput[]

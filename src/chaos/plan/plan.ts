@@ -23,6 +23,8 @@ export interface Plan {
   readonly settleMs: number
   /** How long a pod that restarted or was replaced must stay ready, at least. Default: see invariants/workload-health.ts. */
   readonly stableForMs?: number
+  /** How long clients go on after the faults while nothing happens. Default: see observation.ts. */
+  readonly observeMs?: number
   readonly steps: readonly Step[]
   readonly probes: readonly Probe[]
   readonly clients?: readonly PlanClient[]

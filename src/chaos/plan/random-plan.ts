@@ -4,7 +4,7 @@
  */
 import { createRandom, type Random } from '../../base/random.js'
 import { shrink } from '../../base/shrink.js'
-import { type Fault, type FaultType, faultCatalog } from '../catalog.js'
+import { type FaultType, faultCatalog } from '../catalog.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import { parsePlan } from './parse-plan.js'
 import type { Plan, Step } from './plan.js'
@@ -202,16 +202,4 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
     }
   }
   return best
-}
-
-/** Describes a fault for logs and reports. */
-export function describeFault(fault: Fault): string {
-  const { type, ...rest } = fault as Fault & Record<string, unknown>
-  const parts = Object.entries(rest)
-    .filter(([name, value]) => value !== undefined && value !== faultCatalog[fault.type].parameters[name]?.default)
-    .map(
-      ([name, value]) =>
-        `${name} ${Array.isArray(value) ? value.join(',') : typeof value === 'object' ? JSON.stringify(value) : String(value)}`,
-    )
-  return [type, ...parts].join(' ')
 }

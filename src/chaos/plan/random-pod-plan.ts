@@ -1,35 +1,20 @@
 /** Generates a plan of pod and network faults for the workloads of one namespace on a live cluster. */
-import type { LabelSelector } from '../../api/meta/object.js'
-import type { Pod, Service } from '../../api/types/core-v1.js'
-import { CodedError, codeOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
-import { daemonSets, deployments, keyOf, services, statefulSets } from '../../client/resources.js'
+import { keyOf, services } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
-import { podsOf } from '../in-cluster.js'
-import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
-import { checkPodFault } from '../pods/check.js'
-import { matchingPods, type PodSelector } from '../pods/selector.js'
 import { parseFault } from './parse-fault.js'
 import { parseNamespace } from './parse-in-cluster.js'
 import { parsePlan } from './parse-plan.js'
 import type { Plan, Step } from './plan.js'
 import { randomSteps, swarm } from './random-plan.js'
-import { checkNodes } from './resolve-plan.js'
+import { mayHaveTraffic, refusalOf, testPodsOf, type Workload, workloadsIn } from './workloads.js'
 
 export interface GeneratedPlan {
   readonly plan: Plan
   /** The pods and faults that were left out, and why. */
   readonly skipped: readonly string[]
-}
-
-interface Workload {
-  /** Such as `Deployment web`. */
-  readonly name: string
-  readonly selector: PodSelector
-  readonly pods: readonly Pod[]
-  /** Whether its pods keep their names, so that a step can name one. */
-  readonly isStateful: boolean
 }
 
 interface Draw {
@@ -80,7 +65,8 @@ export async function randomPodPlan(cluster: FaultTarget, base: Plan, namespace:
   }
   if (durationMs < durationMsMin) refuse(`the duration must be at least ${durationMsMin / 1000}s`)
   const skipped: string[] = []
-  const workloads = await workloadsIn(cluster, parseNamespace(namespace), skipped)
+  const { workloads, otherPods } = await workloadsIn(cluster, parseNamespace(namespace), skipped)
+  for (const { metadata } of otherPods) skipped.push(`Pod ${metadata.name}: it belongs to no Deployment, StatefulSet or DaemonSet`)
   if (workloads.length === 0) refuse('it has no Deployment, StatefulSet or DaemonSet with a running pod')
   const usable = await usableKinds(cluster, base, workloads, skipped)
   if (usable.size === 0) refuse(`no fault can be injected: ${skipped.join('; ')}`)
@@ -107,36 +93,9 @@ function onePodOf({ selector, pods, isStateful }: Workload, random: Random): obj
   return { selector: { pods: { [namespace]: [name] } } }
 }
 
-async function workloadsIn(cluster: FaultTarget, namespace: string, skipped: string[]): Promise<Workload[]> {
-  const client = clientOf(cluster)
-  const running = async (selector: PodSelector): Promise<Pod[]> =>
-    (await matchingPods(client, selector)).filter((pod) => hasRunningContainer(pod) && !pod.metadata.deletionTimestamp)
-  const workloads: Workload[] = []
-  for (const type of [deployments, statefulSets, daemonSets])
-    for (const { metadata, spec } of (await client.list(type as typeof deployments, { namespace })).items) {
-      const { matchLabels, matchExpressions }: LabelSelector = spec?.selector ?? {}
-      const selector: PodSelector = {
-        namespaces: [namespace],
-        ...(matchLabels ? { labelSelectors: matchLabels } : {}),
-        ...(matchExpressions
-          ? { expressionSelectors: matchExpressions.map(({ values, ...rest }) => ({ ...rest, ...(values ? { values } : {}) })) }
-          : {}),
-      }
-      const [name, pods] = [`${type.kind} ${metadata.name}`, await running(selector)]
-      if (pods.length === 0) skipped.push(`${name}: it has no running pod`)
-      else workloads.push({ name, selector, pods, isStateful: type === statefulSets })
-    }
-  const covered = new Set(workloads.flatMap(({ pods }) => pods.map(keyOf)))
-  for (const pod of await running({ namespaces: [namespace] }))
-    if (!covered.has(keyOf(pod))) skipped.push(`Pod ${pod.metadata.name}: it belongs to no Deployment, StatefulSet or DaemonSet`)
-  return workloads
-}
-
 /** The workloads that can take each kind of fault. A pod that runs a client, or a probe during the faults, is not killed. */
 async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload[], skipped: string[]): Promise<Map<Kind, Workload[]>> {
-  const checks = base.probes.flatMap(({ phases, check }) => (phases.includes('during') ? [check] : []))
-  const refs = [...(base.clients ?? []), ...checks].flatMap((user) => ('pod' in user ? user.pod : 'from' in user && user.from) || [])
-  const needed = new Set((await Promise.all(refs.map((ref) => podsOf(cluster, ref)))).flat().map(keyOf))
+  const needed = new Set((await testPodsOf(cluster, base)).map(keyOf))
   const { items: exposed } = await clientOf(cluster).list(services, { namespace: workloads[0]?.pods[0]?.metadata.namespace ?? '' })
   const usable = new Map<Kind, Workload[]>()
   const refused = new Map<string, Set<Kind>>()
@@ -149,33 +108,12 @@ async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload
       const refusal =
         killers.includes(kind) && isNeeded
           ? `${workload.name} runs a client or a probe`
-          : ((await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }) as PodFault)) ?? silence)
+          : ((await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }))) ?? silence)
       if (refusal) refused.set(refusal, (refused.get(refusal) ?? new Set<Kind>()).add(kind))
       else usable.set(kind, [...(usable.get(kind) ?? []), workload])
     }
   for (const [refusal, kinds] of refused) skipped.push(`${[...kinds].join(', ')}: ${refusal}`)
   return usable
-}
-
-function mayHaveTraffic({ metadata: { labels = {} }, spec }: Pod, all: readonly Service[]): boolean {
-  const containers = spec?.containers ?? []
-  const probes = containers.flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
-  return (
-    containers.some(({ ports }) => ports?.length) ||
-    probes.some((probe) => probe && !probe.exec) ||
-    all.some(({ spec: own }) => own?.selector && Object.entries(own.selector).every(([key, value]) => labels[key] === value))
-  )
-}
-
-async function refusalOf(cluster: FaultTarget, fault: PodFault): Promise<string | undefined> {
-  try {
-    await checkNodes(cluster, fault, 'a step')
-    await checkPodFault(cluster, fault, 'a step')
-    return undefined
-  } catch (error) {
-    if (codeOf(error) !== 'InvalidPlan') throw error
-    return (error as Error).message.replace('Invalid plan: ', '')
-  }
 }
 
 /** Drops the steps that would fail a correct application, or that could not be injected. */

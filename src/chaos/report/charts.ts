@@ -1,8 +1,8 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
 
 import type { ApplicationResult } from '../application-result.js'
+import { describeFault } from '../plan/describe-fault.js'
 import { formatDuration } from '../plan/duration.js'
-import { describeFault } from '../plan/random-plan.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult, Write } from '../workload.js'
 import { text } from './parts.js'

@@ -1,7 +1,7 @@
 /** What each step of a plan really did. */
 import { type Fault, faultCatalog } from '../catalog.js'
+import { describeFault } from '../plan/describe-fault.js'
 import { formatDuration } from '../plan/duration.js'
-import { describeFault } from '../plan/random-plan.js'
 import type { ChaosResult, StepResult } from '../result.js'
 import { count, rowsShown, table } from './parts.js'
 

@@ -4,6 +4,7 @@
  */
 import type { RequiredRight, ResourceRight } from '../../api/chaos-rights.js'
 import type { Fault, FaultType } from '../catalog.js'
+import { isOperation, type Operation } from '../faults/operations.js'
 import { selectorsOf } from '../faults/pods.js'
 import type { Check, PodRef } from '../plan/plan.js'
 import { show } from '../plan/plan-reader.js'
@@ -36,7 +37,7 @@ const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
 }
 
 const namespacedFields = {
-  plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'steps', 'probes', 'clients', 'warnings'],
+  plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'observeMs', 'steps', 'probes', 'clients', 'warnings'],
   // Not `when`: a trigger observes actors, or holds other users' requests.
   step: ['name', 'fault', 'atMs', 'forMs', 'everyMs', 'times', 'schedule', 'warnings'],
   fault: ['type', 'selector', 'mode', 'value'],
@@ -92,6 +93,7 @@ export function requiredRights(object: ChaosObject, { plan, writes, sources }: O
 }
 
 function faultRights(path: string, fault: Fault, select: SelectRight): RequiredRight[] {
+  if (isOperation(fault)) return operationRights(path, fault, select)
   const parameters = namespacedFaults[fault.type]
   if (!parameters || !('selector' in fault)) return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
   const rights = selectorsOf(fault).flatMap(({ field, selector }) => [
@@ -102,6 +104,22 @@ function faultRights(path: string, fault: Fault, select: SelectRight): RequiredR
   if (fault.type === 'pod-stress' && (fault.stressors.memory?.oomScoreAdj ?? 0) < 0)
     rights.push(administrator(`${path}.stressors.memory.oomScoreAdj`, "protect a process from the host's OOM killer"))
   return [...rights, ...unlisted(path, fault, [...namespacedFields.fault, ...parameters])]
+}
+
+/** An apply would need admission to see the writer, who could otherwise grant themselves a role. */
+function operationRights(path: string, operation: Operation, select: SelectRight): RequiredRight[] {
+  if (operation.type === 'apply' || operation.type === 'drain') return [administrator(path, `run the operation ${operation.type}`)]
+  const others = unlisted(path, operation, ['type', 'timeout', 'workload', 'namespace', 'replicas', 'restore', 'command', 'pod'])
+  if (operation.type === 'command')
+    return [operation.pod ? exec(`${path}.pod`, operation.pod) : administrator(path, 'run a command on the host'), ...others]
+  const { workload, namespace = 'default' } = operation
+  const [kind, name = ''] = workload.split('/')
+  const subresource = operation.type === 'scale' && { subresource: 'scale' }
+  return [
+    access(`${path}.workload`, { verb: 'patch', group: 'apps', resource: `${kind}s`, ...subresource, namespace, name }),
+    access(`${path}.namespace`, { ...select, namespace }),
+    ...others,
+  ]
 }
 
 /** Names become part of a URL that the controller requests. */

@@ -3,34 +3,53 @@ import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
+import type { SearchPlans, SearchScope } from '../../chaos/search/search-plans.js'
+import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { registrationOf } from '../registry.js'
 import type { ChaosLine } from '../socket/chaos.js'
 import { send } from '../socket/client.js'
+import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
 
 export interface PlanCluster {
+  /** Whether each run starts from a new installation. */
+  readonly isFresh: boolean
   generate(base: Plan, namespace: string): Promise<GeneratedPlan>
+  searchPlans(base: Plan, scope: SearchScope): Promise<SearchPlans>
   run(plan: Plan, options: { readonly mayIdle: boolean; readonly onEvent: (event: ChaosEvent) => void }): Promise<ChaosResult>
   close(): Promise<void>
 }
 
-export interface EphemeralOptions {
-  readonly nodes: number
-  readonly runtime?: string
+export interface DeployOptions {
   readonly manifests?: readonly string[]
   readonly startTimeout?: number
 }
 
+export interface EphemeralOptions extends DeployOptions {
+  readonly nodes?: number
+  readonly runtime?: string
+  readonly powerLoss?: boolean
+  readonly clientNode?: boolean
+}
+
 const rolloutMsDefault = 300_000
 
-export function ephemeralCluster(options: EphemeralOptions, signal: AbortSignal): PlanCluster {
-  const { nodes, runtime = 'sim', manifests = [], startTimeout } = options
+/** `base` has the clients and probes of all plans that will run. */
+export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: AbortSignal): PlanCluster {
+  const { nodes = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
   let cluster: Cluster | undefined
   const start = async (): Promise<Cluster> => {
     if (cluster) return cluster
     const limit = startTimeout === undefined ? {} : { startTimeoutMs: startTimeout }
+    const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
+    const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
     cluster = await createCluster({ name: 'chaos', nodes, runtime, signal, ...limit } as ClusterOptions)
-    for (const path of manifests) await deploy(cluster, path, { timeoutMs: startTimeout ?? rolloutMsDefault, signal })
+    if (powerLoss) await enablePowerLoss(cluster, limits)
+    if (clientNode) await separateClients(cluster, files.flat(), base, limits)
+    for (const [i, objects] of files.entries()) {
+      process.stderr.write(`Applying ${manifests[i]} and waiting for its pods\n`)
+      await deploy(cluster, objects, limits)
+    }
     return cluster
   }
   const close = async (): Promise<void> => {
@@ -38,36 +57,36 @@ export function ephemeralCluster(options: EphemeralOptions, signal: AbortSignal)
     cluster = undefined
   }
   return {
-    generate: async (base, namespace) => (await start()).chaos.randomPlan(base, namespace),
+    isFresh: true,
+    generate: async (plan, namespace) => (await start()).chaos.randomPlan(plan, namespace),
+    searchPlans: async (plan, scope) => (await start()).chaos.searchPlans(plan, scope),
     run: async (plan, more) => (await start()).chaos.run(plan, { ...more, signal }).result.finally(close),
     close,
   }
 }
 
-interface Rollout {
-  readonly kind: string
-  readonly spec?: { readonly replicas?: number }
-  readonly status?: Readonly<Record<string, unknown>>
-}
-
-async function deploy(cluster: Cluster, path: string, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void> {
-  const isRolledOut = ({ kind, spec, status = {} }: Rollout): boolean =>
-    kind === 'DaemonSet'
-      ? Boolean(status['observedGeneration']) && status['numberReady'] === status['desiredNumberScheduled']
-      : (status['readyReplicas'] ?? 0) === spec?.replicas
-  process.stderr.write(`Applying ${path} and waiting for its pods\n`)
-  for (const object of await cluster.apply(path, limits)) {
-    if (object.apiVersion === 'apps/v1' && object.kind !== 'ControllerRevision') await cluster.waitFor<Rollout>(object, isRolledOut, limits)
-    else if (object.apiVersion === 'v1' && object.kind === 'Pod') await cluster.waitFor(object, 'Ready', limits)
-  }
-}
-
-export async function runningCluster(name: string, interrupt: AbortSignal): Promise<PlanCluster> {
+/** With `renewal`, its manifests are deleted and applied again before each run. */
+export async function runningCluster(name: string, interrupt: AbortSignal, renewal?: DeployOptions): Promise<PlanCluster> {
   const { socket } = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
+  const post = <T>(path: string, body: object): Promise<T> =>
+    send(socket, `POST /chaos/${path}`, { body, timeoutMs: 0, signal: interrupt }).json<T>()
+  let isUsed = true
+  const renew = async (): Promise<void> => {
+    if (!renewal?.manifests || !isUsed) return
+    process.stderr.write(`Deleting ${renewal.manifests.join(', ')} with its data, and applying it again\n`)
+    await post('redeploy', {
+      objects: await readManifests(renewal.manifests, interrupt),
+      timeoutMs: renewal.startTimeout ?? rolloutMsDefault,
+    })
+    isUsed = false
+  }
   return {
-    generate: (plan, namespace) =>
-      send(socket, 'POST /chaos/random', { body: { plan, namespace }, timeoutMs: 0, signal: interrupt }).json(),
+    isFresh: renewal !== undefined,
+    generate: (plan, namespace) => post('random', { plan, namespace }),
+    searchPlans: (plan, scope) => renew().then(() => post('search-plans', { plan, ...scope })),
     async run(plan, { mayIdle, onEvent }) {
+      await renew()
+      isUsed = true
       let run: string | undefined
       const disconnect = new AbortController()
       // A cancelled run still sends its result. Until its id is known, only disconnecting can end it.

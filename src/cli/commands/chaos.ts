@@ -1,6 +1,6 @@
 /** `troupe chaos`: validates fault plans, checks saved histories, heals faults and lists the fault types. `run` is in chaos-run.ts. */
 
-import { extname, resolve } from 'node:path'
+import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { producerOf } from '../../base/version.js'
@@ -25,6 +25,7 @@ import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
 import { send } from '../socket/client.js'
+import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
   readonly name: string
@@ -116,7 +117,7 @@ export async function readPlan(path: string, seed: string | undefined): Promise<
   const module = ['.js', '.mjs', '.ts', '.mts'].includes(extname(path))
   const given = module ? await planOfModule(path) : textOf(path)
   const plan = inPlanFile(path, () => (module ? parsePlan(given) : parsePlanText(String(given))))
-  return seed === undefined ? plan : { ...plan, seed }
+  return withManifests(seed === undefined ? plan : { ...plan, seed }, dirname(path))
 }
 
 async function planOfModule(path: string): Promise<unknown> {

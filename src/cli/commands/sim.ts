@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
+import { dirname } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { type Outcome, unmeasured } from '../../base/obligations.js'
@@ -18,6 +19,7 @@ import { isNotable, pointsLeft, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
+import { withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
 import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment, versionLine } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
@@ -157,8 +159,9 @@ function checkOptions({
 /** `text` is a file path or JSON. */
 export async function planOf(text: string | undefined): Promise<Plan | undefined> {
   if (text === undefined) return undefined
-  if (text.trimStart().startsWith('{')) return parsePlanText(text)
-  return inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' })))
+  if (text.trimStart().startsWith('{')) return withManifests(parsePlanText(text), '.')
+  const plan = inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' })))
+  return withManifests(plan, dirname(text))
 }
 
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {

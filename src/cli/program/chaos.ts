@@ -1,7 +1,7 @@
 /** Subcommands of `troupe chaos`. */
 import { type Command, Option } from 'commander'
 import { modelNames } from '../../chaos/clients/signatures.js'
-import { clusterName, collected, duration, integer, type Run } from './arguments.js'
+import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
 
 export function addChaos(program: Command, run: Run): void {
   const chaos = program.command('chaos').description('Inject faults into a live cluster and check the result')
@@ -13,16 +13,39 @@ export function addChaos(program: Command, run: Run): void {
     .argument('[plan]', 'YAML or JSON file, or a module that exports `plan`; optional with --random')
     .addOption(clusterName())
     .option('--ephemeral', 'Run on a temporary cluster')
-    .option('--nodes <n>', 'With --ephemeral: number of nodes', integer, 1)
-    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: sim)')
-    .option('--manifests <path>', 'With --ephemeral: file or folder to apply and wait for first (repeatable)', collected, [])
+    .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
+    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: sim, or oci with --budget)')
+    .option(
+      '--manifests <path>',
+      'With --ephemeral or --delete-data: file or folder to apply and wait for first (repeatable)',
+      collected,
+      [],
+    )
     .option(
       '--start-timeout <time>',
       'With --ephemeral: time limit for the start (default: 60s) and for each rollout (default: 5m)',
       duration,
     )
-    .option('--random', 'Generate pod and network faults from the seed, in place of the steps of the plan')
-    .option('--namespace <name>', 'With --random: namespace of the workloads')
+    .option(
+      '--power-loss',
+      'With --ephemeral: claims of the default StorageClass can lose unsynced data (default with --budget: if possible)',
+    )
+    .option('--no-power-loss', 'Keep the usual default StorageClass')
+    .option('--client-node', 'With --ephemeral: add a node for the pods that only run clients and probes (always with --budget)')
+    .option('--random', 'Generate faults from the seed, in place of the steps of the plan')
+    .option('--budget <time>', 'With --random: try plans until one fails, and start no new one after this time', duration)
+    .option(
+      '--faults <list>',
+      'With --budget: fault types, or the groups default, operations and file-damage (default: default)',
+      listed,
+      [],
+    )
+    .option('--allow-partial', 'With --budget: exit with 0 even if some strong faults were not tried')
+    .option('--delete-data', 'With --budget on a running cluster: before each try, delete the objects of --manifests and their claims')
+    .option(
+      '--namespace <name>',
+      'With --random: namespace of the workloads (default with --budget: those of the manifests, probes and clients)',
+    )
     .option('--dry-run', 'With --random: print the plan without running it')
     .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
     .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
@@ -38,7 +61,8 @@ export function addChaos(program: Command, run: Run): void {
     .description('Check that a saved history of operations is linearizable; the exit code is the verdict')
     .argument('<history>', 'File with one JSON object for each invocation and completion')
     .addOption(new Option('--model <model>', 'Data type of the operations').choices(modelNames).makeOptionMandatory())
-    .option('--max-steps <n>', 'Give up after this many steps of the search (default: 5000000)', integer)
+    .option('--max-steps <n>', 'Give up after this many steps of the search (default: 5000000, or 200000 for a counter)', integer)
+    .option('--elle <file>', 'Write a history of transactions to this file as EDN, for Elle')
     .option('--report <file>', 'Write an HTML report to this file')
     .option('--json', 'Print the result as JSON')
     .action((history: string, options) => run(async () => (await commands()).check(options, history)))

@@ -9,9 +9,11 @@ const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data
 
 const rules: Readonly<Record<string, readonly Rule[]>> = {
   'chaos run': [
-    [['--nodes', '--start-timeout'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
-    [['--report', '--junit', '--histories', '--shrink-runs'], ({ dryRun }) => dryRun, 'with --dry-run'],
-    [['--name'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
+    [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
+    [['--start-timeout'], ({ ephemeral, deleteData }) => !ephemeral && !deleteData, 'without --ephemeral'],
+    [['--report', '--junit', '--histories', '--shrink-runs', '--allow-partial', '--delete-data'], ({ dryRun }) => dryRun, 'with --dry-run'],
+    [['--save-plan'], ({ dryRun, budget }) => dryRun && budget, 'with --dry-run and --budget'],
+    [['--name', '--delete-data'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
   ],
   delete: [stoppedCluster],
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],

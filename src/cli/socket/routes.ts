@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
 import { matches } from '../../base/schema.js'
 import { stopGraceRange } from '../../cluster/config/cluster-options.js'
-import type { Cluster } from '../../index.js'
+import type { Cluster, Unstructured } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
 import { cancelChaos, streamChaos } from './chaos.js'
 import { controlsOf, runControl } from './control.js'
@@ -55,6 +55,16 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
     'POST /chaos/random': async ({ request }) => {
       const { plan, namespace } = (await json(request)) as { plan: object; namespace: string }
       return chaos.randomPlan(plan, namespace)
+    },
+    'POST /chaos/search-plans': async ({ request }) => {
+      const { plan, ...scope } = (await json(request)) as { plan: object }
+      return chaos.searchPlans(plan, scope)
+    },
+    'POST /chaos/redeploy': async ({ request, response }) => {
+      const { objects, timeoutMs } = (await json(request)) as { objects: Unstructured[]; timeoutMs: number }
+      const cancel = new AbortController()
+      response.once('close', () => cancel.abort())
+      await (await import('../commands/chaos-deploy.js')).redeploy(cluster, objects, { timeoutMs, signal: cancel.signal })
     },
     'POST /chaos/cancel/*': ({ params: [id = ''] }) => cancelChaos(id),
     'POST /chaos/heal': () => chaos.healAll(),

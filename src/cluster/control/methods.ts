@@ -56,6 +56,7 @@ export const argumentNames: Readonly<Record<Method, readonly string[]>> = {
   'webhooks.install': ['manifests'],
   'chaos.run': ['plan'],
   'chaos.randomPlan': ['plan', 'namespace'],
+  'chaos.searchPlans': ['plan'],
   'chaos.inject': [],
   'chaos.heal': ['id'],
   'chaos.healAll': [],

@@ -2,6 +2,7 @@
 import type { Fault } from '../../chaos/catalog.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import type { Step } from '../../chaos/plan/plan.js'
 import { matchesActor } from '../../kernel/faults.js'
 import { isManifestPath, manifestNestingMax, sourceText } from '../handle/options.js'
 import { type Fields, notRemote } from './wire.js'
@@ -14,7 +15,7 @@ export function checkApiCall(method: string, fields: Fields, apiServers: number)
   for (const text of [fields['manifests']].flat(manifestNestingMax).map(sourceText))
     if (text !== undefined && isManifestPath(text)) throw notRemote(`read "${text}"`, 'send the text or the objects of the manifests')
   if (method === 'chaos.run' && runsHostProgram(fields['plan']))
-    throw notRemote("run a program on the cluster's machine", 'run the probe or client in a pod, or use "troupe chaos run"')
+    throw notRemote("run a program on the cluster's machine", 'run the probe, client or command in a pod, or use "troupe chaos run"')
   if (method === 'chaos.inject' && blocksHealing(parseFault(fields), apiServers))
     throw notRemote(
       'inject this fault',
@@ -23,8 +24,10 @@ export function checkApiCall(method: string, fields: Fields, apiServers: number)
 }
 
 function runsHostProgram(plan: unknown): boolean {
-  const { probes, clients = [] } = typeof plan === 'string' ? parsePlanText(plan) : parsePlan(plan)
-  return probes.some(({ check }) => check.type === 'command') || clients.some(({ pod }) => !pod)
+  const { steps, probes, clients = [] } = typeof plan === 'string' ? parsePlanText(plan) : parsePlan(plan)
+  const onHost = ({ fault, ifPods }: Step): boolean =>
+    (fault.type === 'command' && !fault.pod) || Boolean(ifPods?.step && onHost(ifPods.step))
+  return steps.some(onHost) || probes.some(({ check }) => check.type === 'command') || clients.some(({ pod }) => !pod)
 }
 
 function blocksHealing(fault: Fault, apiServers: number): boolean {

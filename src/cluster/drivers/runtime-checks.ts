@@ -1,10 +1,12 @@
 /** The checks of `troupe doctor` that concern runtimes. They run the probe and the servers that a cluster's start runs. */
+
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import { isTimeout, timedOut, timeoutAdvice } from '../../base/trial-timeout.js'
+import { loopObstacle } from '../../kernel/drivers/loop-support.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type OciFinding, type OciSetup, probeOci } from '../../node/runtime/drivers/oci/probe.js'
 import { resolveOptions } from '../config/options.js'
@@ -161,3 +163,6 @@ async function trialStart(name: RuntimeName, parent: string, setup?: OciSetup): 
     await removeTree(dataDir)
   }
 }
+
+/** Why a new cluster could have no power-loss volumes, as a phrase that starts with "needs". */
+export const checkPowerLoss = (runtime: string): string | undefined => (runtime === 'oci' ? loopObstacle() : 'needs the oci runtime')

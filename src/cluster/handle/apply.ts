@@ -2,6 +2,7 @@
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { inApplyOrder } from '../../client/apply-order.js'
 import { serviceAccounts } from '../../client/resources.js'
 import { create, type DeleteOptions } from './client.js'
 import { type Connection, unlessMissing } from './connection.js'
@@ -27,16 +28,6 @@ export async function readWithin(connection: Connection, source: ManifestSource,
   const [result] = await connection.call('read the manifests', options, (signal) => Promise.allSettled([readManifests(source, signal)]))
   if (result.status === 'rejected') throw result.reason
   return result.value
-}
-
-/** Other objects are refused, or their pods wait, until these exist. */
-const firstKinds = ['Namespace', 'CustomResourceDefinition', 'PriorityClass', 'RuntimeClass', 'ServiceAccount', 'Secret', 'ConfigMap']
-
-/** Webhooks go last, because their server may be among the other objects. */
-function inApplyOrder(objects: readonly Unstructured[]): [number, Unstructured][] {
-  const rank = ({ kind }: Unstructured) =>
-    firstKinds.includes(kind) ? firstKinds.indexOf(kind) : firstKinds.length + Number(kind.endsWith('WebhookConfiguration'))
-  return [...objects.entries()].sort(([, a], [, b]) => rank(a) - rank(b))
 }
 
 /** Returns the stored objects in the order given. `hasAccounts`: whether new namespaces get a default ServiceAccount. */

@@ -22,6 +22,7 @@ import { checkNodes } from '../../chaos/plan/resolve-plan.js'
 import type { ChaosController } from '../../chaos/resources/controller.js'
 import type { HealedRecord } from '../../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
+import type { SearchPlans, SearchScope } from '../../chaos/search/search-plans.js'
 import type { TargetActor } from '../../chaos/vocabulary.js'
 import type { Transport } from '../../client/transport.js'
 import type { Context } from '../../kernel/context.js'
@@ -53,6 +54,11 @@ export interface ClusterChaos {
    * optional, because one can find its pod gone. Rejects with code 'InvalidPlan'.
    */
   randomPlan(plan: PlanInput | string | Unchecked, namespace: string): Promise<GeneratedPlan>
+  /**
+   * Lists the plans that `troupe chaos run --random --budget` tries, strong ones first. Each has the given plan's probes and clients.
+   * Rejects with code 'InvalidPlan'.
+   */
+  searchPlans(plan: PlanInput | string | Unchecked, options?: SearchScope): Promise<SearchPlans>
   /** Injects one fault. A lasting fault stays active until heal(). Rejects with code 'InvalidPlan'. */
   inject(fault: FaultInput | Unchecked): Promise<InjectedFault>
   /** Ends an injected fault, and resolves with how often it took effect. Rejects with code 'NoSuchFault'. */
@@ -201,6 +207,8 @@ export function createClusterChaos(
     },
     randomPlan: async (given, namespace) =>
       (await import('../../chaos/plan/random-pod-plan.js')).randomPodPlan(running(), planOf(given), namespace),
+    searchPlans: async (given, scope = {}) =>
+      (await import('../../chaos/search/search-plans.js')).searchPlans(running(), planOf(given), scope),
     async inject(given) {
       const fault: Fault = parseFault(given)
       await checkNodes(running(), fault, 'fault')

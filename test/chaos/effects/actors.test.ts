@@ -70,8 +70,12 @@ async function runRow(own, type) {
   return { idle, busy }
 }
 
+// operations.test.ts measures the hits of operations.
 t.test('every fault has a row', async (t) => {
-  t.same([...new Set([actorRows, podRows, nodeRows].flatMap(Object.keys))].sort(), [...faultTypes].sort())
+  t.same(
+    [...new Set([actorRows, podRows, nodeRows].flatMap(Object.keys))].sort(),
+    faultTypes.filter((type) => faultCatalog[type].layer !== 'operation').sort(),
+  )
 })
 
 const types = Object.keys(actorRows)

@@ -31,7 +31,7 @@ export const convergence: Invariant = {
 }
 
 /** Describes how an object differs from its desired state, or returns undefined if it has converged. */
-function unconverged(object: KubeObject): string | undefined {
+export function unconverged(object: KubeObject): string | undefined {
   // Namespace deletion has its own invariant.
   if (object.metadata.deletionTimestamp) return groupKindOf(object) === 'Namespace' ? undefined : 'deletion has not finished'
   const deployment = ofKind('apps/Deployment', object)

@@ -12,6 +12,7 @@ import {
   orOff,
   signal,
   string,
+  strings,
   where,
 } from '../../../base/schema.js'
 import { isPlainObject, type OptionSchemas, type Signatures, withCheckedOptions } from '../../../kernel/thread/check-options.js'
@@ -101,6 +102,7 @@ const groups: { readonly [Name in Group]: Signatures<Cluster[Name]> } = {
   chaos: {
     run: ['throws', 'value', { signal, onEvent: callback, workload, mayIdle: boolean, checks: boolean }],
     randomPlan: ['rejects', 'value', 'value'],
+    searchPlans: ['rejects', 'value', { namespaces: strings, faults: strings }],
     inject: ['rejects', 'value'],
     heal: ['rejects', 'value'],
     healAll: ['rejects'],

@@ -1,0 +1,86 @@
+/** Drains nodes through the Eviction API, with the pod filters and the retry delay of kubectl (pkg/drain). */
+import { controllerOf } from '../../api/meta/owner-references.js'
+import type { Status } from '../../api/meta/status.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import type { CallOptions } from '../../client/client.js'
+import { keyOf, nodes, pathOf, pods } from '../../client/resources.js'
+import { userAgent } from '../fault-target.js'
+import { holdMsDefault, type OperationOf } from '../faults/operations.js'
+import { isTerminal } from '../invariants/kubernetes/pods.js'
+import { selectNodes } from '../nodes/select.js'
+import { some } from '../report/parts.js'
+import type { OperationRun } from './operation-run.js'
+
+type Drain = OperationOf<'drain'>
+
+const evictionRetryMs = 5_000
+
+export const staysOnDrainedNode = (pod: Pod): boolean =>
+  pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined || (controllerOf(pod)?.kind === 'DaemonSet' && !isTerminal(pod))
+
+function refusalOf(pod: Pod, { force, deleteEmptyDirData }: Drain): string[] {
+  if (isTerminal(pod)) return []
+  if (!force && !controllerOf(pod)) return [`pod ${keyOf(pod)} has no controller (set "force" to evict it)`]
+  const hasData = !deleteEmptyDirData && pod.spec?.volumes?.some(({ emptyDir }) => emptyDir)
+  return hasData ? [`pod ${keyOf(pod)} has an emptyDir volume (set "deleteEmptyDirData" to evict it)`] : []
+}
+
+export async function drain(run: OperationRun, operation: Drain): Promise<void> {
+  const { client, context } = run
+  const names = await run.request(() => selectNodes(context.cluster, operation, context.random))
+  context.onBegin(names)
+  for (const name of names) {
+    const { spec } = await run.request((options) => client.get(nodes, name, options))
+    try {
+      await run.request((options) => client.patch(nodes, name, 'merge', { spec: { unschedulable: true } }, options))
+      await evictAll(run, name, operation)
+      await run.hold(operation.hold ?? holdMsDefault)
+    } finally {
+      if (!spec?.unschedulable)
+        await run.undo(`uncordon ${name}`, () => client.patch(nodes, name, 'merge', { spec: { unschedulable: null } }))
+    }
+  }
+}
+
+async function evictAll(run: OperationRun, node: string, operation: Drain): Promise<void> {
+  const { clock } = run.context.cluster
+  const list = async (options: CallOptions): Promise<Pod[]> =>
+    (await run.client.list<Pod>(pods, { ...options, fieldSelector: `spec.nodeName=${node}` })).items
+  const leaving = (await run.request(list)).filter((pod) => !staysOnDrainedNode(pod))
+  const refusals = leaving.flatMap((pod) => refusalOf(pod, operation))
+  if (refusals.length > 0) throw new Error(`on ${node}, ${some(refusals, '; ')}`)
+  const evictions = leaving.map((pod) => ({ pod, dueMs: 0, obstacle: '' }))
+  await run.until(async (options) => {
+    const present = new Set((await list(options)).map(({ metadata }) => metadata.uid))
+    const left = evictions.filter(({ pod }) => present.has(pod.metadata.uid))
+    for (const eviction of left.filter(({ dueMs }) => dueMs <= clock.monotonic())) {
+      const refusal = await evict(run, eviction.pod)
+      if (refusal === undefined && !isTerminal(eviction.pod)) run.hit()
+      eviction.dueMs = refusal === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + evictionRetryMs
+      eviction.obstacle = `pod ${keyOf(eviction.pod)} on ${node} ${refusal === undefined ? 'is terminating' : `is not evicted: ${refusal}`}`
+    }
+    const obstacles = left.map(({ obstacle }) => obstacle)
+    return some(obstacles, '; ') || undefined
+  })
+}
+
+/** Resolves with the server's refusal. It bypasses the client, whose own retries would hide the disruption budget's message. */
+async function evict({ context, signal }: OperationRun, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
+  const { status, body } = await context.cluster.transport.request(
+    {
+      method: 'POST',
+      path: pathOf(pods, namespace, name, 'eviction'),
+      headers: { 'user-agent': userAgent, 'content-type': 'application/json' },
+      body: new TextEncoder().encode(JSON.stringify(eviction)),
+    },
+    { signal },
+  )
+  if (status < 300) return undefined
+  try {
+    const { message, details } = JSON.parse(new TextDecoder().decode(body)) as Status
+    return [message, ...(details?.causes ?? []).map((cause) => cause.message)].join(' ')
+  } catch {
+    return `the API server responded with ${status}`
+  }
+}

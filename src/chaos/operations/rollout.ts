@@ -1,0 +1,112 @@
+/** Restarts and scales workloads, and follows their rollouts. */
+import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import { controllerOf } from '../../api/meta/owner-references.js'
+import type { Deployment } from '../../api/types/apps-v1.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import type { CallOptions, Client } from '../../client/client.js'
+import { daemonSets, deployments, pods, type ResourceType, statefulSets } from '../../client/resources.js'
+import type { OperationOf, WorkloadRef } from '../faults/operations.js'
+import { describeObject } from '../invariants/cluster-state.js'
+import { ofKind } from '../invariants/kinds.js'
+import { unconverged } from '../invariants/kubernetes/convergence.js'
+import { isActive, isReady, isTerminal } from '../invariants/kubernetes/pods.js'
+import { describeProblem } from '../invariants/pod-health.js'
+import type { OperationRun } from './operation-run.js'
+
+/** The three kinds share the fields that are read through this type. */
+export type Rollout = KubeObject & Deployment
+export const workloadTypes = [deployments, statefulSets, daemonSets].map((type: ResourceType) => type as ResourceType<Rollout>)
+
+interface Located {
+  readonly type: ResourceType<Rollout>
+  readonly namespace: string
+  readonly name: string
+}
+
+function locate({ workload, namespace = 'default' }: WorkloadRef): Located {
+  const [kind, name = ''] = workload.split('/')
+  return { type: workloadTypes.find((one) => one.kind.toLowerCase() === kind) as Located['type'], namespace, name }
+}
+
+/** Why a new pod template would replace no pod. */
+export function whyNoRollout(object: KubeObject): string | undefined {
+  if (ofKind('apps/Deployment', object)?.spec?.paused) return 'is paused'
+  const strategy = (ofKind('apps/StatefulSet', object) ?? ofKind('apps/DaemonSet', object))?.spec?.updateStrategy
+  return strategy?.type === 'OnDelete' ? 'has the update strategy OnDelete' : undefined
+}
+
+export async function rollingRestart(run: OperationRun, operation: OperationOf<'rolling-restart'>): Promise<void> {
+  const target = locate(operation)
+  const before = await run.request((options) => read(run.client, target, options))
+  const refusal = whyNoRollout(before.object)
+  if (refusal) throw new Error(`${describeObject(before.object)} ${refusal}`)
+  run.context.onBegin([describeObject(before.object)])
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(run.context.cluster.clock.now()).toISOString() }
+  const patch = { spec: { template: { metadata: { annotations } } } }
+  await run.request((options) => run.client.patch(target.type, target.name, 'merge', patch, { ...options, namespace: target.namespace }))
+  const old = activeUids(before.members)
+  await awaitRollout(run, target, (active) => {
+    for (const uid of old) if (!active.has(uid) && old.delete(uid)) run.hit()
+  })
+}
+
+export async function scale(run: OperationRun, operation: OperationOf<'scale'>): Promise<void> {
+  const target = locate(operation)
+  const { type, name, namespace } = target
+  const before = await run.request((options) => read(run.client, target, options))
+  const resize = (replicas: number | undefined, options: CallOptions = {}): Promise<unknown> =>
+    run.client.patch(type, name, 'merge', { spec: { replicas } }, { ...options, namespace, subresource: 'scale' })
+  let size = activeUids(before.members).size
+  const count = (active: ReadonlySet<string>): void => {
+    for (; size !== active.size; size += Math.sign(active.size - size)) run.hit()
+  }
+  run.context.onBegin([describeObject(before.object)])
+  try {
+    await run.request((options) => resize(operation.replicas, options))
+    await awaitRollout(run, target, count)
+  } finally {
+    if (operation.restore) await run.undo(`scale ${operation.workload} back`, () => resize(before.object.spec?.replicas))
+  }
+  if (operation.restore) await awaitRollout(run, target, count)
+}
+
+/** Unlike `kubectl rollout status`, it also waits for the old pods to end, because that is when they drop requests. */
+export function awaitRollout(run: OperationRun, target: Located, onPods?: (activeUids: ReadonlySet<string>) => void): Promise<void> {
+  return run.until(async (options) => {
+    const { object, members } = await read(run.client, target, options)
+    onPods?.(activeUids(members))
+    const leaving = members.find((pod) => !isActive(pod))
+    const obstacle = unconverged(object) ?? outdated(object) ?? (leaving && `pod ${leaving.metadata.name} is terminating`)
+    const unready = members.find((pod) => isActive(pod) && !isReady(pod))
+    return obstacle && `${describeObject(object)}: ${obstacle}${unready ? `; ${describeProblem(unready)}` : ''}`
+  })
+}
+
+/** A StatefulSet or DaemonSet can have all its pods ready in the middle of a rollout. */
+function outdated(object: KubeObject): string | undefined {
+  const [set, daemons] = [ofKind('apps/StatefulSet', object), ofKind('apps/DaemonSet', object)]
+  const [wanted = 0, updated = 0] = set
+    ? [(set.spec?.replicas ?? 1) - (set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0), set.status?.updatedReplicas]
+    : [daemons?.status?.desiredNumberScheduled, daemons?.status?.updatedNumberScheduled]
+  return updated < wanted && !whyNoRollout(object) ? `wants ${wanted}, has ${updated} updated` : undefined
+}
+
+const activeUids = (members: readonly Pod[]): Set<string> => new Set(members.filter(isActive).map(({ metadata }) => metadata.uid ?? ''))
+
+/** The selectors of two workloads can overlap, so this also looks at the pod's owner. */
+function isMemberOf({ metadata, spec }: Rollout, pod: Pod): boolean {
+  const owner = controllerOf(pod)
+  const isOwned = owner?.uid === metadata.uid || owner?.name === `${metadata.name}-${pod.metadata.labels?.['pod-template-hash']}`
+  return isOwned && matchesLabels(labelSelectorQuery(spec?.selector ?? {}), pod.metadata.labels)
+}
+
+async function read(
+  client: Client,
+  { type, name, namespace }: Located,
+  options: CallOptions,
+): Promise<{ object: Rollout; members: Pod[] }> {
+  const object = await client.get(type, name, { ...options, namespace })
+  const { items } = await client.list<Pod>(pods, { ...options, namespace })
+  return { object, members: items.filter((pod) => !isTerminal(pod) && isMemberOf(object, pod)) }
+}

@@ -1,0 +1,86 @@
+/** Installs the application for `troupe chaos run --manifests`. */
+import type { PersistentVolumeClaimSpec, Pod, Service } from '../../api/types/core-v1.js'
+import { CodedError } from '../../base/errors.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { mayHaveTraffic, testPodRefs } from '../../chaos/plan/workloads.js'
+import { checkPowerLoss } from '../../cluster/drivers/runtime-checks.js'
+import type { CallOptions, Cluster, Unstructured } from '../../index.js'
+
+const clientNode = 'clients'
+const clientTaint = { key: 'troupe.dev/clients', effect: 'NoSchedule' } as const
+
+export const namespaceOf = ({ metadata }: Unstructured): string => metadata.namespace ?? 'default'
+
+function isRolledOut({ kind, spec, status = {} }: Unstructured): boolean {
+  if (kind !== 'DaemonSet') return (status.readyReplicas ?? 0) === spec?.replicas
+  return Boolean(status.observedGeneration) && status.numberReady === status.desiredNumberScheduled
+}
+
+export async function deploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<void> {
+  for (const object of await cluster.apply(objects, limits)) {
+    if (object.apiVersion === 'apps/v1' && object.kind !== 'ControllerRevision') await cluster.waitFor(object, isRolledOut, limits)
+    else if (object.apiVersion === 'v1' && object.kind === 'Pod') await cluster.waitFor(object, 'Ready', limits)
+  }
+}
+
+/** Keeps the objects that have no namespace. Deleting a Namespace or a CRD would delete more than the manifests list. */
+export async function redeploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<void> {
+  const namespaced = (await cluster.client.apiResources(limits)).filter((one) => one.namespaced).map(({ kind }) => kind)
+  const own = objects.filter(({ kind, metadata }) => namespaced.includes(kind) && metadata.name)
+  const lasting = objects.find(({ kind }) => kind === 'PersistentVolume')
+  if (lasting)
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot delete the data: the manifests define the PersistentVolume "${lasting.metadata.name}", which would keep it`,
+    )
+  const claims: Unstructured[] = []
+  for (const set of own.filter(({ kind }) => kind === 'StatefulSet')) {
+    const prefixes = (set.spec?.volumeClaimTemplates ?? []).map(({ metadata }: Unstructured) => `${metadata.name}-${set.metadata.name}`)
+    for (const { metadata } of await cluster.client.list('persistentvolumeclaims', { ...limits, namespace: namespaceOf(set) }))
+      if (prefixes.includes(/^(.*)-\d+$/.exec(metadata.name)?.[1]))
+        claims.push({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata })
+  }
+  await cluster.delete(own, { ...limits, propagationPolicy: 'Foreground' })
+  await cluster.delete(claims, limits)
+  await deploy(cluster, objects, limits)
+}
+
+/** As a phrase that starts with "needs". */
+export function whyNoPowerLoss(runtime: string, objects: readonly Unstructured[] = []): string | undefined {
+  const claims: { spec?: PersistentVolumeClaimSpec }[] = objects.flatMap((one) =>
+    one.kind === 'PersistentVolumeClaim' ? one : (one.spec?.volumeClaimTemplates ?? []),
+  )
+  const isShared = claims.some(({ spec }) => spec?.volumeMode === 'Block' || spec?.accessModes?.some((mode) => mode.endsWith('Many')))
+  return checkPowerLoss(runtime) ?? (isShared ? 'needs claims that one node mounts as a file system' : undefined)
+}
+
+/** The parameters of a StorageClass cannot be changed, so the default one is replaced. */
+export async function enablePowerLoss(cluster: Cluster, limits: CallOptions): Promise<void> {
+  const standard = (await cluster.client.get('storageclass/standard', limits)) as Unstructured
+  await cluster.delete(standard, limits)
+  await cluster.apply({ ...standard, allowVolumeExpansion: false, parameters: { powerLoss: 'true' } }, limits)
+}
+
+/** Moves the pods that only run clients and probes to a node of their own, so that all other nodes can fail. It changes `objects`. */
+export async function separateClients(cluster: Cluster, objects: readonly Unstructured[], plan: Plan, limits: CallOptions): Promise<void> {
+  const movable = objects.flatMap((object) => {
+    const pod: Pod | undefined = object.kind === 'Pod' ? object : object.kind === 'DaemonSet' ? undefined : object.spec?.template
+    if (!pod?.metadata || !pod.spec || pod.spec.nodeName || pod.spec.nodeSelector || pod.spec.affinity) return []
+    const ownerOf = (name: string): string => (object.kind === 'StatefulSet' ? name.replace(/-\d+$/, '') : name)
+    const runsTest = testPodRefs(plan).some(
+      ({ namespace, name, labels = {} }) =>
+        namespace === namespaceOf(object) &&
+        (name
+          ? ownerOf(name) === object.metadata.name
+          : Object.entries(labels).every(([key, value]) => pod.metadata.labels?.[key] === value)),
+    )
+    const services = objects.filter((one) => one.kind === 'Service' && namespaceOf(one) === namespaceOf(object))
+    return runsTest && !mayHaveTraffic(pod, services as Service[]) ? [pod.spec] : []
+  })
+  if (movable.length === 0) return
+  await cluster.nodes.add({ ...limits, name: clientNode, taints: [clientTaint] })
+  for (const spec of movable) {
+    spec.nodeSelector = { 'kubernetes.io/hostname': clientNode }
+    spec.tolerations = [...(spec.tolerations ?? []), { ...clientTaint, operator: 'Exists' }]
+  }
+}

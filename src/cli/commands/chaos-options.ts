@@ -1,0 +1,45 @@
+/** The flags of `troupe chaos run`, and the combinations that it refuses. */
+import { CodedError } from '../../base/errors.js'
+import type { EphemeralOptions } from './chaos-clusters.js'
+import { whyNoPowerLoss } from './chaos-deploy.js'
+
+export interface RunOptions extends EphemeralOptions {
+  readonly name: string
+  readonly ephemeral?: boolean
+  readonly report?: string
+  readonly junit?: string
+  readonly histories?: string
+  readonly json?: boolean
+  readonly seed?: string
+  readonly duration?: number
+  readonly random?: boolean
+  readonly budget?: number
+  readonly faults?: readonly string[]
+  readonly allowPartial?: boolean
+  readonly deleteData?: boolean
+  readonly namespace?: string
+  readonly dryRun?: boolean
+  readonly savePlan?: string
+  readonly shrinkRuns?: number
+}
+
+export function checkFlags(options: RunOptions, path: string | undefined): void {
+  const { random, budget, faults = [], allowPartial, namespace, dryRun } = options
+  const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
+  const obstacle = powerLoss && whyNoPowerLoss(runtime ?? (budget ? 'oci' : 'sim'))
+  const mistakes: [unknown, string][] = [
+    [!random && !path, 'give a plan file, or use --random'],
+    [budget === 0, '--budget must be greater than 0'],
+    [budget && !random, '--budget needs --random'],
+    [!budget && (faults.length > 0 || allowPartial || deleteData), '--faults, --allow-partial and --delete-data need --budget'],
+    [deleteData && manifests.length === 0, '--delete-data needs --manifests, which lists what to delete and to create again'],
+    [!ephemeral && (powerLoss !== undefined || clientNode), '--power-loss and --client-node need --ephemeral'],
+    [obstacle, `--power-loss ${obstacle}`],
+    [random && !budget && !namespace, '--random needs --namespace'],
+    [!random && (namespace || dryRun), '--namespace and --dry-run need --random'],
+    [!ephemeral && ((manifests.length > 0 && !deleteData) || runtime), '--manifests and --runtime need --ephemeral'],
+    [random && ephemeral && manifests.length === 0, '--random with --ephemeral needs --manifests, because a new cluster has no workloads'],
+  ]
+  const [, mistake] = mistakes.find(([applies]) => applies) ?? []
+  if (mistake) throw new CodedError('InvalidOption', `Cannot run a plan: ${mistake}`)
+}
