@@ -1,6 +1,7 @@
-// Five workers read and write three keys. With `serializable: true` in the range request, an isolated member serves stale reads.
+// Five workers read and write three keys. With `serializable` reads, an isolated member serves stale reads.
 import { setTimeout as sleep } from 'node:timers/promises'
 
+const serializable = false
 let running = true
 process.stdin.resume().on('end', () => (running = false))
 
@@ -14,7 +15,7 @@ async function call(method, body) {
 }
 const operations = {
   write: (key, value) => call('put', { key: base64(key), value: base64(value) }).then(() => value),
-  read: (key) => call('range', { key: base64(key) }).then(({ kvs }) => (kvs ? Buffer.from(kvs[0].value, 'base64').toString() : null)),
+  read: (key) => call('range', { key: base64(key), serializable }).then(({ kvs }) => (kvs ? Buffer.from(kvs[0].value, 'base64').toString() : null)),
 }
 
 const run = Date.now() // The model starts empty, so each run needs new keys.

@@ -15,6 +15,7 @@ clients:
         print() { echo "{\"process\": 0, \"type\": \"$1\", \"f\": \"$2\", \"value\": $3}"; }
         sql() { timeout 5 psql -h postgres -U postgres -qAt -c "$1"; }
         run=$(date +%s) n=0 stop=$(mktemp -u)
+        until sql 'CREATE TABLE IF NOT EXISTS numbers (run bigint, n int)'; do sleep 1; done
         exec 3<&0
         (cat <&3 >/dev/null; touch "$stop") &
         add() {

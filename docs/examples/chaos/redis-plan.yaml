@@ -1,13 +1,13 @@
-# Separates the primary of redis.yaml from its replica. The client adds numbers to a set, and reads the set at the end.
+# Cuts the primary of redis.yaml off from its replicas and the Sentinels. The client adds numbers to a set, and reads the set at the end.
 name: redis
-duration: 8s
-stableFor: 1s
+duration: 20s
 clients:
   - {name: numbers, model: set, pod: redis/client, command: [sh, /scripts/client.sh]}
 steps:
   - name: split
+    at: 2s
     fault:
-      type: pod-partition
-      direction: both
-      selector: {pods: {redis: [redis-0]}}
-      target: {selector: {pods: {redis: [redis-1]}}}
+      type: pod-split
+      shape: one
+      selector: {namespaces: [redis], expressionSelectors: [{key: app, operator: In, values: [redis, sentinel]}]}
+      around: {namespaces: [redis], labelSelectors: {app: redis}, role: {command: [redis-cli, role], output: master}}

@@ -1,0 +1,4 @@
+name: nats
+duration: 10s
+clients:
+  - { name: messages, model: set, command: [node, nats-client.mjs] }
