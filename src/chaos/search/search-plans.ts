@@ -37,8 +37,8 @@ export interface SearchPlans {
 type Timed = Action & { readonly atMs: number }
 
 const leadMs = 3_000
-/** Linux writes files back within 35 s. An earlier power cut would test the installation's scripts instead of the application. */
-const powerLossLeadMs = 40_000
+/** Linux takes about 40 s to write a file back and commit its size. An earlier cut would test the installation, not the writes. */
+const powerLossLeadMs = 50_000
 const gapMs = 3_000
 /** Keeps the probes running while a one-time fault takes effect. */
 const aftermathMs = 10_000
