@@ -16,7 +16,10 @@ export interface PlanCluster {
   readonly isFresh: boolean
   generate(base: Plan, namespace: string): Promise<GeneratedPlan>
   searchPlans(base: Plan, scope: SearchScope): Promise<SearchPlans>
-  run(plan: Plan, options: { readonly mayIdle: boolean; readonly onEvent: (event: ChaosEvent) => void }): Promise<ChaosResult>
+  run(
+    plan: Plan,
+    options: { readonly mayIdle: boolean; readonly workload?: false; readonly onEvent: (event: ChaosEvent) => void },
+  ): Promise<ChaosResult>
   close(): Promise<void>
 }
 
@@ -27,6 +30,7 @@ export interface DeployOptions {
 
 export interface EphemeralOptions extends DeployOptions {
   readonly nodes?: number
+  readonly replicas?: number
   readonly runtime?: string
   readonly powerLoss?: boolean
   readonly clientNode?: boolean
@@ -36,14 +40,14 @@ const rolloutMsDefault = 300_000
 
 /** `base` has the clients and probes of all plans that will run. */
 export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: AbortSignal): PlanCluster {
-  const { nodes = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
+  const { nodes = 1, replicas, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
   let cluster: Cluster | undefined
   const start = async (): Promise<Cluster> => {
     if (cluster) return cluster
     const limit = startTimeout === undefined ? {} : { startTimeoutMs: startTimeout }
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
     const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
-    cluster = await createCluster({ name: 'chaos', nodes, runtime, signal, ...limit } as ClusterOptions)
+    cluster = await createCluster({ name: 'chaos', nodes, runtime, signal, ...limit, ...(replicas && { replicas }) } as ClusterOptions)
     if (powerLoss) await enablePowerLoss(cluster, limits)
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {
@@ -84,7 +88,7 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
     isFresh: renewal !== undefined,
     generate: (plan, namespace) => post('random', { plan, namespace }),
     searchPlans: (plan, scope) => renew().then(() => post('search-plans', { plan, ...scope })),
-    async run(plan, { mayIdle, onEvent }) {
+    async run(plan, { mayIdle, workload, onEvent }) {
       await renew()
       isUsed = true
       let run: string | undefined
@@ -100,7 +104,8 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
       if (interrupt.aborted) cancel()
       interrupt.addEventListener('abort', cancel)
       try {
-        const response = send(socket, `POST /chaos${mayIdle ? '?mayIdle' : ''}`, { body: plan, timeoutMs: 0, signal: disconnect.signal })
+        const query = [mayIdle && 'mayIdle', workload === false && 'noWorkload'].filter(Boolean).join('&')
+        const response = send(socket, `POST /chaos${query && `?${query}`}`, { body: plan, timeoutMs: 0, signal: disconnect.signal })
         for await (const line of response.lines<ChaosLine>()) {
           if ('run' in line) run = line.run
           if ('event' in line) onEvent(line.event)

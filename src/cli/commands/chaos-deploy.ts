@@ -1,11 +1,17 @@
 /** Installs the application for `troupe chaos run --manifests`. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { PersistentVolumeClaimSpec, Pod, Service } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
+import { isTerminal } from '../../chaos/invariants/kubernetes/pods.js'
+import { describeProblem, isUp } from '../../chaos/invariants/pod-health.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { mayHaveTraffic, testPodRefs } from '../../chaos/plan/workloads.js'
 import { checkPowerLoss } from '../../cluster/drivers/runtime-checks.js'
 import type { CallOptions, Cluster, Unstructured } from '../../index.js'
+import { note } from './chaos-progress.js'
 
+const operatorQuietMs = 10_000
 const clientNode = 'clients'
 const clientTaint = { key: 'troupe.dev/clients', effect: 'NoSchedule' } as const
 
@@ -20,6 +26,23 @@ export async function deploy(cluster: Cluster, objects: readonly Unstructured[],
   for (const object of await cluster.apply(objects, limits)) {
     if (object.apiVersion === 'apps/v1' && object.kind !== 'ControllerRevision') await cluster.waitFor(object, isRolledOut, limits)
     else if (object.apiVersion === 'v1' && object.kind === 'Pod') await cluster.waitFor(object, 'Ready', limits)
+  }
+  const isCustom = ({ apiVersion }: Unstructured): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
+  if (objects.some(isCustom)) await awaitOperators(cluster, new Set(objects.filter(isCustom).map(namespaceOf)), limits)
+}
+
+/** An operator has no standard way to report that it is done, so this waits until the pods beside its resources stay ready and the same. */
+async function awaitOperators(cluster: Cluster, namespaces: ReadonlySet<string>, limits: CallOptions): Promise<void> {
+  const deadline = performance.now() + (limits.timeoutMs ?? 0) + operatorQuietMs
+  for (let known = '', since = performance.now(); performance.now() - since < operatorQuietMs; await sleep(500, undefined, limits)) {
+    const pods = (await cluster.client.list('pods', { ...limits, allNamespaces: true })).filter((pod) =>
+      namespaces.has(pod.metadata.namespace ?? ''),
+    )
+    const unready = pods.find((pod) => !isUp(pod) && !isTerminal(pod))
+    const uids = pods.map(({ metadata }) => metadata.uid).join()
+    if (unready || uids !== known) [known, since] = [uids, performance.now()]
+    if (performance.now() > deadline)
+      return note(`Warning: the run starts although ${unready ? describeProblem(unready) : 'pods are still being replaced'}`)
   }
 }
 

@@ -24,12 +24,14 @@ export async function runSearch(given: RunOptions, base: Plan, signal: AbortSign
   const faults = faultTypesOf(given.faults)
   const objects = await readManifests(manifests, signal)
   const powerLoss = faults.includes('power-loss') && !whyNoPowerLoss(runtime, objects)
-  const options = ephemeral ? { nodes: 3, runtime, powerLoss, clientNode: true, ...given } : given
+  const options = ephemeral ? { nodes: 3, replicas: 1, runtime, powerLoss, clientNode: true, ...given } : given
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { faults, namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
-  const cluster = ephemeral
+  const target = ephemeral
     ? ephemeralCluster(options, base, signal)
     : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
+  // No try has a fault of the store, so its test client and its other replicas would only take CPU time from the application.
+  const cluster: PlanCluster = { ...target, run: (plan, more) => target.run(plan, { ...more, workload: false }) }
   try {
     note(`Seed ${base.seed}`)
     if (!dryRun) return await searchAndReport(options, cluster, base, scope, signal)

@@ -15,7 +15,12 @@ export type ChaosLine =
 const runs = new Map<string, AbortController>()
 
 /** Runs the plan in the request's body. If the client disconnects, the plan is cancelled and its faults are healed. */
-export async function streamChaos(cluster: Cluster, request: IncomingMessage, response: ServerResponse, mayIdle: boolean): Promise<void> {
+export async function streamChaos(
+  cluster: Cluster,
+  request: IncomingMessage,
+  response: ServerResponse,
+  query: URLSearchParams,
+): Promise<void> {
   const id = randomUUID()
   const cancel = new AbortController()
   response.once('close', () => cancel.abort())
@@ -24,7 +29,11 @@ export async function streamChaos(cluster: Cluster, request: IncomingMessage, re
   response.writeHead(200, { 'content-type': 'application/x-ndjson' })
   runs.set(id, cancel)
   try {
-    const run = cluster.chaos.run(JSON.parse(body), { signal: cancel.signal, mayIdle })
+    const run = cluster.chaos.run(JSON.parse(body), {
+      signal: cancel.signal,
+      mayIdle: query.has('mayIdle'),
+      ...(query.has('noWorkload') && { workload: false }),
+    })
     for await (const event of run) send(event.type === 'begun' ? { event, run: id } : { event })
     send({ result: await run.result })
   } catch (error) {

@@ -51,7 +51,7 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
   const { chaos, store } = cluster
   const controls = controlsOf(cluster)
   return {
-    'POST /chaos': ({ request, response, query }) => streamChaos(cluster, request, response, query.has('mayIdle')),
+    'POST /chaos': ({ request, response, query }) => streamChaos(cluster, request, response, query),
     'POST /chaos/random': async ({ request }) => {
       const { plan, namespace } = (await json(request)) as { plan: object; namespace: string }
       return chaos.randomPlan(plan, namespace)
