@@ -88,6 +88,8 @@ export interface NodeControl {
   readonly powerLossObstacle?: string | undefined
   /** With `losesUnsynced`, it also cuts the power of the node's power-loss volumes. */
   powerOff(node: string, losesUnsynced: boolean): Promise<{ readonly volumesCut: number; readonly undo: Undo } | false>
+  /** Saves the unsynced data of all power-loss volumes, and resolves with their number. */
+  syncVolumes?(): Promise<number>
   /** Resolves with the number killed. Users may be able to write the ids in a pod's status, so those outside `podUid` are ignored. */
   killContainers(node: string, ids: readonly string[], podUid?: string): Promise<number>
   /** Returns the reason that this machine cannot apply the effect, if any. Needs the oci runtime. */

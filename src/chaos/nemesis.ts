@@ -24,7 +24,7 @@ import { Findings } from './findings.js'
 import { LoadMeter } from './load.js'
 import { Observation, observationMsOf, rolesOf, signsOf } from './observation.js'
 import { checkPlan, type PlanSafety } from './plan/check-plan.js'
-import type { Plan, ProbePhase } from './plan/plan.js'
+import { cutsPower, type Plan, type ProbePhase } from './plan/plan.js'
 import { resolvePlan } from './plan/resolve-plan.js'
 import { planWarnings } from './plan/warnings.js'
 import { ProbeRunner } from './probe-runner.js'
@@ -203,7 +203,10 @@ class Run {
     if (this.#aborted.length + doubts.length === 0 && this.#cluster.monitor && this.#options.checks !== false)
       await this.#recovery.start().catch((error: unknown) => doubts.push(`cannot read the store before the plan: ${messageOf(error)}`))
     if (this.#aborted.length + doubts.length > 0) return false
-    return (await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)
+    if (!(await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)) return false
+    if (this.#plan.syncVolumes && cutsPower(this.#plan))
+      await this.#cluster.nodes?.syncVolumes?.().catch((error: unknown) => doubts.push(`cannot sync the volumes: ${messageOf(error)}`))
+    return doubts.length === 0
   }
 
   async #injectAndCheck(): Promise<WorkloadResult | undefined> {

@@ -87,6 +87,15 @@ test('volumes', async (t) => {
     t.equal(await chaos.heal(id), 1)
   })
 
+  await test('syncVolumes saves what was written before the plan', async (t) => {
+    for (const syncVolumes of [false, true]) {
+      await sh('bystander', `echo ${syncVolumes} >/data/${syncVolumes}`)
+      const steps = [{ fault: { type: 'power-loss', nodes: 'node-2' } }]
+      await chaos.run({ name: 'p', duration: '1s', stableFor: 0, syncVolumes, steps }, { workload: false }).result
+    }
+    t.equal(await sh('bystander', 'cat /data/false /data/true 2>/dev/null || true'), 'true')
+  })
+
   await test('what cannot work is refused', async (t) => {
     await cluster.apply([powerLossClass('value', { powerLoss: 'yes' }), powerLossClass('typo', { powerloss: 'true' })])
     for (const [name, spec, message, reason = 'ProvisioningFailed'] of [

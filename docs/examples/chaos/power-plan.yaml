@@ -2,6 +2,7 @@
 name: power
 duration: 15s
 stableFor: 1s
+syncVolumes: true
 steps:
   - {name: cut, at: 2s, for: 1s, fault: {type: power-loss, nodes: node-1}}
 clients:

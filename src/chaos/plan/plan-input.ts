@@ -122,6 +122,7 @@ export interface PlanInput {
   readonly settle?: Duration
   readonly stableFor?: Duration
   readonly observe?: Duration
+  readonly syncVolumes?: boolean
   readonly seed?: string | number
   readonly stage?: Plan['stage']
   readonly steps?: readonly StepInput[]

@@ -25,6 +25,8 @@ export interface Plan {
   readonly stableForMs?: number
   /** How long clients go on after the faults while nothing happens. Default: see observation.ts. */
   readonly observeMs?: number
+  /** Syncs the power-loss volumes before the steps start, so that a power cut spares the installation. */
+  readonly syncVolumes?: boolean
   readonly steps: readonly Step[]
   readonly probes: readonly Probe[]
   readonly clients?: readonly PlanClient[]
@@ -141,6 +143,8 @@ export type Check =
   | { readonly type: 'actor'; readonly actors: readonly string[]; readonly running: boolean }
   /** A program must exit with this code. Live clusters only. */
   | { readonly type: 'command'; readonly command: readonly string[]; readonly exitCode: number }
+
+export const cutsPower = ({ steps }: Plan): boolean => steps.some(({ fault }) => fault.type === 'power-loss')
 
 /** Formats a plan as JSON that parsePlan() reads back unchanged. */
 export function formatPlan(plan: Plan): string {

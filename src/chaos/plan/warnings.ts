@@ -1,5 +1,5 @@
 /** Warnings about settings of a plan that have no effect. */
-import { type Plan, parseWarnings } from './plan.js'
+import { cutsPower, type Plan, parseWarnings } from './plan.js'
 
 export function planWarnings(plan: Plan): string[] {
   const { probes } = plan
@@ -13,5 +13,6 @@ export function planWarnings(plan: Plan): string[] {
       ? `probe "${name}" sets exists: false, so its field and condition are not checked`
       : [],
   )
-  return [...parseWarnings(plan), ...unused, ...absent]
+  const sync = plan.syncVolumes && !cutsPower(plan) ? ['syncVolumes has no effect without a power-loss step'] : []
+  return [...parseWarnings(plan), ...sync, ...unused, ...absent]
 }

@@ -37,8 +37,8 @@ export interface SearchPlans {
 type Timed = Action & { readonly atMs: number }
 
 const leadMs = 3_000
-/** Linux takes about 40 s to write a file back and commit its size. An earlier cut would test the installation, not the writes. */
-const powerLossLeadMs = 50_000
+/** Leaves time for writes, but is well below the 30 s after which Linux usually saves them. */
+const powerLossLeadMs = 10_000
 const gapMs = 3_000
 /** Keeps the probes running while a one-time fault takes effect. */
 const aftermathMs = 10_000
@@ -132,5 +132,6 @@ function pairsOf(base: Plan, usable: readonly Disruption[], random: Random): Can
 
 function planOf(base: Plan, actions: readonly Timed[]): Plan {
   const durationMs = Math.max(base.durationMs, ...actions.map(({ atMs, forMs = aftermathMs }) => atMs + forMs + 1_000))
-  return parsePlan({ ...base, durationMs, steps: actions.map((action) => ({ ...action, optional: true })) })
+  const syncVolumes = actions.some(({ fault }) => fault.type === 'power-loss')
+  return parsePlan({ ...base, durationMs, syncVolumes, steps: actions.map((action) => ({ ...action, optional: true })) })
 }

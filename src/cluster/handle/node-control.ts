@@ -49,6 +49,10 @@ export class LiveNodes implements NodeControl {
     return { volumesCut, undo }
   }
 
+  syncVolumes(): Promise<number> {
+    return sendFaultRequest(this.#socket, 'syncDisks', {})
+  }
+
   async killContainers(node: string, ids: readonly string[], podUid?: string): Promise<number> {
     const { killed } = await this.#context
       .actor<KubeletProtocol>(`kubelet-${node}`)

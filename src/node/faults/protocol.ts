@@ -6,6 +6,8 @@ export interface FaultRequests {
   readonly fault: { readonly id: number; readonly uid: string; readonly effect: PodEffect }
   /** Fails with the cause if this machine cannot apply the effect to any pod. Changes nothing. */
   readonly check: { readonly effect: PodEffect }
+  /** Syncs all power-loss volumes, and responds with their number. */
+  readonly syncDisks: Record<string, never>
   readonly measure: { readonly id: number }
   readonly heal: { readonly id: number }
 }
@@ -13,6 +15,7 @@ export interface FaultRequests {
 export interface FaultResponses {
   readonly fault: boolean
   readonly check: true
+  readonly syncDisks: number
   /** False for an unknown id. */
   readonly measure: EffectReport | false
   readonly heal: EffectReport | false

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PodEffect } from '../../../base/pod-effects.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
+import { syncDisks } from '../../runtime/drivers/local-volumes.js'
 import type { ContainerFaults } from '../../runtime/drivers/oci/tracer/container-faults.js'
 import type { FaultRequests, FaultResponses } from '../protocol.js'
 import type { MountingContainer } from './file-damage.js'
@@ -109,7 +110,7 @@ export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, co
     return true
   }
 
-  network.handle({ fault, measure, heal, check })
+  network.handle({ fault, measure, heal, check, syncDisks })
 }
 
 /** A pod has one queueing discipline, and one proxy for each port. */

@@ -108,6 +108,14 @@ export function detachDisks(nodeDirectory: string, shutdownProgram: string | und
   })
 }
 
+/** Writes out what the power-loss volumes have not synced, and resolves with their number. Other file systems are left alone. */
+export function syncDisks(): Promise<number> {
+  return exclusively(async () => {
+    if (disks.size > 0) await runTool('sync', '-f', ...disks.keys())
+    return disks.size
+  })
+}
+
 /** Implements Runtime.expandLocal. */
 export async function expandLocal(volume: LocalVolume): Promise<void> {
   if (volume.imageBytes !== undefined) throw new Error('a power-loss volume cannot be expanded')
