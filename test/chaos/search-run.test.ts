@@ -2,6 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { deploy, separateClients } from '../../src/cli/commands/chaos-deploy.js'
 import { startCluster } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
 
@@ -49,6 +51,30 @@ t.test('the plans spare the client and other namespaces, and follow the seed', {
   const strong = stepsOf({ candidates: (await plans(1)).candidates.filter(({ required }) => required) })
   const targets = strong.map(({ fault }) => /db|log|web/.exec(JSON.stringify(fault.selector))[0])
   t.same(targets.sort(), ['db', 'log'], 'a pass needs the strong faults on every workload with data')
+})
+
+t.test('an installation separates the clients, and waits for the pods of an operator', { timeout }, async (t) => {
+  const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, replicas: 1 })
+  const limits = { timeoutMs: 120_000 }
+  const clients = ['client', 'server'].map((name) => ({ name, model: 'set', command: 'c', pod: name }))
+  const objects = ['client', 'server', 'other'].map((name) => structuredClone(pod('default', name, undefined)))
+  objects[1].spec.containers[0].ports = [{ containerPort: 80 }]
+  await separateClients(cluster, objects, parsePlan({ name: 'p', duration: 1, clients }), limits)
+  await cluster.apply(`
+    apiVersion: apiextensions.k8s.io/v1
+    kind: CustomResourceDefinition
+    metadata: {name: databases.example.com}
+    spec:
+      group: example.com
+      scope: Namespaced
+      names: {kind: Database, plural: databases}
+      versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]`)
+  const operator = cluster.waitFor('pod/other', 'Ready', limits).then(() => cluster.apply(pod('default', 'member', undefined)))
+  await deploy(cluster, [...objects, { apiVersion: 'example.com/v1', kind: 'Database', metadata: { name: 'db' } }], limits)
+  const running = await cluster.client.list('pods', { fieldSelector: 'status.phase=Running' })
+  const placed = Object.fromEntries(running.map(({ metadata, spec }) => [metadata.name, spec.nodeName]))
+  t.same(placed, { client: 'clients', server: 'node-1', other: 'node-1', member: 'node-1' })
+  await operator
 })
 
 t.test('the command', { timeout }, async (t) => {

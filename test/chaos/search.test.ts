@@ -39,6 +39,8 @@ t.test('it passes only after the strong faults', async (t) => {
   t.match(await searchWith(() => false, { runsMax: 1 }), { summary: 'a inconclusive', reasons: [/strong fault: b/] })
   t.equal(await summaryOf(() => false, { runsMax: 1, allowPartial: true }), 'a passed')
   t.equal(await summaryOf((runs) => runs.endsWith('b') && result('inconclusive', 'load')), 'abbcabb inconclusive')
+  const partly = result('passed', undefined, { steps: [{ hits: 1 }, { name: 'second', hits: 0 }] })
+  t.match((await searchWith(() => partly)).notChecked, ['a: step "second" had no effect'])
   const idle = result('inconclusive', 'idle', { steps: [{ injections: 1, hits: 0 }] })
   t.equal(await summaryOf(() => idle, { allowPartial: true }), 'abcabca inconclusive')
 })

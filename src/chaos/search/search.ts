@@ -25,6 +25,8 @@ export interface Try {
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
   readonly reasons: readonly string[]
   readonly plan: Plan
+  /** The names of its steps that had no effect. */
+  readonly idleSteps: readonly string[]
   readonly lengthMs: number
   readonly observedMs?: number
   /** For a failure: whether another run had the same symptom. */
@@ -93,7 +95,8 @@ class Search {
     const { verdict, lengthMs, observation, events } = result
     const isRetry = this.#tries.at(-1)?.title === title
     const observed = observation && { observedMs: observation.observedMs }
-    const tried: Try = { title, outcome: outcomeOf(result), reasons: verdict.reasons, plan, lengthMs, ...observed }
+    const idleSteps = result.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
+    const tried: Try = { title, outcome: outcomeOf(result), reasons: verdict.reasons, plan, idleSteps, lengthMs, ...observed }
     this.#tries.push(tried)
     if (this.#shown?.verdict.outcome !== 'failed' || tried.outcome === 'failed') this.#shown = result
     if (!required || isRetry || tried.outcome !== 'inconclusive') this.#done.add(title)
@@ -181,11 +184,14 @@ function describeFailure({ title, reasons, repeated }: Try): string {
 }
 
 function obligationOf(tried: Try): Obligation[] {
-  const { title, outcome, reasons, observedMs } = tried
+  const { title, outcome, reasons, observedMs, idleSteps } = tried
   const observed = observedMs ? `, observed for ${formatDuration(observedMs)} afterwards` : ''
   switch (outcome) {
     case 'passed':
-      return [{ measured: 1, met: title + observed, unmet: title }]
+      return [
+        { measured: 1, met: title + observed, unmet: title },
+        ...idleSteps.map((name) => outOfScope(`${title}: step "${name}" had no effect`)),
+      ]
     case 'failed':
       return []
     case 'unconfirmed':
