@@ -77,7 +77,7 @@ t.test('a random plan runs on a new cluster with its manifests', { timeout }, as
 })
 
 t.test('troupe chaos check exits with the verdict', { timeout }, async (t) => {
-  const { sh, dir, block } = docExamples(t, 'docs/reference/chaos-plans.md')
+  const { sh, dir, block } = docExamples(t, 'docs/reference/histories.md')
   const good = block('Histories', 'json')
   for (const [text, code, output] of [
     [good + good, 0, /Verdict +passed/],

@@ -19,7 +19,7 @@ export interface SearchOptions {
   readonly signal: AbortSignal
 }
 
-export interface Try {
+interface Try {
   readonly title: string
   /** `unconfirmed` is a failure that did not repeat. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
