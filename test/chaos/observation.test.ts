@@ -72,7 +72,10 @@ t.test('it excuses no client', async (t) => {
   const unrecovered = { outcome: 'failed', reasons: [/did not recover/] }
   t.match((await run({ fails: (ms) => ms > 30_000 })).verdict, unrecovered, 'that breaks in the period')
   t.match((await run({ fails: (ms) => ms > 1_000 && ms < 30_000 })).verdict, unrecovered, 'that recovers after settle')
-  t.match((await run({ readsUntilMs: 20_000, wipeAtMs: 30_000 })).verdict, { outcome: 'inconclusive', reasons: [/did not read/] })
+  t.match((await run({ readsUntilMs: 20_000, wipeAtMs: 30_000 })).verdict, {
+    outcome: 'inconclusive',
+    reasons: [/did not read its data after the observation period/],
+  })
   const cancel = new AbortController()
   const cancelled = await run({ prepare: ({ at }) => at(20_000, () => cancel.abort()), options: { signal: cancel.signal } })
   t.equal(cancelled.verdict.outcome, 'aborted')

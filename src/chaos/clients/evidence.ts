@@ -14,6 +14,7 @@ const failuresMin = 3
 const never = Number.POSITIVE_INFINITY
 
 const lastWaitLine = (history: HistoryReader): number | undefined => (history.marked('observed') ?? history.marked('settled'))?.line
+const lastWait = (history: HistoryReader): string => (history.marked('observed') ? 'the observation period' : 'the last fault')
 const timeoutAfter = ({ marks }: HistoryReader, line: number) => marks.find((mark) => mark.f === 'timeout' && mark.line > line)
 
 export function evidenceOf(history: HistoryReader): { failures: string[]; obligations: Obligation[] } {
@@ -88,7 +89,7 @@ function readBack(history: HistoryReader, line: number): Obligation[] {
       measured: all.length - unread.length,
       needed: all.length,
       met: `read ${all.length === 1 ? 'its data' : `all ${all.length} keys`} after the last fault`,
-      unmet: `did not ${verb} ${which} after the last fault; a client must ${verb} every key once its stdin is closed`,
+      unmet: `did not ${verb} ${which} after ${lastWait(history)}; a client must ${verb} every key once its stdin is closed`,
     },
     ...(overwritten > 0
       ? [outOfScope(`whether ${overwritten} of ${count(all.length, 'key')} survived the last fault: overwritten before the next read`)]
@@ -102,13 +103,14 @@ function overwrittenKeys({ model, operations, lastFaultLine }: HistoryReader, ke
   return groupBy(decisive, ({ input }) => input.key).filter(({ operations: [first] }) => first && !observes(model, first)).length
 }
 
-function writesAgain({ model, operations }: HistoryReader, line: number): Obligation {
+function writesAgain(history: HistoryReader, line: number): Obligation {
+  const { model, operations } = history
   const writes = operations.filter(({ input }) => !isRead(model, input))
   const measured = writes.filter((write) => isOk(write) && write.call > line).length
   // A client may write its data once and then only read it. One that gave up after an error has not recovered.
   const optional = writes.at(-1)?.outcome === 'ok'
-  const unmet = optional ? 'writes after the last fault: it tried none' : 'no write succeeded after the last fault'
-  return { measured, optional, met: `${count(measured, 'write')} succeeded after the last fault`, unmet }
+  const unmet = optional ? `writes after ${lastWait(history)}: it tried none` : `no write succeeded after ${lastWait(history)}`
+  return { measured, optional, met: `${count(measured, 'write')} succeeded after ${lastWait(history)}`, unmet }
 }
 
 /** A history that does not show when its faults were must at least end with a successful read. */
