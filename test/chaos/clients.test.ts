@@ -50,7 +50,7 @@ t.test('a client that shows too little is never a pass', async (t) => {
     [({ work }) => work().then(never), /did not exit within 60 s/],
     [({ work, onOutput }) => work(3_000).then(() => onOutput('log\n', 'stdout') ?? work()), /line \d+ is not a JSON object/],
     [({ work, onOutput }) => work().then(() => onOutput('{"pro', 'stdout')), /line \d+ is not a JSON object/],
-    [({ work }) => work(500).then(() => work(undefined, 'ok', ['write'])), /did not read its data after the last fault/],
+    [({ work }) => work(500).then(() => work(undefined, 'ok', ['write'])), /did not read its data after the observation/],
   ])
     t.match((await run(program)).verdict, { outcome: 'inconclusive', reasons: [reason] }, reason.source)
 })
