@@ -4,8 +4,9 @@ import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { services } from '../client/resources.js'
 import { isNotFound } from '../client/status-error.js'
 import { clientOf, type FaultTarget, type PodAccess, type ProgramOptions, type ServiceRequest } from './fault-target.js'
-import type { Plan, PodRef, ServiceRef } from './plan/plan.js'
+import type { Plan, ServiceRef } from './plan/plan.js'
 import { refusePlan, show } from './plan/plan-reader.js'
+import type { PodRef } from './plan/references.js'
 import { matchingPods } from './pods/selector.js'
 
 /** The error of a check that could not be made now, which says nothing about the application. */

@@ -1,8 +1,7 @@
 /** Operations: the changes that people make to a healthy cluster, as plan steps. operations/ carries them out. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { parseManifests, parseWorkload } from '../operations/parse.js'
-import { parseNamespace, parsePodRef } from '../plan/parse-in-cluster.js'
-import type { PodRef } from '../plan/plan.js'
+import { type PodRef, parseNamespace, parsePodRef } from '../plan/references.js'
 import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
 import { type NodeTarget, nodeParameters } from './nodes.js'
 

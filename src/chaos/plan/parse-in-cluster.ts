@@ -1,39 +1,8 @@
 /** Parses the parts of a plan that run in the cluster: probes of Services and pods, and clients. */
 import { modelNames } from '../clients/signatures.js'
-import type { Check, PlanClient, PodRef, ServiceRef } from './plan.js'
+import type { Check, PlanClient, ServiceRef } from './plan.js'
 import { PlanReader, refusePlan, show } from './plan-reader.js'
-
-const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
-const subdomain = /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/
-
-function checked(path: string, text: unknown, pattern: RegExp): string {
-  return typeof text === 'string' && pattern.test(text)
-    ? text
-    : refusePlan(path, `contains ${show(text)}, which is not a valid Kubernetes name`)
-}
-
-export const parseNamespace = (text: unknown, path = 'the namespace'): string => checked(path, text, label)
-
-/** Reads `NAME` or `NAMESPACE/NAME`. */
-function parseName(reader: PlanReader, field: string): { namespace: string; name: string } {
-  const [, namespace = 'default', name = ''] = /^(?:([^/]*)\/)?(.*)$/s.exec(reader.text(field)) ?? []
-  return { namespace: checked(reader.at(field), namespace, label), name: checked(reader.at(field), name, subdomain) }
-}
-
-export function parsePodRef(parent: PlanReader, field: string): PodRef {
-  if (typeof parent.take(field) === 'string') return parseName(parent, field)
-  const reader = parent.object(field)
-  const pod: PodRef = {
-    namespace: checked(reader.at('namespace'), reader.text('namespace', 'default'), label),
-    ...reader.optional<Omit<PodRef, 'namespace'>>({
-      name: (name) => checked(reader.at(name), reader.text(name), subdomain),
-      labels: (name) => reader.stringMap(name),
-      container: (name) => reader.text(name),
-    }),
-  }
-  if (pod.name ? pod.labels : Object.keys(pod.labels ?? {}).length === 0) refusePlan(reader.path, 'must set either "name" or "labels"')
-  return pod
-}
+import { parseName, parsePodRef } from './references.js'
 
 function parseServiceRef(reader: PlanReader): ServiceRef {
   const { namespace, name } = parseName(reader, 'service')

@@ -2,7 +2,8 @@
 import type { Fault } from '../catalog.js'
 import type { RequestSelector } from '../faults/api.js'
 import type { OperationOf } from '../faults/operations.js'
-import type { Plan, PlanClient, PodRef, ProbePhase } from './plan.js'
+import type { Plan, PlanClient, ProbePhase } from './plan.js'
+import type { PodRef } from './references.js'
 import type { StepSchedule } from './schedule.js'
 
 /** Milliseconds, or text such as '1.5s'. */

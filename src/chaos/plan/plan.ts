@@ -9,6 +9,7 @@ import type { ModelName } from '../clients/signatures.js'
 import type { RequestSelector } from '../faults/api.js'
 import type { PodNames, Sample } from '../pods/selector.js'
 import type { ExecutionMode } from '../vocabulary.js'
+import type { PodRef } from './references.js'
 import type { StepSchedule } from './schedule.js'
 
 export interface Plan {
@@ -32,15 +33,6 @@ export interface Plan {
   readonly clients?: readonly PlanClient[]
   /** From parsing: the fields that had no value. */
   readonly warnings?: readonly string[]
-}
-
-/** A pod by its name, or any running pod with these labels. */
-export interface PodRef {
-  readonly namespace: string
-  readonly name?: string
-  readonly labels?: Readonly<Record<string, string>>
-  /** Default: as for kubectl exec. */
-  readonly container?: string
 }
 
 export interface ServiceRef {

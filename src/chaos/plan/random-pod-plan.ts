@@ -5,10 +5,10 @@ import { keyOf, services } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
 import { parseFault } from './parse-fault.js'
-import { parseNamespace } from './parse-in-cluster.js'
 import { parsePlan } from './parse-plan.js'
 import type { Plan, Step } from './plan.js'
 import { randomSteps, swarm } from './random-plan.js'
+import { parseNamespace } from './references.js'
 import { mayHaveTraffic, refusalOf, testPodsOf, type Workload, workloadsIn } from './workloads.js'
 
 export interface GeneratedPlan {

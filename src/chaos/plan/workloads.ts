@@ -10,7 +10,8 @@ import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import { type Rollout, workloadTypes } from '../operations/rollout.js'
 import { checkPodFault } from '../pods/check.js'
 import { matchingPods, type PodSelector } from '../pods/selector.js'
-import type { Plan, PodRef } from './plan.js'
+import type { Plan } from './plan.js'
+import type { PodRef } from './references.js'
 import { checkNodes } from './resolve-plan.js'
 
 export interface Workload {
