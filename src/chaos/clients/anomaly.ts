@@ -55,6 +55,10 @@ export function anomalyOf(summary: string, context: readonly ClientOperation[], 
   return { summary: `${key ? `key ${show(key)}: ` : ''}${summary}`, ...(key ? { key } : {}), operations }
 }
 
+/** The last successful operations before a read, which show what it should have returned. */
+export const contextOf = (all: readonly ClientOperation[], read: ClientOperation): ClientOperation[] =>
+  all.filter(({ outcome, call }) => outcome === 'ok' && call < read.call).slice(-contextShown)
+
 /** `all` are the client's operations on the key, and `model` is the one that was searched. */
 export function explain(all: readonly ClientOperation[], { model }: Translation, found: Counterexample<unknown, unknown>): Anomaly {
   const byCall = new Map(all.map((operation) => [operation.call, operation]))

@@ -2,7 +2,7 @@
  * Checks a counter. Every read must lie within the bounds that the adds and the earlier reads set. If all adds have one amount, the values
  * of the reads order the history, which decides linearizability. With different amounts that is a subset-sum problem, left to the search.
  */
-import type { Anomaly } from '../anomaly.js'
+import { type Anomaly, contextOf } from '../anomaly.js'
 import type { ClientOperation } from '../history-reader.js'
 import { isOk } from '../streams.js'
 import { asCounter } from '../translate.js'
@@ -86,7 +86,7 @@ function findOutOfBounds(all: readonly ClientOperation[]): Anomaly | undefined {
     const [upLeast, downLeast] = atCall
     const [value, least, most] = [amountOf(one), upLeast - down.most, up.most - downLeast]
     const bound = value < least ? `${least} or more` : value > most && `${most} or less`
-    if (bound) return wrongRead(one, `has ${value}, but the counter is at ${bound}`, previous)
+    if (bound) return wrongRead(one, `has ${value}, but the counter is at ${bound}`, [...previous, ...contextOf(all, one)])
     up.show(value + downLeast)
     down.show(upLeast - value)
     previous = [one]

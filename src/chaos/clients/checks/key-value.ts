@@ -3,7 +3,7 @@
  * The key is left to the search if a read can be split in two ways, or if it has both puts and repeated values.
  */
 import { show } from '../../plan/plan-reader.js'
-import { type Anomaly, describeValues } from '../anomaly.js'
+import { type Anomaly, contextOf, describeValues } from '../anomaly.js'
 import type { ClientOperation } from '../history-reader.js'
 import { grouped, tally } from '../lists.js'
 import { isOk } from '../streams.js'
@@ -35,7 +35,10 @@ export function checkKeyValue(all: readonly ClientOperation[]): KeyCheck {
   const loss = last?.rest === '' && findLoss(key, last)
   if (loss) return loss
   const unexpected = key.reads.findLast(({ rest }) => rest !== '')
-  if (unexpected) return { anomaly: wrongRead(unexpected.get, `has unexpected text, which was not written: ${show(unexpected.rest)}`) }
+  if (unexpected) {
+    const { get, rest } = unexpected
+    return { anomaly: wrongRead(get, `has unexpected text, which was not written: ${show(rest)}`, contextOf(all, get)) }
+  }
   const shortestFirst = key.reads.toSorted((a, b) => a.appended.length - b.appended.length)
   const epochs = [...grouped(shortestFirst, ({ base }) => base).values()]
   return { anomaly: findContradiction(key, epochs) ?? findDisorder(key, epochs) }
