@@ -1,0 +1,150 @@
+/** The input and the result of a check of manifests. The result is plain JSON. */
+import type { Explanation } from '../../api/causes/explanation.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import type { Assessment } from '../../base/obligations.js'
+
+export type FieldPath = readonly (string | number)[]
+
+export interface SourceLocation {
+  /** The file as the user named it. For Helm's output, the template. */
+  readonly file: string
+  /** From 1. Absent for an object that was not given as text. */
+  readonly line?: number
+  /** Set if `line` counts in this program's output, and not in `file`. */
+  readonly renderedBy?: 'helm' | 'kustomize'
+}
+
+/** One object of the input. */
+export interface Manifest {
+  readonly object: KubeObject
+  /** Where the field is written, or else its nearest parent. */
+  locate(field: FieldPath): SourceLocation
+}
+
+/** docs/reference/manifests.md describes each. */
+export type ManifestRule =
+  | 'refused'
+  | 'upgrade-refused'
+  | 'never-ready'
+  | 'rollout-stuck'
+  | 'scale-stuck'
+  | 'drain-blocked'
+  | 'no-recovery'
+  | 'pod-churn'
+  | 'replicas-conflict'
+  | 'autoscaler-conflict'
+  | 'autoscaler-inactive'
+  | 'rollout-outage'
+  | 'drain-outage'
+  | 'node-outage'
+  | 'zone-outage'
+  | 'single-replica'
+  | 'budget-broken'
+  | 'rollout-skew'
+  | 'scale-skew'
+  | 'preemption'
+  | 'waits-for-node'
+  | 'selects-nothing'
+  | 'bare-pod'
+
+export interface ManifestObject {
+  readonly kind: string
+  /** '' for a cluster-scoped object. */
+  readonly namespace: string
+  readonly name: string
+}
+
+export interface StoryLine {
+  /** Virtual time since the start of the run, as in its timeline. */
+  readonly atMs: number
+  readonly text: string
+}
+
+export interface ManifestFinding {
+  /** `RULE/NAMESPACE/KIND/NAME`, which is the same in every check. */
+  readonly id: string
+  readonly rule: ManifestRule
+  /** What goes wrong, in one sentence. */
+  readonly message: string
+  /** The object to change. */
+  readonly object: ManifestObject
+  /** Such as `spec.template.spec.affinity`. It is '' for the whole object. */
+  readonly field: string
+  readonly location: SourceLocation
+  readonly story: readonly StoryLine[]
+  /** What `troupe why` said at that moment. */
+  readonly why?: Explanation
+  readonly remedy: string
+  /** The seeds that showed it. */
+  readonly seeds: readonly string[]
+  /** With the same input, these options repeat the run of the story. */
+  readonly replay: { readonly seed: string; readonly seeds: 1; readonly steps?: readonly string[] }
+  /** The index of that run in the result's `timelines`. */
+  readonly timeline: number
+  /** The workloads that it concerns, as `timelines` names them. */
+  readonly workloads: readonly string[]
+  /** The reason from the `accepted` option. Such a finding does not fail the check. */
+  readonly accepted?: string
+}
+
+/** A state lasts until the next one. */
+interface StateChange<State> {
+  readonly atMs: number
+  readonly state: State
+}
+
+/** A pod is 'pending' until it has a node, and 'down' while its node is stopped. */
+export type PodState = 'pending' | 'starting' | 'ready' | 'terminating' | 'down' | 'finished' | 'gone'
+export type NodeState = 'ready' | 'cordoned' | 'stopped'
+
+/** The pods and nodes of one run, over virtual time. */
+export interface PodTimeline {
+  readonly seed: string
+  readonly phases: readonly { readonly title: string; readonly fromMs: number; readonly toMs: number }[]
+  readonly nodes: readonly { readonly name: string; readonly zone: string; readonly states: readonly StateChange<NodeState>[] }[]
+  readonly pods: readonly {
+    readonly name: string
+    /** Such as `Deployment default/web`. */
+    readonly workload: string
+    /** '' if it was never scheduled. */
+    readonly node: string
+    readonly states: readonly StateChange<PodState>[]
+  }[]
+}
+
+export interface AcceptedManifestFinding {
+  readonly id: string
+  readonly reason: string
+}
+
+export interface ManifestResult extends Assessment {
+  readonly findings: readonly ManifestFinding[]
+  /** Expected consequences, and problems that depend on a guess. They never fail the check. */
+  readonly notes: readonly ManifestFinding[]
+  /** What the check could not know, and took to be so. Each is a sentence. */
+  readonly assumed: readonly string[]
+  /** An entry is 'stale' if a whole check did not find it, and 'untested' if `gap` could have hidden it. */
+  readonly accepted: readonly (AcceptedManifestFinding & { readonly status: 'found' | 'stale' | 'untested'; readonly gap?: string })[]
+  /** Such as `Deployment default/web`. */
+  readonly workloads: readonly string[]
+  readonly nodes: number
+  readonly zones: number
+  readonly seeds: readonly string[]
+  /** The first seed's run, and then the other runs that findings and notes refer to. */
+  readonly timelines: readonly PodTimeline[]
+}
+
+export interface ManifestCheckOptions {
+  /** The namespace of objects that name none. Default 'default'. */
+  readonly namespace?: string | undefined
+  /** '1.34' to '1.37'. Default '1.36'. */
+  readonly kubernetesVersion?: string | undefined
+  /** The first seed. Default '1'. */
+  readonly seed?: string | undefined
+  /** The number of seeds. Default 4, or 2 above 100 pods. */
+  readonly seeds?: number | undefined
+  /** The steps to run after the installation, such as `drain` or `restart:default/deployment/web`. Default: all. */
+  readonly steps?: readonly string[] | undefined
+  /** Shortens every story, however many runs that takes. Default: a few runs, fewer for a large input. */
+  readonly shrink?: boolean | undefined
+}
