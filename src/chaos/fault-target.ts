@@ -100,6 +100,8 @@ export interface NodeControl {
 
 export interface FaultTarget {
   readonly nodes?: NodeControl
+  /** The part of `nodes` that the simulator has. */
+  readonly machines?: Pick<NodeControl, 'powerOff'>
   readonly pods?: PodAccess
   readonly name: ExecutionMode
   readonly clock: Clock

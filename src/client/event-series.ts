@@ -40,7 +40,7 @@ interface Series {
   flush?: Timer | undefined
 }
 
-export function createSeriesRecorder(context: Context, client: Client, controller: string): SeriesRecorder {
+export function createSeriesRecorder(context: Context, client: Client, controller: string, skipsNormal = false): SeriesRecorder {
   const { clock, signal } = context
   const sender = createEventSender(context, controller)
   const known = forgetful(context.resets, () => new Map<string, Series>())
@@ -66,7 +66,7 @@ export function createSeriesRecorder(context: Context, client: Client, controlle
   }
   return {
     event(object, { related: other, ...occurrence }) {
-      if (!sender.isOpen()) return
+      if (!sender.isOpen() || (skipsNormal && occurrence.type === 'Normal')) return
       const now = clock.now()
       const [regarding, related] = [referenceTo(object), other && referenceTo(other)]
       const key = [occurrence.type, occurrence.reason, occurrence.action, regarding.uid, regarding.resourceVersion, related?.uid].join('/')

@@ -46,15 +46,16 @@ export interface RecorderOptions {
   readonly component: string
   /** The events' source.host, which kubelets set. */
   readonly host?: string
+  readonly skipsNormal?: boolean | undefined
 }
 
-export function createEventRecorder({ context, client, component, host }: RecorderOptions): EventRecorder {
+export function createEventRecorder({ context, client, component, host, skipsNormal }: RecorderOptions): EventRecorder {
   const { clock, signal, resets } = context
   const sender = createEventSender(context, `${component}/${host}`)
   const correlator = forgetful(resets, () => createCorrelator(sender))
   return {
     event(object, type, reason, message) {
-      if (!sender.isOpen()) return
+      if (!sender.isOpen() || (skipsNormal && type === 'Normal')) return
       const now = clock.now()
       const reference = 'metadata' in object ? referenceTo(object) : object
       const found = correlator().correlate(reference, type, reason, message, now)

@@ -18,5 +18,7 @@ export interface SchedulerConfig extends Versioned {
   readonly gatesOn?: readonly string[]
   /** Feature gates that were turned off. */
   readonly gatesOff?: readonly string[]
+  /** Only Warning events are recorded. */
+  readonly skipsNormalEvents?: boolean
   readonly election?: Election
 }

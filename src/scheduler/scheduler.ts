@@ -7,7 +7,7 @@
  * cycle.
  */
 
-import { type Gates, isGateOn } from '../api/gates/history.js'
+import { isGateOn } from '../api/gates/history.js'
 import { InvariantError } from '../base/assert.js'
 import { asHeartbeat, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -183,7 +183,7 @@ class SchedulerLoop {
   }
 
   /** Builds the services for a profile's plugins. The closures read their fields lazily, because some are initialized later. */
-  #services(schedulerName: string, gates: Gates): Services {
+  #services(schedulerName: string, config: SchedulerConfig): Services {
     const { clock, random, metrics, signal, log } = this.#context
     const background = (label: string, run: () => Promise<void>) =>
       this.#context.spawn(label, async () => {
@@ -199,12 +199,12 @@ class SchedulerLoop {
       random,
       metrics,
       signal,
-      gates,
-      gatesOn: gates.gatesOn ?? [],
+      gates: config,
+      gatesOn: config.gatesOn ?? [],
       log,
       background,
       client: this.#client,
-      events: createSeriesRecorder(this.#context, this.#client, schedulerName),
+      events: createSeriesRecorder(this.#context, this.#client, schedulerName, config.skipsNormalEvents),
       snapshot: () => this.#cache.snapshot(),
       pod: (key) => this.#sources.pod(key),
       namespaceLabels: (namespace) => this.#sources.namespaces.cache.get(namespace)?.metadata.labels,

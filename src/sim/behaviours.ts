@@ -3,6 +3,7 @@
  * a real machine, such as a disk or a node's containers, is kept here.
  */
 
+import { metricsActor } from '../addons/metrics/actor.js'
 import { CauseHistory } from '../api/causes/history.js'
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
@@ -12,7 +13,7 @@ import type { StartSpec } from '../kernel/host.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../node/network/forwarder.js'
 import { proxyActor } from '../node/proxy/actor.js'
-import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../node/runtime/simulated.js'
+import { createSimulatedMachine, createSimulatedRuntime, powerOffMachine, type SimulatedMachine } from '../node/runtime/simulated.js'
 import type { StorePorts } from '../store/actor.js'
 import { createSimCiphers } from './ciphers.js'
 import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
@@ -26,13 +27,15 @@ export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding
   /** Returns a store replica's disk, for fault injection. */
   disk(name: string): SimDisk
+  /** Ends a stopped node's containers. */
+  endContainers(node: string): void
   /** Exposes the Raft state of the store replicas. */
   readonly raft: RaftInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
   readonly causes: CauseHistory
 }
 
-export function createSimulatedPorts(timeline: Timeline, components: Components): SimulatedPorts {
+export function createSimulatedPorts(timeline: Timeline, components: Components, isLean = false): SimulatedPorts {
   const { apiServerActor, controllerActor, kubeletActor, schedulerActor, storeActor } = components
   const disks = new Map<string, SimDisk>()
   const machines = new Map<string, { readonly machine: SimulatedMachine; readonly random: Random }>()
@@ -52,6 +55,13 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
   const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
   let servers = 0
+  const kubelets = new Set<string>()
+  const controllerPorts = {
+    // Simulated volumes have no files to remove.
+    removeDirectory: async () => {},
+    crypto: async () => controllerCrypto,
+    ...(isLean && { isKubeletRunning: (node: string) => kubelets.has(node) }),
+  }
   const bindings: Readonly<Record<string, (spec: StartSpec) => unknown>> = {
     'store-replica': ({ name }) => ({
       behaviour: storeActor,
@@ -70,13 +80,17 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
     elector: () => ({ behaviour: electorActor, ports: {} }),
     activator: () => ({ behaviour: activatorActor, ports: {} }),
     scheduler: () => ({ behaviour: schedulerActor, ports: {} }),
-    // Simulated volumes have no files to remove.
-    controller: () => ({ behaviour: controllerActor, ports: { removeDirectory: async () => {}, crypto: async () => controllerCrypto } }),
-    kubelet: () => ({
+    controller: () => ({ behaviour: controllerActor, ports: controllerPorts }),
+    'metrics-addon': () => ({ behaviour: metricsActor, ports: {} }),
+    kubelet: ({ config }) => ({
       behaviour: kubeletActor,
+      ended: () => kubelets.delete((config as { readonly node: string }).node),
       ports: {
         // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
-        runtime: ({ node }: { readonly node: string }) => createSimulatedRuntime({ clock: timeline.clock, node, ...machine(node) }),
+        runtime({ node }: { readonly node: string }) {
+          kubelets.add(node)
+          return createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+        },
         volumes: () => createSimulatedVolumes(),
         prober: () => createSimulatedProber(),
         forwarder: () => createSimulatedForwarder(),
@@ -86,6 +100,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components)
   }
   return {
     disk,
+    endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,
     causes,
     bind(spec) {

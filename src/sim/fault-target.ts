@@ -7,6 +7,7 @@ import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
 import { activatingFaults, isAlive, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../store/protocol.js'
+import { createMachines } from './nodes.js'
 
 export interface SimFaultTargetOptions {
   readonly context: Context
@@ -14,6 +15,7 @@ export interface SimFaultTargetOptions {
   readonly supervisor: Supervisor
   readonly faults: FaultHost
   readonly transport: Transport
+  readonly endContainers: (node: string) => void
   /** Subscribes to the events of all supervisors. */
   readonly onSupervision: (listener: (event: SupervisionEvent) => void) => { cancel(): void }
 }
@@ -21,12 +23,14 @@ export interface SimFaultTargetOptions {
 /** Timeout of the status call that finds the store leader. */
 const statusTimeoutMs = 100
 
-export function createSimFaultTarget({ context, clock, supervisor, faults, transport, onSupervision }: SimFaultTargetOptions): FaultTarget {
+export function createSimFaultTarget(options: SimFaultTargetOptions): FaultTarget {
+  const { context, clock, supervisor, faults, transport, onSupervision } = options
   return {
     name: 'sim',
     clock,
     faults: activatingFaults(faults, supervisor),
     transport,
+    machines: createMachines(supervisor, options.endContainers),
     actors: () => actorsOf(supervisor.tree()),
     async leader() {
       for (const { name, role } of actorsOf(supervisor.tree())) {

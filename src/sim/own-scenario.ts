@@ -28,7 +28,7 @@ export interface OwnScenario {
   readonly topology?: 'api' | 'cluster'
   /** @deprecated Use `topology`. */
   readonly cast?: 'api' | 'cluster'
-  /** Number of nodes when `topology` is 'cluster'. Default 1. */
+  /** Number of nodes when `topology` is 'cluster'. Default 1. They are in zone-a, zone-b and zone-c in turn. */
   readonly nodes?: number
   /** Number of store replicas. Default 3. */
   readonly replicas?: number
@@ -90,7 +90,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
     topology: own.cast ?? own.topology ?? 'api',
     nodes,
     replicas,
-    settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion }),
+    settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion, hasMetrics: true }),
     directed: true,
     exhaustible: true,
     own: (onUnchecked) =>

@@ -116,7 +116,15 @@ export async function createScenarioContext(
     }
   }
   const transport = createActorTransport(context)
-  const faultTarget = createSimFaultTarget({ context, clock: context.clock, supervisor, faults: host, transport, onSupervision })
+  const faultTarget = createSimFaultTarget({
+    context,
+    clock: context.clock,
+    supervisor,
+    faults: host,
+    transport,
+    onSupervision,
+    endContainers: ports.endContainers,
+  })
   const client = createClient({ transport, clock: context.clock, userAgent: 'scenario' })
   return {
     context,

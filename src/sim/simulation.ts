@@ -1,16 +1,13 @@
 /** Starts a simulated cluster on one thread, under one seed, and runs a scenario against it. */
 
-import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { refusedStatusOf } from '../base/crash-report.js'
 import { messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { createRandom } from '../base/random.js'
 import { troupeVersion } from '../base/version.js'
-import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
-import { replicaNames, topology } from '../cluster/topology/topology.js'
+import { replicaNames } from '../cluster/topology/topology.js'
 import type { StartSpec } from '../kernel/host.js'
 import type { HostObserver } from '../kernel/recording.js'
-import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { createSupervisor, type SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { describe } from '../trace/describe.js'
 import type { TraceHeader, TracePresentation } from '../trace/event.js'
@@ -23,36 +20,26 @@ import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
-import { withSettings } from './settings.js'
 import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
+import { type TreeOptions, treeOf } from './tree.js'
 
-export interface SimulateOptions {
+interface RunLimits {
+  readonly virtualMs: number
+  readonly events: number
+}
+
+export interface SimulateOptions extends TreeOptions {
   readonly seed: string
   /** Schedules a callback after all pending promise callbacks. On Node, this is setImmediate. */
   readonly turn: Turn
   /** Ends the run early, as a failure. */
   readonly signal?: AbortSignal | undefined
-  /** '1.34' to '1.37'. Default: '1.36'. */
-  readonly kubernetesVersion?: string | undefined
-  readonly nodes?: number
-  readonly replicas?: number
-  /** Default 1. */
-  readonly apiServers?: number
-  /** Overrides the settings of the store replicas. */
-  readonly store?: Readonly<Record<string, unknown>> | undefined
-  /** Overrides the settings of the API server (apiserver/protocol.ts). */
-  readonly apiServer?: ApiServerSettings | undefined
-  /** The settings that upstream's component flags control (cluster/config/settings.ts). */
-  readonly components?: ComponentSettings | undefined
   /** Overrides the message latencies. */
   readonly wire?: WireSettings | undefined
   /** The names of planted bugs to enable. Default: none. */
   readonly mutants?: readonly string[] | undefined
-  /**
-   * The part of the cluster to start: all of it (the default), the store and an API server, only the store, or only the scenario's own
-   * actors.
-   */
-  readonly topology?: 'cluster' | 'api' | 'store' | 'none'
+  /** The run fails when it reaches one of these. Default: 30 virtual minutes and 5 million events. */
+  readonly limits?: RunLimits
   /** See Platform.manyListeners. */
   readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
@@ -107,9 +94,7 @@ export interface SimulationResult {
   readonly warnings?: readonly string[]
 }
 
-/** A run fails if it takes longer than this in virtual time. */
-const virtualMsMax = 30 * 60_000
-const eventsMax = 5_000_000
+const defaultLimits: RunLimits = { virtualMs: 30 * 60_000, events: 5_000_000 }
 
 export { epochMs }
 
@@ -121,8 +106,8 @@ export function simulationHeader(seed: string, presentation?: TracePresentation)
 export async function simulate(options: SimulateOptions, scenario: (sim: ScenarioContext) => Promise<void>): Promise<SimulationResult> {
   const components = await loadComponents(options.mutants)
   const timeline = createTimeline(options)
-  const ports = createSimulatedPorts(timeline, components)
-  const { onLog, trace } = options
+  const ports = createSimulatedPorts(timeline, components, options.isLean)
+  const { onLog, trace, limits = defaultLimits } = options
   const watch = createCrashWatch(options.expectedCrashes)
   const warnings = new Set<string>()
   const fail = (message: string): void => {
@@ -170,10 +155,10 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     (error) => fail(messageOf(error)),
   )
   if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over })
-  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, { virtualMs: virtualMsMax, events: eventsMax })
+  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, limits)
   over ??= {
     ok: false,
-    message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline)}`}`,
+    message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline, limits)}`}`,
   }
   // The controller goes on, so this does not end the run. It is often the cause of another failure.
   if (refused)
@@ -197,7 +182,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   return result
 }
 
-function whyUnfinished(timeline: Timeline): string {
+function whyUnfinished(timeline: Timeline, { virtualMs: virtualMsMax, events: eventsMax }: RunLimits): string {
   if (timeline.events >= eventsMax) return `it reached the limit of ${eventsMax} events`
   const advice = 'A simulation does not wait for real timers or I/O.'
   if (timeline.upcoming().candidates.length === 0) return `it is still waiting, and no message or timer is left. ${advice}`
@@ -216,24 +201,9 @@ async function start(
   options: SimulateOptions,
   scenario: (sim: ScenarioContext) => Promise<void>,
 ): Promise<void> {
-  const { seed, nodes = 3, replicas = 3, apiServers = 1, kubernetesVersion, onLog } = options
+  const { seed, replicas = 3, onLog } = options
   const listeners = new Set<(event: SupervisionEvent) => void>()
-  // A store-only run tests elections, and the fast profile produces more of them.
-  const raftProfile = options.topology === 'store' ? 'fast' : 'default'
-  const plain = resolveOptions({
-    name: 'sim',
-    nodes,
-    replicas,
-    runtime: 'sim',
-    raftProfile,
-    ...(kubernetesVersion ? { kubernetesVersion } : {}),
-  })
-  const settings = options.components ? withComponents(plain, options.components) : plain
-  const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts: range(6444, apiServers - 1), runtimeSocket: '' })
-  const configured = withSettings(whole, ({ role }) =>
-    role === 'store-replica' ? options.store : role === 'apiserver' ? options.apiServer : undefined,
-  )
-  const supervisor = createSupervisor(withOwnActors(partOf(configured, options.topology ?? 'cluster'), options.own), {
+  const supervisor = createSupervisor(withOwnActors(treeOf(options), options.own), {
     host,
     clock: timeline.clock,
     random: createRandom(`${seed}/supervisor`),
@@ -259,31 +229,4 @@ async function start(
       mark: (kind, name, detail, at = timeline.clock.monotonic()) => options.trace?.mark(kind, at, name, detail),
     }),
   )
-}
-
-const range = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => first + i)
-
-/** The top-level supervisors that each part of the cluster needs. Undefined means all of them. */
-const groups: Readonly<Record<NonNullable<SimulateOptions['topology']>, readonly string[] | undefined>> = {
-  cluster: undefined,
-  api: ['store', 'api'],
-  store: ['store'],
-  none: [],
-}
-
-/** Returns the tree with only those supervisors. */
-function partOf(whole: SupervisorSpec, topology: NonNullable<SimulateOptions['topology']>): SupervisorSpec {
-  const names = groups[topology]
-  return names ? { ...whole, children: whole.children.filter((child) => child.type === 'supervisor' && names.includes(child.name)) } : whole
-}
-
-/** The simulator checks no certificates. The service account key only has to be the same for all API servers. */
-const noPki = {
-  caCertificate: 'simulated',
-  caKey: '',
-  serverCertificate: '',
-  serverKey: '',
-  adminCertificate: '',
-  adminKey: '',
-  serviceAccountKey: 'simulated',
 }

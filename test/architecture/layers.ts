@@ -86,7 +86,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   federation: { may: [...apiClient, 'controllers:framework'], parts: { hub: ['protocol', 'definitions', 'drivers/members'] } },
   addons: {
     may: [...apiClient, 'pki', 'controllers:framework', 'apiserver:protocol', 'node:protocol', 'node:endpoints', 'store:disk'],
-    parts: { definitions: ['catalog', 'framework/'] },
+    parts: { definitions: ['catalog', 'framework/'], metrics: ['metrics/actor', 'metrics/definition', 'framework/definition'] },
   },
 
   // Tracing and fault injection.
@@ -114,7 +114,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
     ],
     parts: {
-      topology: ['topology/topology', 'config/options'],
+      topology: ['topology/topology', 'topology/workers', 'config/options', 'config/node-config'],
       entries: ['topology/entries'],
       settings: ['config/'],
       checks: ['drivers/runtime-checks'],
@@ -147,7 +147,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'apiserver:router',
       ],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol'],
-      ...['store:actors', 'apiserver:actors', 'controllers:actors', 'scheduler:actors', 'node:actors'],
+      ...['store:actors', 'apiserver:actors', 'controllers:actors', 'scheduler:actors', 'node:actors', 'addons:metrics'],
       ...['store:disk', 'apiserver:ports', 'http:listener', 'node:simulated'],
     ],
     parts: {

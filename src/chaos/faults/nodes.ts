@@ -27,7 +27,7 @@ export const nodeParameters: FaultKind['parameters'] = {
 
 const common: Omit<FaultKind, 'about' | 'hit'> = {
   layer: 'node',
-  stages: ['threads'],
+  stages: bothModes,
   within: 'safe',
   lasts: true,
   parameters: nodeParameters,
@@ -46,12 +46,12 @@ export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
     about:
       'Like node-stop, but the claims of a StorageClass with the parameter `powerLoss: "true"` also lose their unsynced data. Needs the oci runtime as root.',
     hit: 'volume of a powerLoss StorageClass cut',
+    stages: ['threads'],
     notChecked: 'loss of unsynced data on other volumes: power-loss acts only on claims of a StorageClass with powerLoss: "true"',
   },
   'node-partition': {
     ...common,
     about: 'Cuts the node off from the API servers. Its containers keep running. An idle node sends a message only every 10 seconds.',
     hit: 'message blocked',
-    stages: bothModes,
   },
 }

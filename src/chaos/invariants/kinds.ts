@@ -1,7 +1,8 @@
 /** Narrows an object of any kind to the type of a built-in kind. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../api/types/apps-v1.js'
-import type { Job } from '../../api/types/batch-v1.js'
+import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.js'
+import type { CronJob, Job } from '../../api/types/batch-v1.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
@@ -17,6 +18,8 @@ export interface Kinds {
   'apps/Deployment': Deployment
   'apps/ReplicaSet': ReplicaSet
   'apps/StatefulSet': StatefulSet
+  'autoscaling/HorizontalPodAutoscaler': HorizontalPodAutoscaler
+  'batch/CronJob': CronJob
   'batch/Job': Job
   'coordination.k8s.io/Lease': Lease
   'discovery.k8s.io/EndpointSlice': EndpointSlice

@@ -62,7 +62,8 @@ export async function injectIntoNodes(
   return { actors: applied.map(({ node }) => node), hits, measure, heal: () => (healed ??= heal()) }
 }
 
-async function stop({ nodes }: FaultTarget, node: string, losesUnsynced: boolean, count: Count): Promise<Applied | undefined> {
+async function stop(cluster: FaultTarget, node: string, losesUnsynced: boolean, count: Count): Promise<Applied | undefined> {
+  const nodes = cluster.nodes ?? cluster.machines
   if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
   const stopped = await nodes.powerOff(node, losesUnsynced)
   if (!stopped) return undefined

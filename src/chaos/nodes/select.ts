@@ -8,7 +8,7 @@ import { refusePlan, show } from '../plan/plan-reader.js'
 import { nodeNames } from '../pods/inject.js'
 import { sample } from '../pods/selector.js'
 
-const zoneLabel = 'topology.kubernetes.io/zone'
+export const zoneLabel = 'topology.kubernetes.io/zone'
 
 const isNamed = (target: NodeTarget, name: string): boolean => target.nodes.some((glob) => matchesGlob(glob, name))
 

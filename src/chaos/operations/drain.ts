@@ -13,7 +13,7 @@ import type { OperationRun } from './operation-run.js'
 
 type Drain = OperationOf<'drain'>
 
-const evictionRetryMs = 5_000
+export const evictionRetryMs = 5_000
 
 export const staysOnDrainedNode = (pod: Pod): boolean =>
   pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined || (controllerOf(pod)?.kind === 'DaemonSet' && !isTerminal(pod))

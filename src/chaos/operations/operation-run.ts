@@ -24,6 +24,8 @@ export interface OperationContext {
   onBegin(targets: readonly string[]): void
   onHit(): void
   onUndoFailed(problem: string): void
+  /** Replaces the pause between polls, and the time limit. It rejects to end an operation that cannot finish. */
+  readonly awaitChange?: () => Promise<void>
 }
 
 const pollMs = 500
@@ -55,6 +57,7 @@ export class OperationRun {
   }
 
   async withinLimit(work: () => Promise<void>): Promise<void> {
+    if (this.context.awaitChange) return work()
     this.#restartLimit()
     const timer = this.context.cluster.clock.every(pollMs, () => {
       if (this.#deadline && this.context.isDisturbed()) this.#restartLimit()
@@ -96,7 +99,7 @@ export class OperationRun {
 
   /** Polls until `obstacleOf` finds nothing. */
   async until(obstacleOf: (options: { readonly signal: AbortSignal }) => Promise<string | undefined>): Promise<void> {
-    for (; ; await this.#sleep(pollMs)) {
+    for (; ; await (this.context.awaitChange?.() ?? this.#sleep(pollMs))) {
       const obstacle = await this.request(obstacleOf)
       if (obstacle === undefined) return
       this.waitingFor(obstacle)

@@ -1,5 +1,5 @@
 /** Restarts and scales workloads, and follows their rollouts. */
-import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Deployment } from '../../api/types/apps-v1.js'
@@ -84,7 +84,7 @@ export function awaitRollout(run: OperationRun, target: Located, onPods?: (activ
 }
 
 /** A StatefulSet or DaemonSet can have all its pods ready in the middle of a rollout. */
-function outdated(object: KubeObject): string | undefined {
+export function outdated(object: KubeObject): string | undefined {
   const [set, daemons] = [ofKind('apps/StatefulSet', object), ofKind('apps/DaemonSet', object)]
   const [wanted = 0, updated = 0] = set
     ? [(set.spec?.replicas ?? 1) - (set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0), set.status?.updatedReplicas]
@@ -95,10 +95,9 @@ function outdated(object: KubeObject): string | undefined {
 const activeUids = (members: readonly Pod[]): Set<string> => new Set(members.filter(isActive).map(({ metadata }) => metadata.uid ?? ''))
 
 /** The selectors of two workloads can overlap, so this also looks at the pod's owner. */
-function isMemberOf({ metadata, spec }: Rollout, pod: Pod): boolean {
+function isMemberOf({ metadata }: Rollout, pod: Pod): boolean {
   const owner = controllerOf(pod)
-  const isOwned = owner?.uid === metadata.uid || owner?.name === `${metadata.name}-${pod.metadata.labels?.['pod-template-hash']}`
-  return isOwned && matchesLabels(labelSelectorQuery(spec?.selector ?? {}), pod.metadata.labels)
+  return owner?.uid === metadata.uid || owner?.name === `${metadata.name}-${pod.metadata.labels?.['pod-template-hash']}`
 }
 
 async function read(
@@ -107,6 +106,7 @@ async function read(
   options: CallOptions,
 ): Promise<{ object: Rollout; members: Pod[] }> {
   const object = await client.get(type, name, { ...options, namespace })
-  const { items } = await client.list<Pod>(pods, { ...options, namespace })
+  const labelSelector = formatLabelQuery(labelSelectorQuery(object.spec?.selector ?? {}))
+  const { items } = await client.list<Pod>(pods, { ...options, namespace, labelSelector })
   return { object, members: items.filter((pod) => !isTerminal(pod) && isMemberOf(object, pod)) }
 }

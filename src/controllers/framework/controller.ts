@@ -58,10 +58,12 @@ export interface ControllerPorts {
   readonly crypto?: () => Promise<ControllerCrypto>
   /** Removes a host directory recursively. */
   readonly removeDirectory?: (path: string) => Promise<void>
+  /** Stands in for the heartbeats of kubelets that send none. */
+  readonly isKubeletRunning?: ((node: string) => boolean) | undefined
 }
 
 /** The dependencies that a controller gets at start. */
-export interface ControllerKit {
+export interface ControllerKit extends Pick<ControllerPorts, 'isKubeletRunning'> {
   readonly context: Context
   readonly client: Client
   readonly queue: WorkQueue
@@ -101,7 +103,12 @@ export function runController(
   const queue = createWorkQueue(idle.clock)
   context.activity?.declare(queue.tasks, context.signal)
   const awaited: Informer<ApiObject>[] = []
-  const events = createEventRecorder({ context: tracked, client, component: controller.component ?? controller.name })
+  const events = createEventRecorder({
+    context: tracked,
+    client,
+    component: controller.component ?? controller.name,
+    skipsNormal: settings.skipsNormalEvents,
+  })
   const durations = context.metrics.histogram(
     'workqueue_work_duration_seconds',
     'How long processing an item takes',
@@ -115,6 +122,7 @@ export function runController(
     writes,
     events,
     settings,
+    isKubeletRunning: ports.isKubeletRunning,
     now: () => context.clock.now(),
     crypto: async () => {
       if (!ports.crypto) throw new CodedError('Unsupported', 'Cannot sign: the simulator has no cryptography')

@@ -39,6 +39,8 @@ export interface ControllerSettings extends Versioned {
   readonly podsEndedMax?: number
   /** A ready pod is available at once, whatever minReadySeconds says. */
   readonly skipsMinReady?: boolean
+  /** Only Warning events are recorded. */
+  readonly skipsNormalEvents?: boolean
 }
 
 /** Rate limits for evicting pods from nodes that are not ready. */

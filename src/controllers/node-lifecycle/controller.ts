@@ -163,7 +163,7 @@ async function skipHealthCheck(kit: ControllerKit, state: State, node: Node): Pr
 const dueToReadiness = (kit: ControllerKit, node: Node): ControllerKit =>
   dueTo(kit, versionOf(nodesResource, node), ['status.conditions[Ready].status'], 'the node was not ready')
 
-function isUnresponsive({ context, settings }: ControllerKit, { heartbeats, leases }: State, node: Node): boolean {
+function isUnresponsive({ context, settings, isKubeletRunning }: ControllerKit, { heartbeats, leases }: State, node: Node): boolean {
   const ready = nodeCondition(node, 'Ready')
   const renewed = leases.cache.get(`${leaseNamespace}/${node.metadata.name}`)?.spec?.renewTime
   const uid = node.metadata.uid ?? ''
@@ -171,7 +171,7 @@ function isUnresponsive({ context, settings }: ControllerKit, { heartbeats, leas
   const heartbeat = `${renewed} ${ready?.lastHeartbeatTime}`
   const now = context.clock.monotonic()
   const known = heartbeats.get(uid)
-  if (!known || known.heartbeat !== heartbeat) {
+  if (!known || known.heartbeat !== heartbeat || isKubeletRunning?.(node.metadata.name)) {
     heartbeats.set(uid, { heartbeat, at: now })
     return false
   }

@@ -120,7 +120,13 @@ class Kubelet {
     const client = createClient({ transport, clock, userAgent: 'kubelet' })
     const range = ipv4Range(config.podCidr)
     const nodeIp = config.nodeIp ?? addressAt(range, 1)
-    const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
+    const recorder = createEventRecorder({
+      context,
+      client,
+      component: 'kubelet',
+      host: config.node,
+      skipsNormal: config.skipsNormalEvents,
+    })
     const attachments = new Attachments({ context, client, node: config.node, changed: () => this.#registration.refresh() })
     this.#registration = keepNodeRegistered({
       context,

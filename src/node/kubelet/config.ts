@@ -21,6 +21,8 @@ export interface KubeletConfig extends Versioned {
   /** Path of a joined node's kubeconfig. Without it, the kubelet reaches the API server through actor messages. */
   readonly kubeconfig?: string
   readonly labels?: Readonly<Record<string, string>>
+  /** Labels that are set when the Node is created, and are not restored later. */
+  readonly initialLabels?: Readonly<Record<string, string>>
   readonly taints?: readonly Taint[]
   /** Address of the cluster DNS on port 53. If absent, pods use the host's resolvers. */
   readonly clusterDns?: string
@@ -53,6 +55,10 @@ export interface KubeletConfig extends Versioned {
   readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
   readonly skipsSimulatedWaits?: boolean
+  /** Only Warning events are recorded. */
+  readonly skipsNormalEvents?: boolean
+  /** The node has no Lease and reports only changes. The node lifecycle controller then needs its port isKubeletRunning. */
+  readonly skipsHeartbeats?: boolean
   /** Feature gates to enable that are off by default. */
   readonly gatesOn?: readonly string[]
   /** Feature gates that were turned off. */

@@ -25,6 +25,7 @@ const leaseSeconds = 40
 const renewMs = 10_000
 const statusMs = 10_000
 const reportMs = 300_000
+const dayMs = 86_400_000
 const maxImages = 50
 const runtimeSilenceMs = 15_000
 
@@ -96,7 +97,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
           await ensureCsiNode(because(parts, 'the kubelet registered its node'), node)
           csiNodeOf = node.metadata.uid ?? ''
         }
-        await pause(statusMs)
+        await pause(config.skipsHeartbeats ? dayMs : statusMs)
       } catch (error) {
         if (context.signal.aborted) return
         if (codeOf(error) === 'NodeLost') {
@@ -108,15 +109,16 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
       }
     }
   })
-  context.spawn('node lease', () =>
-    registered.then(() =>
-      renewLease(
-        parts,
-        () => (isLost ? undefined : (node.metadata.uid ?? '')),
-        () => wake.abort(),
+  if (!config.skipsHeartbeats)
+    context.spawn('node lease', () =>
+      registered.then(() =>
+        renewLease(
+          parts,
+          () => (isLost ? undefined : (node.metadata.uid ?? '')),
+          () => wake.abort(),
+        ),
       ),
-    ),
-  )
+    )
   async function reread(): Promise<void> {
     try {
       node = await parts.client.get(nodes, config.node)
@@ -172,7 +174,8 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
     if (!isNotFound(error)) throw error
     if (joinId) throw new CodedError('NodeLost', `The Node "${config.node}" was deleted. Restart "troupe join" to register it again.`)
     try {
-      return await client.create(nodes, wanted)
+      const labels = { ...config.initialLabels, ...wanted.metadata.labels }
+      return await client.create(nodes, { ...wanted, metadata: { ...wanted.metadata, labels } })
     } catch (failure) {
       if (!isAlreadyExists(failure)) throw failure
       found = await client.get(nodes, config.node)

@@ -69,12 +69,25 @@ export function createSimulatedMachine(): SimulatedMachine {
   return { sandboxes: new Map(), runs: new Map(), logs: new Map(), listeners: new Set(), waits: new SimulatedWaits() }
 }
 
+/** Leaves the machine as containerd finds it after a reboot. Its kubelet must have stopped. */
+export function powerOffMachine({ sandboxes, runs }: SimulatedMachine, now: number): void {
+  for (const sandbox of sandboxes.values()) sandbox.ready = false
+  for (const run of runs.values()) {
+    run.timer?.cancel()
+    if (run.state.type === 'created') runs.delete(run.id)
+    if (run.state.type !== 'running') continue
+    run.state = { type: 'exited', startedAt: run.state.startedAt, finishedAt: now, code: 255, reason: 'Unknown', message: '' }
+  }
+}
+
 export interface SimulatedOptions {
   readonly clock: Clock
   readonly random: Random
   readonly node: string
   readonly machine?: SimulatedMachine
   readonly durations?: Durations
+  /** Nothing is guessed from commands and image names. Only troupe.dev/ annotations and `troupe-missing-image` script a failure. */
+  readonly assumesSuccess?: boolean
   /** The capacity to report. The defaults are 8 CPUs and 32 GiB. */
   readonly cpus?: number
   readonly memoryBytes?: number
@@ -107,7 +120,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
     updateContainer: async () => {},
     stopContainer: (id, graceMs) => node.stopContainer(id, graceMs),
     removeContainer: (id) => node.removeContainer(id),
-    execSync: async (id, command, timeoutMs) => execResult(node.find(id), command, timeoutMs),
+    execSync: async (id, command, timeoutMs) => execResult(node.find(id), options.assumesSuccess ? ['true'] : command, timeoutMs),
     exec: async (id) => silentSession(node.find(id)),
     attach: async (id) => silentSession(node.find(id)),
     dial: async (): Promise<Connection> => {
@@ -148,8 +161,10 @@ class SimulatedNode {
   readonly #clock: Clock
   readonly #random: Random
   readonly #durations: Durations
+  readonly #guesses: boolean
 
-  constructor({ clock, random, durations = usualDurations, machine = createSimulatedMachine() }: SimulatedOptions) {
+  constructor({ clock, random, durations = usualDurations, machine = createSimulatedMachine(), assumesSuccess }: SimulatedOptions) {
+    this.#guesses = !assumesSuccess
     this.machine = machine
     this.#clock = clock
     this.#random = random
@@ -164,14 +179,14 @@ class SimulatedNode {
 
   async pullImage(image: string, command: readonly string[], isLookup: boolean): Promise<PulledImage> {
     const name = parseImage(image)?.repository
-    const isUnknown = !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
+    const isUnknown = this.#guesses && !findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? '')
     if (isUnknown || image.includes('troupe-missing-image'))
       throw new CodedError(
         isLookup ? 'ErrImageNeverPull' : 'ImagePull',
         `failed to pull and unpack image "${qualifiedImage(image)}": not found`,
       )
     await this.#pause(this.#random.between(...this.#durations.pull), `pulling image ${image}`)
-    return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }
+    return { id: qualifiedImage(image), sizeBytes: 1024, ...(this.#guesses && runsAsRoot(image) ? { user: 0 } : {}) }
   }
 
   async runSandbox(config: SandboxConfig): Promise<string> {
@@ -202,7 +217,7 @@ class SimulatedNode {
       sandbox,
       config: { name, attempt, image, logPath, labels, terminationMessagePolicy },
       createdAt: this.#clock.now(),
-      plan: planContainer(config, this.#random, this.#durations),
+      plan: planContainer(this.#guesses ? config : { ...config, image: '', command: [], args: [] }, this.#random, this.#durations),
       state: { type: 'created' },
       waiting: [],
     }

@@ -1,0 +1,88 @@
+/** Builds the supervision tree of a simulated cluster. */
+import { actorOf } from '../addons/framework/definition.js'
+import { metricsAddon } from '../addons/metrics/definition.js'
+import type { ApiServerSettings } from '../apiserver/protocol.js'
+import { minorOf } from '../base/kubernetes-version.js'
+import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
+import { topology } from '../cluster/topology/topology.js'
+import { supervisor, worker } from '../cluster/topology/workers.js'
+import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import { leanTree } from './lean.js'
+import { defaultNodes, type SimNode } from './nodes.js'
+import { withSettings } from './settings.js'
+
+export interface TreeOptions {
+  /** '1.34' to '1.37'. Default: '1.36'. */
+  readonly kubernetesVersion?: string | undefined
+  readonly nodes?: number | readonly SimNode[]
+  readonly replicas?: number
+  /** Default 1. */
+  readonly apiServers?: number
+  /** Overrides the settings of the store replicas. */
+  readonly store?: Readonly<Record<string, unknown>> | undefined
+  /** Overrides the settings of the API server (apiserver/protocol.ts). */
+  readonly apiServer?: ApiServerSettings | undefined
+  /** The settings that upstream's component flags control (cluster/config/settings.ts). */
+  readonly components?: ComponentSettings | undefined
+  /**
+   * The part of the cluster to start: all of it (the default), the store and an API server, only the store, or only the scenario's own
+   * actors.
+   */
+  readonly topology?: 'cluster' | 'api' | 'store' | 'none'
+  /** Whether a whole cluster has the metrics add-on. */
+  readonly hasMetrics?: boolean
+  /** See lean.ts. */
+  readonly isLean?: boolean
+}
+
+export function treeOf(options: TreeOptions): SupervisorSpec {
+  const { nodes: wanted = 3, replicas = 3, apiServers = 1, kubernetesVersion, topology: part = 'cluster', isLean = false } = options
+  // A store-only run tests elections, and the fast profile produces more of them.
+  const raftProfile = part === 'store' ? 'fast' : 'default'
+  const plain = resolveOptions({
+    name: 'sim',
+    nodes: typeof wanted === 'number' ? wanted : wanted.length,
+    replicas,
+    runtime: 'sim',
+    raftProfile,
+    ...(kubernetesVersion ? { kubernetesVersion } : {}),
+  })
+  const nodes = typeof wanted === 'number' ? defaultNodes(wanted) : wanted
+  const named = { ...plain, nodes: plain.nodes.map((node, i) => ({ ...node, name: nodes[i]?.name ?? node.name })) }
+  const settings = options.components ? withComponents(named, options.components) : named
+  const morePorts = Array.from({ length: apiServers - 1 }, (_, i) => 6444 + i)
+  const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts, runtimeSocket: '', prefills: isLean })
+  const kubelets = new Map(nodes.map(({ name, ...config }) => [`kubelet-${name}`, config]))
+  const configured = withSettings(isLean ? leanTree(whole) : whole, ({ role, name }) =>
+    role === 'store-replica' ? options.store : role === 'apiserver' ? options.apiServer : kubelets.get(name),
+  )
+  if (part === 'cluster') return options.hasMetrics ? withMetrics(configured, kubernetesVersion) : configured
+  return {
+    ...configured,
+    children: configured.children.filter((child) => child.type === 'supervisor' && groups[part].includes(child.name)),
+  }
+}
+
+/** The add-on is dormant until its API is read. */
+function withMetrics(tree: SupervisorSpec, kubernetesVersion: string | undefined): SupervisorSpec {
+  const actor = actorOf(metricsAddon.name)
+  const addonApis = (metricsAddon.apis ?? [])
+    .filter(({ since }) => !since || minorOf(since) <= minorOf(kubernetesVersion))
+    .map(({ since: _, ...api }) => ({ ...api, actor }))
+  const children = [...tree.children, supervisor('addons', [worker(actor, actor, {}, { onDemand: 'dormant' })])]
+  return withSettings({ ...tree, children }, ({ role }) => (role === 'apiserver' ? { addonApis } : undefined))
+}
+
+/** The top-level supervisors that each part of the cluster needs. */
+const groups: Readonly<Record<'api' | 'store' | 'none', readonly string[]>> = { api: ['store', 'api'], store: ['store'], none: [] }
+
+/** The simulator checks no certificates. The service account key only has to be the same for all API servers. */
+const noPki = {
+  caCertificate: 'simulated',
+  caKey: '',
+  serverCertificate: '',
+  serverKey: '',
+  adminCertificate: '',
+  adminKey: '',
+  serviceAccountKey: 'simulated',
+}
