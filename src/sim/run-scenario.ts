@@ -43,7 +43,7 @@ export interface ScenarioOutcome {
   readonly plan?: Plan | undefined
   /** The plan's result. Absent if the plan did not finish. */
   readonly chaos?: ChaosResult | undefined
-  /** Set if the plan does not fit the running actors (code 'InvalidPlan'). */
+  /** Set if the plan does not fit the running actors (code 'InvalidPlan'), or a Node cannot be used ('InvalidManifest'). */
   readonly refused?: CodedError | undefined
   /** See ScenarioOptions.onChecked. Absent if no history was checked. */
   readonly judged?: number | undefined
@@ -91,7 +91,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     scenario
       .run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured, onGoal })
       .catch((error: unknown) => {
-        if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
+        if (codeOf(error) === 'InvalidPlan' || codeOf(error) === 'InvalidManifest') refused = error as CodedError
         throw error
       }),
   )

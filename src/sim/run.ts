@@ -9,10 +9,12 @@ import { type Coverage, recordCoverage } from './coverage.js'
 import { injectionPoints, runPoint } from './directed/explore.js'
 import type { Point } from './directed/points.js'
 import { byVariety } from './directed/variety.js'
+import type { RehearsalReport, RehearsalSpec } from './manifests/rehearsal-spec.js'
+import { manifestsScenario } from './manifests/scenario.js'
 import { mutantOf } from './mutants/catalog.js'
 import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from './run-scenario.js'
 import { scenarioOf } from './scenarios/catalog.js'
-import type { Scenario } from './scenarios/scenario.js'
+import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
 import { createScript, formatDeviations, parseDeviations, recorded } from './schedule/script.js'
 import { memberOf, scheduleOf } from './schedule/strategies.js'
 import type { Deviation, Schedule } from './schedule/strategy.js'
@@ -28,6 +30,8 @@ export interface RunSpec {
   readonly scenario?: string | undefined
   /** The path of a user's scenario module, instead of `scenario`. The caller loads it and passes it in RunEnvironment.scenario. */
   readonly scenarioFile?: string | undefined
+  /** Manifests to rehearse, instead of `scenario`. */
+  readonly rehearsal?: RehearsalSpec | undefined
   /** Default 'random'. */
   readonly strategy?: string | undefined
   /** A schedule in the format of formatDeviations(). It overrides the strategy's decisions. */
@@ -63,6 +67,8 @@ export interface RunResult extends SimulationResult, RunAssessment {
   readonly injected?: readonly string[]
   /** For a failed run of the model checker, a description of each step. */
   readonly steps?: readonly string[]
+  /** What a rehearsal of manifests found. `ok` then only says that it reached its end. */
+  readonly rehearsal?: RehearsalReport
 }
 
 /** A scenario that a model checker runs in place of the timeline. Its schedules have the checker's own format. */
@@ -105,7 +111,12 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   const checker = checkerOf(scenario)
   if (checker) return checker.execute(spec, environment)
   const injected: string[] = []
-  const own = { skip: spec.skip, onFault: (description: string) => void injected.push(description) }
+  let rehearsal: (() => RehearsalReport) | undefined
+  const own: Partial<ScenarioOptions> = {
+    skip: spec.skip,
+    onFault: (description) => void injected.push(description),
+    onRehearsal: (report) => void (rehearsal = report),
+  }
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
   const swarm = spec.strategy === 'swarm' ? swarmOf(seed) : undefined
@@ -135,6 +146,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
     ...(injected.length > 0 && { injected }),
+    ...(rehearsal && { rehearsal: rehearsal() }),
     deviations: formatDeviations(schedule?.deviations ?? []),
     ...(recorder ? { coverage: recorder.coverage(chaos) } : {}),
   }
@@ -143,7 +155,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
 /** Validates a spec and returns its scenario. Throws 'InvalidOption'. */
 export function checkSpec(spec: RunSpec, own?: Scenario): Scenario {
   const { seed, scenario, strategy = 'random', schedule, plan, mutants = [], skip } = spec
-  const found = own ?? scenarioOf(scenario ?? 'crashes')
+  const found = own ?? (spec.rehearsal ? manifestsScenario(spec.rehearsal) : scenarioOf(scenario ?? 'crashes'))
   for (const name of mutants) mutantOf(name)
   const checker = checkerOf(found)
   if (checker) checker.checkSpec(spec)

@@ -145,6 +145,6 @@ export interface ManifestCheckOptions {
   readonly seeds?: number | undefined
   /** The steps to run after the installation, such as `drain` or `restart:default/deployment/web`. Default: all. */
   readonly steps?: readonly string[] | undefined
-  /** Shortens every story, however many runs that takes. Default: a few runs, fewer for a large input. */
+  /** Leaves out steps until each finding needs all that remain. Default: only the other kinds of step, up to 100 pods. */
   readonly shrink?: boolean | undefined
 }

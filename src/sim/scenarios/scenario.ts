@@ -9,9 +9,11 @@ import type { RandomPlanOptions } from '../../chaos/plan/random-plan.js'
 import type { ChaosResult } from '../../chaos/result.js'
 import type { TracePresentation } from '../../trace/event.js'
 import type { ExpectedCrash } from '../crash-watch.js'
+import type { RehearsalReport } from '../manifests/rehearsal-spec.js'
 import type { OwnActor } from '../own-actor.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import type { SimulateOptions } from '../simulation.js'
+import type { TreeOptions } from '../tree.js'
 
 export interface ScenarioOptions {
   readonly seed: string
@@ -41,6 +43,8 @@ export interface ScenarioOptions {
   readonly skip?: readonly number[] | undefined
   /** Called for each fault that the scenario asks for and that `skip` could leave out. */
   readonly onFault?: (description: string) => void
+  /** Called with a function that returns what a rehearsal of manifests has found so far. */
+  readonly onRehearsal?: (report: () => RehearsalReport) => void
   /** The scenario calls this at the point where exhaustive exploration should start to vary the order of events. */
   readonly explore?: () => void
 }
@@ -54,7 +58,7 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** Cluster settings, which may depend on the seed. */
-  readonly settings?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components' | 'kubernetesVersion'>
+  readonly settings?: (seed: string) => Omit<TreeOptions, 'topology'> & Pick<SimulateOptions, 'limits'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */

@@ -1,0 +1,101 @@
+/** Checks manifests: rehearses them under several seeds, and merges and shortens what the runs found. */
+
+import { CodedError } from '../../base/errors.js'
+import { isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { createLimiter } from '../../base/limiter.js'
+import { grouped } from '../../chaos/clients/lists.js'
+import { count } from '../../chaos/report/parts.js'
+import type { RunResult, RunSpec } from '../run.js'
+import { seedAt } from '../seeds.js'
+import { findingId } from './finding-id.js'
+import { type Prepared, prepare } from './input/prepare.js'
+import type { RehearsalReport } from './rehearsal-spec.js'
+import { resultOf } from './result.js'
+import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
+import { selectSteps } from './steps.js'
+import type { AcceptedManifestFinding, Manifest, ManifestCheckOptions, ManifestResult } from './types.js'
+
+export interface ManifestCheck extends ManifestCheckOptions {
+  readonly manifests: readonly Manifest[]
+  readonly upgradeTo?: readonly Manifest[] | undefined
+  readonly accepted?: readonly AcceptedManifestFinding[] | undefined
+  /** Calls executeRun() on some thread. A rejection ends the check. */
+  readonly execute: (spec: RunSpec) => Promise<RunResult>
+  /** How many runs may be executed at once. */
+  readonly concurrency: number
+  readonly onProgress?: ((message: string) => void) | undefined
+}
+
+/** Above this many pods, a check has fewer runs by default. */
+const smallPodsMax = 100
+const seedsMax = 1_000
+
+/** Rejects with code 'InvalidOption' or 'InvalidManifest'. */
+export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
+  checkOptions(check)
+  const prepared = prepare(check.manifests, check.upgradeTo, check)
+  const { spec, pods } = prepared
+  const usualSeeds = pods > smallPodsMax ? 2 : 4
+  const { seed = '1', seeds = usualSeeds, shrink = false, accepted = [], onProgress } = check
+  const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
+  const attempt = cachedAttempts(check, prepared)
+  onProgress?.(`Rehearsing ${count(pods, 'pod')} on ${count(spec.nodes.length, 'node')} under ${count(seeds, 'seed')}`)
+  let finished = 0
+  const trials = await Promise.all(
+    Array.from({ length: seeds }, async (_, i) => {
+      // Validation does not depend on the seed.
+      const trial = await attempt(seedAt(seed, i), i === 0 ? steps : steps.filter((step) => step !== 'validate'))
+      onProgress?.(`Finished ${++finished} of ${count(seeds, 'seed')}`)
+      return trial
+    }),
+  )
+  const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
+  const witnesses = [...grouped(all, ({ sighting }) => findingId(sighting))].map(([id, same]) => {
+    const first = same.find(({ sighting }) => !sighting.isNote) ?? (same[0] as Witness)
+    if (first.sighting.isNote || accepted.some((entry) => entry.id === id)) return first
+    return shorten(first, shrink || pods <= smallPodsMax ? attempt : undefined, shrink)
+  })
+  return resultOf({
+    prepared,
+    trials,
+    witnesses: await Promise.all(witnesses),
+    accepted,
+    isDefaultSearch: seed === '1' && seeds >= usualSeeds,
+  })
+}
+
+function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, steps }: ManifestCheckOptions): void {
+  const refuse = (option: string, value: unknown, expected: string): never => {
+    throw new CodedError('InvalidOption', `Cannot check the manifests: ${option} is ${JSON.stringify(value)}, but must be ${expected}`, {
+      details: { option },
+    })
+  }
+  if (!Number.isInteger(seeds) || seeds < 1 || seeds > seedsMax) refuse('seeds', seeds, `an integer from 1 to ${seedsMax}`)
+  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace)) refuse('namespace', namespace, 'a DNS label in lower case')
+  if (kubernetesVersion !== undefined && !isKubernetesVersion(kubernetesVersion))
+    refuse('kubernetesVersion', kubernetesVersion, `one of ${kubernetesVersions.join(', ')}`)
+  if (steps?.length === 0) refuse('steps', steps, 'a list with at least one step')
+}
+
+function cachedAttempts({ execute, concurrency }: ManifestCheck, { spec }: Prepared): Attempt {
+  const limited = createLimiter(concurrency)
+  const trials = new Map<string, Promise<Trial>>()
+  let rejected: Promise<RunResult> | undefined
+  const run: Attempt = async (seed, steps) => {
+    const running = rejected ?? execute({ seed, rehearsal: { ...spec, steps } })
+    running.catch(() => void (rejected = running))
+    const { ok, message, rehearsal = emptyReport(seed) } = await running
+    const doubts = ok ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
+    return { seed, steps, report: { ...rehearsal, doubts } }
+  }
+  return (seed, steps) => {
+    const key = JSON.stringify([seed, steps])
+    const trial = trials.get(key) ?? limited(() => run(seed, steps))
+    trials.set(key, trial)
+    return trial
+  }
+}
+
+function emptyReport(seed: string): RehearsalReport {
+  return { sightings: [], timeline: { seed, phases: [], nodes: [], pods: [] }, hits: {}, assumed: [], broken: [], skipped: [], doubts: [] }
+}

@@ -1,0 +1,179 @@
+/** Reports workloads that a cluster at rest has not converged. The blockers of `troupe why` decide the field and the remedy. */
+import type { Blocker, Explanation } from '../../../api/causes/explanation.js'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject, uidOf } from '../../../chaos/invariants/cluster-state.js'
+import type { Problem } from '../ledger.js'
+import { isBatch, podSpecOf, podSpecPath } from '../objects.js'
+import type { Rehearsal } from '../rehearsal.js'
+import type { FieldPath } from '../types.js'
+
+interface Cause {
+  readonly reasons: readonly string[]
+  /** Below the pod's spec. */
+  readonly field: FieldPath
+  readonly because: string
+  readonly remedy: string
+  /** The old pod holds what the new one needs, so a rollout without a surge gets through. */
+  readonly isHeld?: true
+}
+
+const resources = ['containers', 0, 'resources']
+const capacity: Cause = {
+  reasons: ['ResourcesHeld', 'TooSmall'],
+  field: resources,
+  because: 'no node has room for a pod',
+  remedy: 'Lower the requests, or add a node.',
+  isHeld: true,
+}
+
+/** The first that matches counts. Most clusters have some node with a taint or another label, so those come last. */
+const causes: readonly Cause[] = [
+  {
+    reasons: ['Quota'],
+    field: resources,
+    because: 'a ResourceQuota refuses a pod',
+    remedy: 'Raise the quota, or set requests and limits that fit in it.',
+    isHeld: true,
+  },
+  {
+    reasons: ['Refused'],
+    field: [],
+    because: 'the API server refuses its pods',
+    remedy: "Change the pod template as the API server's message asks.",
+  },
+  {
+    reasons: ['SpreadConflict'],
+    field: ['topologySpreadConstraints'],
+    because: 'its spread constraints conflict',
+    remedy: 'Set whenUnsatisfiable: ScheduleAnyway on one constraint, or give each zone the same number of nodes.',
+  },
+  {
+    reasons: ['ClaimInUse'],
+    field: ['volumes'],
+    because: 'another pod has its ReadWriteOncePod claim',
+    remedy: 'Give each pod its own claim.',
+    isHeld: true,
+  },
+  {
+    reasons: ['HostPort'],
+    field: ['containers', 0, 'ports'],
+    because: 'its host port is taken',
+    remedy: 'Remove the host port, or add a node.',
+    isHeld: true,
+  },
+  {
+    reasons: ['AntiAffinity'],
+    field: ['affinity', 'podAntiAffinity'],
+    because: 'anti-affinity leaves no node for a pod',
+    remedy: 'Make the anti-affinity preferred, or add a node that it allows.',
+    isHeld: true,
+  },
+  {
+    reasons: ['PodAffinity'],
+    field: ['affinity', 'podAffinity'],
+    because: 'affinity leaves no node for a pod',
+    remedy: 'Make the affinity preferred, or make room beside the pods that it selects.',
+  },
+  {
+    reasons: ['TopologySpread'],
+    field: ['topologySpreadConstraints'],
+    because: 'a spread constraint leaves no node for a pod',
+    remedy: 'Set nodeTaintsPolicy: Honor or whenUnsatisfiable: ScheduleAnyway, or give each domain a node that the pod can use.',
+  },
+  capacity,
+  {
+    reasons: ['VolumeNodeAffinity', 'Unbound', 'WaitForFirstConsumer'],
+    field: ['volumes'],
+    because: 'a pod cannot get its volume',
+    remedy: 'Provide a matching PersistentVolume on a node that the pod can use.',
+  },
+  {
+    reasons: ['Tainted', 'Cordoned'],
+    field: ['tolerations'],
+    because: 'its nodes are tainted or cordoned',
+    remedy: 'Add a toleration, or select other nodes.',
+  },
+  { reasons: ['NodeSelector'], field: ['nodeSelector'], because: 'it selects no node', remedy: 'Correct the selector, or label a node.' },
+  {
+    reasons: ['NodeUnavailable'],
+    field: ['nodeName'],
+    because: 'its node is not available',
+    remedy: 'Replace nodeName with a nodeSelector.',
+  },
+  {
+    reasons: ['FailedMount'],
+    field: ['volumes'],
+    because: 'a volume cannot be mounted',
+    remedy: 'Add the key or object that the volume names, or make it optional.',
+  },
+  {
+    reasons: ['CreateContainerConfigError'],
+    field: ['containers'],
+    because: 'a container cannot be configured',
+    remedy: "Correct the key or the security context that the kubelet's message names.",
+  },
+]
+
+const unknown: Cause = {
+  reasons: [],
+  field: ['containers'],
+  because: 'a pod does not become ready',
+  remedy: 'Correct what the explanation names.',
+}
+
+const reasonsIn = (blockers: readonly Blocker[] = []): string[] => blockers.flatMap((one) => [one.reason, ...reasonsIn(one.blockers)])
+
+export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'remedy'> {
+  readonly why: Explanation | undefined
+  readonly because: string
+  /** The size of nodes that the input does not describe is the cause. */
+  readonly isGuess: boolean
+  /** More nodes would not help. */
+  readonly isRefused: boolean
+}
+
+export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: KubeObject, isRollout = false): Promise<Diagnosis> {
+  const why = await ledger.why(cluster.dependents(uidOf(workload), 'batch/Job').at(-1) ?? workload)
+  const reasons = reasonsIn(why?.blockers)
+  const cause = causes.find((one) => one.reasons.some((reason) => reasons.includes(reason))) ?? unknown
+  const field = cause.field[0] === 'nodeSelector' && !podSpecOf(workload).nodeSelector ? ['affinity', 'nodeAffinity'] : cause.field
+  const surges = isRollout && cause.isHeld && workload.kind !== 'StatefulSet'
+  const noSurge = 'Set rollingUpdate.maxUnavailable to 1 and maxSurge to 0, so that an old pod leaves first.'
+  return {
+    object: workload,
+    why,
+    field: [...podSpecPath(workload), ...field],
+    because: cause.because,
+    remedy: surges ? `${noSurge} Or ${cause.remedy.replace(/^./, (first) => first.toLowerCase())}` : cause.remedy,
+    isGuess: cause === capacity && !spec.hasOwnNodes,
+    isRefused: reasons.includes('Refused'),
+  }
+}
+
+type StuckRule = 'never-ready' | 'rollout-stuck' | 'no-recovery'
+
+export async function reportStuck(run: Rehearsal, workload: KubeObject, rule: StuckRule): Promise<void> {
+  const name = describeObject(workload)
+  const { because, isGuess, isRefused: _, ...problem } = await diagnose(run, workload, rule === 'rollout-stuck')
+  const what = {
+    'never-ready': `${name} never ${isBatch(workload) ? 'completes' : 'becomes ready'}`,
+    'rollout-stuck': `The rollout of ${name} never finishes`,
+    'no-recovery': `${name} never gets all its pods back`,
+  }[rule]
+  run.ledger.add({
+    ...problem,
+    rule,
+    isNote: isGuess,
+    message: `${what}, because ${because}. It ${run.shortfallOf(workload) ?? 'has not converged'}.`,
+  })
+  if (isGuess && !run.ledger.isOld)
+    run.ledger.doubts.add(`${name} needs more room than the assumed nodes have. Add your Node objects to the input`)
+}
+
+/** Later steps leave these workloads out. */
+export async function reportAllStuck(run: Rehearsal, ruleOf: (workload: KubeObject) => StuckRule): Promise<void> {
+  for (const workload of run.workloads().filter((one) => run.shortfallOf(one))) {
+    await reportStuck(run, workload, ruleOf(workload))
+    run.broken.add(describeObject(workload))
+  }
+}

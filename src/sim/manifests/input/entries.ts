@@ -1,0 +1,134 @@
+/** Turns the input into objects that can be applied to a new cluster. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { isRecord } from '../../../base/records.js'
+import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { annotationOf, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, valueAt } from '../objects.js'
+import type { Manifest } from '../types.js'
+import type { Assumptions } from './assumptions.js'
+
+export interface Entry {
+  /** A copy, which may be changed. */
+  readonly object: KubeObject
+  readonly manifest: Manifest
+}
+
+const clusterKinds = [
+  'Node',
+  'Namespace',
+  'PersistentVolume',
+  'scheduling.k8s.io/PriorityClass',
+  'node.k8s.io/RuntimeClass',
+  'storage.k8s.io/StorageClass',
+]
+const namespacedKinds = [
+  'Service',
+  'ServiceAccount',
+  'Secret',
+  'ConfigMap',
+  'PersistentVolumeClaim',
+  'ResourceQuota',
+  'LimitRange',
+  'policy/PodDisruptionBudget',
+  'autoscaling/HorizontalPodAutoscaler',
+]
+
+export const affectsPods = (object: KubeObject): boolean => isWorkload(object) || isKind(object, ...clusterKinds, ...namespacedKinds)
+
+/** Whether it was read from a running cluster. */
+export const isExported = ({ metadata }: KubeObject): boolean => Boolean(metadata.uid || metadata.resourceVersion)
+
+export function entriesOf(manifests: readonly Manifest[], namespace: string, event: 'install' | 'upgrade', assumed: Assumptions): Entry[] {
+  const entries = new Map<string, Entry>()
+  const owners = manifests.map(({ object }) => object).filter(isWorkload)
+  for (const [i, manifest] of manifests.entries()) {
+    if (isExported(manifest.object) && isMadeByCluster(manifest.object, owners)) continue
+    const object = copyOf(manifest.object, namespace, `${event}${i}`)
+    const hook = annotationOf(object, 'helm.sh/hook')
+    if (hook && !hook.includes(event)) {
+      if (isWorkload(object)) assumed.add(`These Helm hooks do not run at an ${event}`, describeObject(object))
+      continue
+    }
+    if (entries.has(identityOf(object))) assumed.add('These are defined twice, and the last definition counts', describeObject(object))
+    entries.set(identityOf(object), { object, manifest })
+  }
+  return [...entries.values()]
+}
+
+/** The new cluster creates these itself, or their work is over. */
+function isMadeByCluster(object: KubeObject, workloads: readonly KubeObject[]): boolean {
+  const { name, namespace, ownerReferences, deletionTimestamp } = object.metadata
+  if (isKind(object, 'Service')) return name === 'kubernetes' && namespace === 'default'
+  if (isKind(object, 'ConfigMap')) return name === 'kube-root-ca.crt'
+  if (isKind(object, 'Event', 'events.k8s.io/Event', 'Endpoints', 'discovery.k8s.io/EndpointSlice', 'apps/ControllerRevision')) return true
+  if (!isWorkload(object)) return false
+  const hasEnded =
+    ['Succeeded', 'Failed'].includes(String(valueAt(object, 'status', 'phase'))) || valueAt(object, 'status', 'completionTime')
+  const ownerNames = ({ metadata }: KubeObject): string[] => [
+    metadata.name,
+    `${metadata.name}-${object.metadata.labels?.['pod-template-hash']}`,
+  ]
+  const isOwned = itemsOf(ownerReferences).some((owner) =>
+    workloads.some(
+      (one) =>
+        one.metadata.namespace === namespace &&
+        (one.kind === owner.kind || (one.kind === 'Deployment' && owner.kind === 'ReplicaSet')) &&
+        ownerNames(one).includes(owner.name),
+    ),
+  )
+  return Boolean(deletionTimestamp || hasEnded || isOwned || annotationOf(object, 'kubernetes.io/config.mirror'))
+}
+
+function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): KubeObject {
+  const { status: _, ...object } = isWorkload(given) ? withoutNulls(given) : affectsPods(given) ? structuredClone(given) : given
+  const metadata = { ...object.metadata }
+  for (const field of serverFields) delete metadata[field]
+  metadata.name ||= `${metadata.generateName}${suffix}`
+  if (isKind(given, ...clusterKinds)) delete metadata.namespace
+  else metadata.namespace ||= defaultNamespace
+  const copy = { ...object, metadata } as KubeObject
+  const { spec } = copy
+  if (isRecord(spec) && isKind(copy, 'Service')) dropAddresses(spec)
+  if (isRecord(spec) && isExported(given)) dropBindings(copy, spec)
+  return copy
+}
+
+/** Owners and finalizers belong to controllers that do not run here. */
+const serverFields = [
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'managedFields',
+  'ownerReferences',
+  'finalizers',
+] as const
+
+/** Templates leave many empty fields behind. */
+function withoutNulls<T>(value: T): T {
+  if (Array.isArray(value)) return value.map(withoutNulls) as T
+  if (!isRecord(value)) return value
+  return Object.fromEntries(Object.entries(value).flatMap(([key, one]) => (one === null ? [] : [[key, withoutNulls(one)]]))) as T
+}
+
+/** The address families and ranges of the user's cluster are unknown. */
+function dropAddresses(spec: Record<string, unknown>): void {
+  for (const field of ['ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort']) delete spec[field]
+  if (spec['clusterIP'] !== 'None') delete spec['clusterIP']
+  if (valueAt(spec, 'clusterIPs', 0) !== 'None') delete spec['clusterIPs']
+  for (const port of itemsOf(spec['ports'] as { nodePort?: number }[])) if (spec['type'] !== 'ClusterIP') delete port.nodePort
+}
+
+/** Removes what ties an exported object to the uids and decisions of its cluster. */
+function dropBindings(object: KubeObject, spec: Record<string, unknown>): void {
+  const { claimRef } = spec
+  if (isKind(object, 'PersistentVolume') && isRecord(claimRef))
+    spec['claimRef'] = { namespace: claimRef['namespace'], name: claimRef['name'] }
+  if (isKind(object, 'PersistentVolumeClaim')) delete object.metadata.annotations
+  if (isKind(object, 'Pod'))
+    for (const field of ['nodeName', 'priority', 'preemptionPolicy', 'overhead', 'ephemeralContainers']) delete spec[field]
+  if (!isKind(object, 'batch/Job') || spec['manualSelector']) return
+  delete spec['selector']
+  for (const label of ['controller-uid', 'batch.kubernetes.io/controller-uid']) delete podMetadataOf(object).labels?.[label]
+}

@@ -1,0 +1,52 @@
+/** Reads the Node objects of the input. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { Quantity } from '../../../api/meta/quantity.js'
+import type { Node } from '../../../api/types/core-v1.js'
+import { CodedError } from '../../../base/errors.js'
+import { isRecord } from '../../../base/records.js'
+import { itemsOf } from '../objects.js'
+import type { NodeModel } from '../rehearsal-spec.js'
+import type { Manifest } from '../types.js'
+import type { Assumptions } from './assumptions.js'
+
+/** The node lifecycle controller sets these again if they apply. */
+const conditionTaint = /^node\.kubernetes\.io\/(not-ready|unreachable|unschedulable|network-unavailable|.*-pressure)$/
+
+/** Throws 'InvalidManifest'. */
+export function ownNode({ object, locate }: Manifest, assumed: Assumptions): NodeModel {
+  const {
+    metadata: { name, labels },
+    spec,
+    status,
+  } = object as KubeObject & Node
+  const refuse = (field: readonly string[], problem: string): never => {
+    const { file, line } = locate(field)
+    throw new CodedError(
+      'InvalidManifest',
+      `Cannot use the Node "${name}" (${file}${line ? `:${line}` : ''}): ${field.join('.')} ${problem}`,
+    )
+  }
+  if (!/^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(name ?? '')) refuse(['metadata', 'name'], 'must be a DNS name in lower case')
+  if (!isRecord(labels ?? {})) refuse(['metadata', 'labels'], 'must be a map')
+  if (spec?.taints && itemsOf(spec.taints).length !== spec.taints.length) refuse(['spec', 'taints'], 'must be a list of objects')
+  const capacity = new Map<string, string>()
+  for (const list of ['capacity', 'allocatable'] as const)
+    for (const [resource, amount] of Object.entries(status?.[list] ?? {})) {
+      if (!((Quantity.tryParse(String(amount))?.toNumber() ?? -1) >= 0))
+        refuse(['status', list, resource], 'must be a quantity, such as 4 or 16Gi')
+      capacity.set(resource, String(amount))
+    }
+  if (!capacity.has('cpu') || !capacity.has('memory'))
+    assumed.add('A Node has 8 CPUs and 32 GiB unless its status.allocatable says otherwise')
+  if (itemsOf(status?.conditions).some((one) => one.type === 'Ready' && ['False', 'Unknown'].includes(one.status)))
+    assumed.add('These Nodes are not Ready in the input, and have recovered', name)
+  return {
+    name,
+    labels: { ...labels },
+    taints: itemsOf(spec?.taints)
+      .filter(({ key }) => !conditionTaint.test(key))
+      .map(({ timeAdded: _, ...taint }) => taint),
+    capacity: Object.fromEntries(capacity),
+    ...(spec?.unschedulable && { unschedulable: spec.unschedulable }),
+  }
+}

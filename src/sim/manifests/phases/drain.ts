@@ -1,0 +1,124 @@
+/** Drains one node after another, as an upgrade of the nodes does. */
+import { findCondition } from '../../../api/meta/conditions.js'
+import type { KubeObject } from '../../../api/meta/object.js'
+import type { PodDisruptionBudget } from '../../../api/types/policy-v1.js'
+import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { isActive } from '../../../chaos/invariants/kubernetes/pods.js'
+import { evictionRetryMs, staysOnDrainedNode } from '../../../chaos/operations/drain.js'
+import { count } from '../../../chaos/report/parts.js'
+import { AvailabilityWatch } from '../checks/availability.js'
+import { budgetKind, selectorOf, workloadsOf } from '../checks/groups.js'
+import { diagnose } from '../checks/stuck.js'
+import type { Problem } from '../ledger.js'
+import { nodeOf, type TrackedPod } from '../pod-tracker.js'
+import { type Rehearsal, Stalled } from '../rehearsal.js'
+import { runPhase } from './phase.js'
+
+type Budget = KubeObject & PodDisruptionBudget
+
+const pauseMs = 5_000
+
+export async function drain(run: Rehearsal): Promise<void> {
+  const { ledger, spec } = run
+  const nodes = spec.nodes.map(({ name }) => name).filter((name) => spec.steps.includes(`drain:${name}`))
+  if (nodes.length === 0) return
+  ledger.assumed.add(`A drained node is uncordoned at once, and the next drain starts ${pauseMs / 1_000} s later`)
+  await run.stopAutoscaling()
+  const watch = new AvailabilityWatch(run, 'drain')
+  await runPhase(run, { step: 'drain', occasion: 'when a node is drained' }, async () => {
+    for (const node of nodes) await drainNode(run, node, watch).then(() => run.sleep(pauseMs))
+  })
+  await watch.finish(() => (spec.nodes.length === 1 ? 'The cluster has only one node.' : undefined))
+}
+
+async function drainNode(run: Rehearsal, node: string, watch: AvailabilityWatch): Promise<void> {
+  const step = `drain:${node}`
+  const leaving = run.pods.present().filter((one) => nodeOf(one) === node && isActive(one.pod) && !staysOnDrainedNode(one.pod))
+  run.ledger.act(`A drain of ${node} starts`)
+  for (const { owner: object, workload } of leaving.filter(({ owner }) => owner.kind === 'Pod')) {
+    const message = `${workload} has no controller, so kubectl drain needs --force, and the pod does not come back.`
+    run.ledger.add({
+      rule: 'bare-pod',
+      isNote: true,
+      object,
+      field: ['kind'],
+      message,
+      remedy: 'Run it from a Deployment or a Job.',
+      fromMs: run.ledger.now(),
+    })
+  }
+  let retriedAt = -1
+  const onRest = async (): Promise<void> => {
+    // The last eviction may have been refused before the last change.
+    if (retriedAt === run.changesOf())
+      await unblock(
+        run,
+        node,
+        leaving.filter(({ state }) => state !== 'gone'),
+        watch,
+      )
+    retriedAt = run.changesOf()
+    await run.sleep(evictionRetryMs)
+  }
+  const operation = { type: 'drain', nodes: [node], mode: 'all', hold: 0, force: true, deleteEmptyDirData: true } as const
+  if (!(await run.operate(step, operation, undefined, onRest)))
+    run.ledger.doubts.add(`the drain of ${node} did not finish, although no budget refused it`)
+}
+
+/** Reports the budgets that hold the pods, and deletes them so that the other drains can be tried. */
+async function unblock(run: Rehearsal, node: string, held: readonly TrackedPod[], watch: AvailabilityWatch): Promise<void> {
+  const blocking = new Set<Budget>()
+  for (const pod of held) {
+    const budgets = run.cluster.all<Budget>(budgetKind).filter((one) => selectorOf(one)(pod))
+    const [budget] = budgets
+    if (!budget || budgets.every((one) => blocking.has(one))) continue
+    for (const one of budgets) blocking.add(one)
+    const members = run.pods.present().filter((member) => budgets.some((one) => selectorOf(one)(member)))
+    const workloads = workloadsOf(members)
+    watch.excuse(workloads)
+    if (workloads.some((name) => run.broken.has(name))) continue
+    const { message, ...problem } = await explain(run, budget, budgets[1], members)
+    const common = { rule: 'drain-blocked', object: budget, workloads, fromMs: run.ledger.now() } as const
+    run.ledger.observe(`The eviction of pod ${pod.pod.metadata.name} is still refused, and nothing else changes`, pod.owner)
+    run.ledger.add({
+      ...common,
+      ...problem,
+      message: `The drain of ${node} never finishes, because ${message}.`,
+      why: await run.ledger.why(pod.pod),
+    })
+  }
+  if (blocking.size === 0) throw new Stalled()
+  for (const budget of blocking) await run.installer.delete(budget)
+}
+
+async function explain(
+  run: Rehearsal,
+  budget: Budget,
+  other: Budget | undefined,
+  members: readonly TrackedPod[],
+): Promise<Pick<Problem, 'message' | 'field' | 'remedy' | 'isNote'>> {
+  const name = describeObject(budget)
+  const selector = ['spec', 'selector']
+  if (other)
+    return {
+      field: selector,
+      message: `${name} and ${describeObject(other)} select the same pod`,
+      remedy: 'Give each pod one budget at most.',
+    }
+  if (findCondition(budget.status?.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed' || budget.status?.expectedPods === 0)
+    return {
+      field: selector,
+      message: `${name} cannot count its pods: some have no controller that can be scaled`,
+      remedy: 'Narrow the selector so that it leaves out the pods of Jobs and DaemonSets, or use a number for minAvailable.',
+    }
+  const field = ['spec', budget.spec?.maxUnavailable === undefined ? 'minAvailable' : 'maxUnavailable']
+  const waiting = members.find(({ state }) => state === 'pending')
+  if (!waiting)
+    return {
+      field,
+      message: `${name} needs ${count(budget.status?.desiredHealthy ?? 0, 'ready pod')} of the ${budget.status?.currentHealthy} that it has`,
+      remedy: 'Use maxUnavailable: 1, or run more replicas than minAvailable.',
+    }
+  const { because, remedy, isGuess } = await diagnose(run, waiting.owner)
+  return { field, isNote: isGuess, message: `${name} waits for an evicted pod's replacement, and ${because}`, remedy }
+}

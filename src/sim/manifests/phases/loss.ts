@@ -1,0 +1,83 @@
+/** Stops a node, and then a zone, for long enough that their pods are replaced. */
+import { grouped } from '../../../chaos/clients/lists.js'
+import { inject } from '../../../chaos/injection.js'
+import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { AvailabilityWatch, detectionMs } from '../checks/availability.js'
+import { type Group, groupsOf, isServing } from '../checks/groups.js'
+import { isKind, replicasOf } from '../objects.js'
+import { nodeOf } from '../pod-tracker.js'
+import type { Rehearsal } from '../rehearsal.js'
+import { runPhase } from './phase.js'
+
+export type Scope = 'node' | 'zone'
+
+/** Pods tolerate an unreachable node for five minutes, and one node is tainted every ten seconds. */
+const replacementMs = (nodes: number): number => detectionMs + 310_000 + nodes * 10_000
+
+const domainOf = (run: Rehearsal, scope: Scope, node: string): string => (scope === 'node' ? node : (run.pods.nodes.get(node)?.zone ?? ''))
+
+/** By name, the replicated groups that have all their pods on one node or in one zone, with that place. */
+export function concentrated(run: Rehearsal, scope: Scope): Map<string, string> {
+  const found = groupsOf(run).flatMap(({ object, members }) => {
+    const [only, ...others] = new Set(members.map((pod) => domainOf(run, scope, nodeOf(pod))))
+    return only && others.length === 0 && members.length > 1 ? [[describeObject(object), only] as const] : []
+  })
+  return new Map(found)
+}
+
+/** `atFirst` is the result of concentrated() after the installation. */
+export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>): Promise<void> {
+  const { ledger, spec } = run
+  if (!spec.steps.includes(`stop-${scope}`)) return
+  const domains = grouped(
+    spec.nodes.map(({ name }) => name),
+    (node) => domainOf(run, scope, node),
+  )
+  domains.delete('')
+  if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
+  await run.stopAutoscaling()
+  const load = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
+  const [busiest = ''] = [...domains.keys()].sort((a, b) => (load.get(b)?.length ?? 0) - (load.get(a)?.length ?? 0))
+  const critical = [...concentrated(run, scope)].flatMap(([name, domain]) => (atFirst.has(name) && domain !== busiest ? domain : []))
+  const excuseOf = ({ object }: Group): string | undefined =>
+    atFirst.has(describeObject(object)) ? undefined : 'They were spread when they were installed, and earlier steps moved them together.'
+  // The short stops move no pod.
+  for (const domain of [...new Set(critical), busiest]) {
+    const watch = new AvailabilityWatch(run, scope)
+    const phase = { step: `stop-${scope}`, title: `stop ${domain}`, occasion: `when a ${scope} stops`, mayPreempt: () => true }
+    await runPhase(run, phase, () => stop(run, scope, domain, domains.get(domain) ?? [], domain === busiest))
+    await watch.finish(excuseOf)
+  }
+}
+
+async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonly string[], isLong: boolean): Promise<void> {
+  const { ledger, pods, sim } = run
+  const step = `stop-${scope}`
+  ledger.act(scope === 'node' ? `${domain} stops` : `All nodes of ${domain} stop`)
+  const injection = await inject(sim.faultTarget, { type: 'node-stop', nodes, mode: 'all' }, { id: step, random: sim.context.random })
+  for (const node of injection.actors) pods.setStopped(node, true)
+  ledger.hit(step, pods.present().filter(({ state }) => state === 'down').length)
+  await run.sleep(isLong ? replacementMs(nodes.length) : detectionMs + 5_000)
+  if (isLong) noteWaiting(run, scope)
+  await injection.heal()
+  for (const node of injection.actors) pods.setStopped(node, false)
+}
+
+function noteWaiting(run: Rehearsal, scope: Scope): void {
+  for (const object of run.workloads().filter((one) => isKind(one, 'apps/Deployment', 'apps/StatefulSet'))) {
+    const name = describeObject(object)
+    const running = run.pods.present(name).filter(({ state }) => state === 'ready' || state === 'starting').length
+    if (running === 0 || running >= replicasOf(object)) continue
+    run.ledger.add({
+      rule: 'waits-for-node',
+      isNote: true,
+      object,
+      field: ['spec', 'replicas'],
+      message: `${name} has ${running} of ${replicasOf(object)} pods while a ${scope} is stopped.`,
+      remedy:
+        object.kind === 'StatefulSet'
+          ? 'A StatefulSet replaces a pod only when its node is back, deleted or tainted out-of-service.'
+          : 'If that is too few, keep a spare node that the pods can use.',
+    })
+  }
+}

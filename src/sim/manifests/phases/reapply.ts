@@ -1,0 +1,46 @@
+/** Applies the workloads again, as every release and every GitOps sync does. That should change nothing. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { numberAt, replicasOf } from '../objects.js'
+import type { Rehearsal } from '../rehearsal.js'
+import { workloadStep } from '../steps.js'
+import { runPhase, targetsOf } from './phase.js'
+import { underLoad } from './scale.js'
+
+export async function reapply(run: Rehearsal): Promise<void> {
+  const targets = targetsOf(run, 'reapply').filter((one) => !run.spec.liveReplicas.includes(describeObject(one)))
+  const phase = { step: 'reapply', occasion: 'when it is applied again' }
+  if (targets.length > 0) await runPhase(run, phase, () => Promise.all(targets.map((one) => reapplyOne(run, one))))
+}
+
+async function reapplyOne(run: Rehearsal, workload: KubeObject): Promise<void> {
+  const [step, declared] = [workloadStep('reapply', workload), numberAt(run.manifestOf(workload), 'spec', 'replicas')]
+  const [autoscaler] = run.autoscalers(workload)
+  if (!autoscaler || !declared || declared !== replicasOf(workload)) return applyAgain(run, workload, step)
+  const { minReplicas = 1, maxReplicas } = autoscaler.spec
+  const replicas = declared < maxReplicas ? declared + 1 : minReplicas
+  await underLoad(run, { workload, autoscaler, replicas }, () => applyAgain(run, workload, step))
+}
+
+async function applyAgain(run: Rehearsal, workload: KubeObject, step: string): Promise<void> {
+  const { ledger, installer } = run
+  const name = describeObject(workload)
+  const before = replicasOf(await installer.get(workload))
+  ledger.act(`${name} is applied again, unchanged`, workload)
+  // A refusal was reported at the installation.
+  if (await installer.apply(run.manifestOf(workload))) return
+  ledger.hit(step)
+  const declared = numberAt(run.manifestOf(workload), 'spec', 'replicas') ?? before
+  if (declared === before) return
+  const why = await ledger.why(workload, 'spec.replicas')
+  const [autoscaler] = run.autoscalers(workload)
+  await run.sleep(1_000)
+  ledger.add({
+    rule: 'replicas-conflict',
+    object: workload,
+    field: ['spec', 'replicas'],
+    message: `Each apply sets ${name} back from ${before} to ${declared} replicas, against ${autoscaler ? describeObject(autoscaler) : 'the controller that has adopted it'}.`,
+    remedy: autoscaler ? 'Leave spec.replicas out of a workload that has an autoscaler.' : 'Give it labels that no Deployment selects.',
+    why,
+  })
+}

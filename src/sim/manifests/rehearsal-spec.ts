@@ -1,0 +1,62 @@
+/** What one run of the manifests scenario is given, and what it returns. Both are plain data, so that it can run on any thread. */
+import type { KubeObject } from '../../api/meta/object.js'
+import type { Taint } from '../../api/types/core-v1.js'
+import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
+
+export interface NodeModel {
+  readonly name: string
+  readonly labels: Record<string, string>
+  readonly taints: readonly Taint[]
+  readonly capacity: Readonly<Record<string, string>>
+  readonly unschedulable?: boolean
+}
+
+export interface Release {
+  /** The objects that can affect pods, with stand-ins for those that they need and the input lacks. */
+  readonly active: readonly KubeObject[]
+  /** The others, which are only validated. */
+  readonly passive: readonly KubeObject[]
+}
+
+export interface RehearsalSpec {
+  readonly kubernetesVersion: string | undefined
+  readonly nodes: readonly NodeModel[]
+  /** Whether the input had Node objects. */
+  readonly hasOwnNodes: boolean
+  readonly release: Release
+  readonly upgrade?: Release & { readonly removed: readonly KubeObject[] }
+  /** The workloads whose `spec.replicas` is a running cluster's current value, which nobody applies. */
+  readonly liveReplicas: readonly string[]
+  /** The workloads that were exported without their Services, and are taken to have one. */
+  readonly served: readonly string[]
+  /** The longest delay that the manifests ask for, such as a probe's. */
+  readonly longestWaitMs: number
+  /** See steps.ts. */
+  readonly steps: readonly string[]
+}
+
+/** A finding or a note, as one run saw it. */
+export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'object' | 'story' | 'why' | 'remedy' | 'workloads'> {
+  readonly field: FieldPath
+  readonly isNote: boolean
+  /** The kind of step in which it was seen. */
+  readonly step: string
+  /** It concerns the manifests from before the upgrade. */
+  readonly isOld: boolean
+}
+
+export interface RehearsalReport {
+  readonly sightings: readonly Sighting[]
+  readonly timeline: PodTimeline
+  /** By step, the number of objects or pods that it acted on. */
+  readonly hits: Readonly<Record<string, number>>
+  readonly assumed: readonly string[]
+  /** The workloads that missed later steps because of a lasting problem. */
+  readonly broken: readonly string[]
+  /** What was left out, and why. */
+  readonly skipped: readonly string[]
+  /** What prevents a pass. */
+  readonly doubts: readonly string[]
+}
+
+export const sizeLimits = { nodes: 100, pods: 1_000, objects: 5_000 }

@@ -1,0 +1,176 @@
+/** The state of one run of the manifests scenario, which its phases and checks share. */
+import type { KubeObject } from '../../api/meta/object.js'
+import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.js'
+import { sleep } from '../../base/clock.js'
+import type { Operation } from '../../chaos/faults/operations.js'
+import { type ClusterState, describeObject, groupKindOf } from '../../chaos/invariants/cluster-state.js'
+import { ofKind } from '../../chaos/invariants/kinds.js'
+import { podChurn } from '../../chaos/invariants/kubernetes/pod-churn.js'
+import { createMonitor } from '../../chaos/invariants/monitor.js'
+import type { ObjectEvent } from '../../chaos/invariants/observed.js'
+import { LoadMeter } from '../../chaos/load.js'
+import { operate } from '../../chaos/operations/operate.js'
+import { OperationRun } from '../../chaos/operations/operation-run.js'
+import type { ScenarioContext } from '../scenario-context.js'
+import { observeObjects } from '../scenarios/observer.js'
+import { Installer } from './installer.js'
+import { Ledger } from './ledger.js'
+import { identityOf, isWorkload, scales } from './objects.js'
+import { PodTracker, type TrackedPod, topOwnerOf } from './pod-tracker.js'
+import type { RehearsalSpec } from './rehearsal-spec.js'
+import { autoscalerActor, Rest } from './rest.js'
+import { isCrashing, shortfallOf } from './shortfall.js'
+
+export type Autoscaler = KubeObject & HorizontalPodAutoscaler
+
+export interface Watcher {
+  onPod?(pod: TrackedPod): void
+  onObject?(object: KubeObject, previous: KubeObject | undefined): void
+  /** The invariant NoPodChurn has failed at this pod. */
+  onChurn?(pod: TrackedPod): void
+}
+
+/** Ends an operation that the cluster at rest has not finished. */
+export class Stalled extends Error {}
+
+/** Two of an autoscaler's periods. */
+const autoscalerReactionMs = 35_000
+const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
+
+export class Rehearsal {
+  readonly sim: ScenarioContext
+  readonly spec: RehearsalSpec
+  readonly cluster: ClusterState
+  readonly pods: PodTracker
+  readonly rest: Rest
+  readonly ledger: Ledger
+  readonly installer: Installer
+  readonly watchers = new Set<Watcher>()
+  /** The manifests of the workloads, by identityOf(). */
+  readonly applied = new Map<string, KubeObject>()
+  /** The workloads that have a lasting problem already. Its consequences are not reported. */
+  readonly broken = new Set<string>()
+  readonly #monitor = createMonitor({ invariants: [podChurn] })
+  readonly #changes = new Map<string, number>()
+  #isAutoscaling = true
+
+  constructor(sim: ScenarioContext, spec: RehearsalSpec) {
+    this.sim = sim
+    this.spec = spec
+    this.cluster = this.#monitor.cluster
+    this.pods = new PodTracker(
+      () => this.ledger.now(),
+      (tracked) => {
+        if (!isCrashing(tracked)) this.rest.noteProgress()
+        for (const watcher of this.watchers) watcher.onPod?.(tracked)
+      },
+    )
+    this.ledger = new Ledger(sim, this.pods)
+    this.installer = new Installer(sim.client)
+    this.rest = new Rest({
+      sim,
+      longestWaitMs: spec.longestWaitMs,
+      isConverged: () => this.workloads().every((workload) => !this.shortfallOf(workload)),
+      autoscalingMs: () => this.#autoscalingMs(),
+    })
+    observeObjects(sim, (event) => this.#observe(event))
+  }
+
+  live<T extends KubeObject>(object: T): T | undefined {
+    return this.cluster.get<T>(groupKindOf(object), object.metadata.namespace, object.metadata.name)
+  }
+
+  /** The current state of the workloads that are not broken. */
+  workloads(): KubeObject[] {
+    return [...this.applied.values()].flatMap((one) => (this.broken.has(describeObject(one)) ? [] : (this.live(one) ?? [])))
+  }
+
+  manifestOf(workload: KubeObject): KubeObject {
+    return this.applied.get(identityOf(workload)) ?? workload
+  }
+
+  shortfallOf(workload: KubeObject): string | undefined {
+    return shortfallOf(this.live(workload) ?? workload, this.pods.present(describeObject(workload)), this.cluster)
+  }
+
+  autoscalers(workload?: KubeObject): Autoscaler[] {
+    return this.cluster.all<Autoscaler>('autoscaling/HorizontalPodAutoscaler').filter((one) => !workload || scales(one, workload))
+  }
+
+  /** Under a constant load, the autoscalers' polls would only cost time. */
+  async stopAutoscaling(): Promise<void> {
+    if (!this.#isAutoscaling) return
+    this.#isAutoscaling = false
+    await this.sim.supervisor.stopChild(autoscalerActor)
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(this.sim.context.clock, ms)
+  }
+
+  async settle(): Promise<void> {
+    this.rest.noteProgress()
+    await this.rest.wait()
+  }
+
+  /** A number that grows with each change of the workload and its pods, or else of any. */
+  changesOf(workload = ''): number {
+    return this.#changes.get(workload) ?? 0
+  }
+
+  /**
+   * Runs an operation, which looks again after each change of `workload`. If the cluster comes to rest first, `onRest` can remove the
+   * obstacle. Otherwise the operation ends, and this resolves with false.
+   */
+  async operate(step: string, operation: Operation, workload?: string, onRest?: () => Promise<void>): Promise<boolean> {
+    const {
+      faultTarget: cluster,
+      context: { clock, random, signal, crash },
+    } = this.sim
+    let seen = this.changesOf(workload)
+    const awaitChange = async (): Promise<void> => {
+      if (!(await this.rest.wait(() => this.changesOf(workload) !== seen))) await (onRest?.() ?? Promise.reject(new Stalled()))
+      seen = this.changesOf(workload)
+    }
+    const callbacks = {
+      isDisturbed: () => false,
+      onBegin: () => this.rest.noteProgress(),
+      onHit: () => this.ledger.hit(step),
+      onUndoFailed: (problem: string) => crash(new Error(problem)),
+    }
+    this.ledger.hit(step, 0)
+    const context = { cluster, meter: new LoadMeter(clock, undefined), random, signal, awaitChange, ...callbacks }
+    try {
+      await operate(new OperationRun(context, Number.POSITIVE_INFINITY), operation)
+      return true
+    } catch (error) {
+      // A workload that replaces its pods without end is deleted.
+      if (error instanceof Stalled || this.broken.has(workload ?? '')) return false
+      throw error
+    }
+  }
+
+  #autoscalingMs(): number {
+    const all = this.#isAutoscaling ? this.autoscalers() : []
+    if (all.length === 0) return 0
+    const isDelayed = all.some(({ status }) => status?.conditions?.some(({ reason = '' }) => delayedScaling.includes(reason)))
+    return isDelayed ? Number.POSITIVE_INFINITY : autoscalerReactionMs
+  }
+
+  #observe(event: ObjectEvent): void {
+    const { object, type } = event
+    const previous = this.live(object)
+    const violations = this.#monitor.observe(event)
+    const [pod, node] = [ofKind('Pod', object), ofKind('Node', object)]
+    const tracked = pod && this.pods.observePod(pod, type === 'DELETED', this.cluster)
+    if (node) this.pods.observeNode(node)
+    if (isWorkload(object))
+      for (const key of ['', tracked?.workload ?? describeObject(topOwnerOf(object, this.cluster))])
+        this.#changes.set(key, this.changesOf(key) + 1)
+    if (node || previous?.metadata.generation !== object.metadata.generation) this.rest.noteProgress()
+    for (const watcher of this.watchers) {
+      if (!tracked) watcher.onObject?.(object, previous)
+      else if (violations.length > 0) watcher.onChurn?.(tracked)
+    }
+  }
+}

@@ -1,0 +1,74 @@
+/** The scenario behind `troupe sim --manifests`. It goes on after a finding, and reports them all through `onRehearsal`. */
+import { ApiError } from '../../api/meta/status.js'
+import { CodedError } from '../../base/errors.js'
+import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { nodes } from '../../client/resources.js'
+import { kubeletLabelsOf } from '../../cluster/config/node-config.js'
+import type { SimNode } from '../nodes.js'
+import type { Scenario } from '../scenarios/scenario.js'
+import { LoopWatch } from './checks/loops.js'
+import { isBatch } from './objects.js'
+import { drain } from './phases/drain.js'
+import { concentrated, lose } from './phases/loss.js'
+import { reapply } from './phases/reapply.js'
+import { install, upgrade } from './phases/release.js'
+import { restart } from './phases/restart.js'
+import { scale } from './phases/scale.js'
+import { validate } from './phases/validate.js'
+import { Rehearsal } from './rehearsal.js'
+import type { NodeModel, RehearsalSpec } from './rehearsal-spec.js'
+
+const limits = { virtualMs: 96 * 3_600_000, events: 30_000_000 }
+
+export function manifestsScenario(spec: RehearsalSpec): Scenario {
+  return {
+    name: 'manifests',
+    description: 'installs manifests, and rehearses rollouts, scaling, drains and the loss of nodes',
+    topology: 'cluster',
+    takesNoPlan: true,
+    expectedCrashes: [],
+    settings: () => ({
+      nodes: spec.nodes.map(kubeletOf),
+      replicas: 1,
+      kubernetesVersion: spec.kubernetesVersion,
+      hasMetrics: true,
+      isLean: true,
+      limits,
+    }),
+    async run(sim, { seed, onRehearsal }) {
+      const run = new Rehearsal(sim, spec)
+      onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
+      run.watchers.add(new LoopWatch(run))
+      await prepareNodes(run)
+      await install(run)
+      await upgrade(run)
+      for (const name of run
+        .workloads()
+        .filter((one) => !isBatch(one))
+        .map(describeObject))
+        if (!run.pods.all.some(({ workload }) => workload === name)) run.ledger.skipped.add(`${name}: it has no pods`)
+      const [onOneNode, inOneZone] = [concentrated(run, 'node'), concentrated(run, 'zone')]
+      for (const phase of [reapply, restart, scale, drain]) await phase(run)
+      await lose(run, 'node', onOneNode)
+      await lose(run, 'zone', inOneZone)
+      await validate(run)
+    },
+  }
+}
+
+/** A kubelet restores these labels, and may not set some of the others. */
+function kubeletOf({ name, labels, capacity }: NodeModel): SimNode {
+  return { name, capacity, labels: kubeletLabelsOf(labels) }
+}
+
+async function prepareNodes(run: Rehearsal): Promise<void> {
+  const { sim, spec } = run
+  await sim.until('the nodes are registered', async () => run.pods.nodes.size === spec.nodes.length)
+  await run.settle()
+  await run.installer.discover()
+  for (const { name, labels, taints, unschedulable } of spec.nodes)
+    await sim.client.patch(nodes, name, 'merge', { metadata: { labels }, spec: { taints, unschedulable } }).catch((error: unknown) => {
+      throw error instanceof ApiError ? new CodedError('InvalidManifest', `Cannot use the Node "${name}": ${error.message}`) : error
+    })
+  await run.settle()
+}
