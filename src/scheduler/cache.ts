@@ -11,11 +11,11 @@
  * server. check() asserts that every pod is counted on exactly one node, and that each node's totals match its pods.
  */
 
+import { checkNodeInfo, NodeInfo, placeholderNode } from '../api/scheduling/node-info.js'
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Node } from '../api/types/core-v1.js'
 import { assert } from '../base/assert.js'
-import { checkNodeInfo, NodeInfo, placeholderNode } from './framework/node-info.js'
 import type { Snapshot } from './framework/plugin.js'
-import type { PodInfo } from './framework/pod-info.js'
 import { createSnapshot } from './snapshot.js'
 
 interface PodState {

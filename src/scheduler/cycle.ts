@@ -3,14 +3,14 @@
  * failure. It is synchronous, so the cluster state cannot change during it.
  */
 
+import type { NodeInfo } from '../api/scheduling/node-info.js'
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Random } from '../base/random.js'
 import { type CandidateReview, candidateReview } from './framework/candidates.js'
 import { bindCause } from './framework/cause.js'
 import { CycleState } from './framework/cycle-state.js'
 import { Diagnosis } from './framework/fit-error.js'
-import type { NodeInfo } from './framework/node-info.js'
 import type { PostFilterResult, Snapshot } from './framework/plugin.js'
-import type { PodInfo } from './framework/pod-info.js'
 import type { Framework, Scoring } from './framework/runtime.js'
 import { isRejected, messageOfStatus, type Status, success, unresolvable } from './framework/status.js'
 

@@ -4,6 +4,7 @@
  * together therefore never deadlock, each with part of the cluster.
  */
 import { conditionIs, setCondition } from '../api/meta/conditions.js'
+import { groupKeyOf, type PodInfo } from '../api/scheduling/pod-info.js'
 import type { Condition } from '../api/types/meta-v1.js'
 import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
 import { podGroups } from '../client/resources.js'
@@ -11,7 +12,6 @@ import { formatTime } from '../client/time.js'
 import type { BindingOptions, Placement } from './binding.js'
 import type { Decision, Failure } from './cycle.js'
 import type { GroupView, Handle } from './framework/plugin.js'
-import { groupKeyOf, type PodInfo } from './framework/pod-info.js'
 import type { Framework } from './framework/runtime.js'
 import { isRejected, messageOfStatus, type Status, success } from './framework/status.js'
 import {

@@ -3,11 +3,12 @@
  * (schedule_one_podgroup.go). It tries the group's pods in each candidate placement and picks the best. If none fits, it preempts for the
  * whole group. Every trial releases its reservations, and gangs.ts applies the result.
  */
+
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Random } from '../base/random.js'
 import { assumeAndReserve, type BindingOptions, type Placement, unreserve } from './binding.js'
 import { type Decision, failureFromStatus, type Search } from './cycle.js'
 import type { GroupAssignments, GroupView } from './framework/plugin.js'
-import type { PodInfo } from './framework/pod-info.js'
 import type { Framework } from './framework/runtime.js'
 import { failed, isRejected, messageOfStatus, type Status, success, unschedulable } from './framework/status.js'
 import type { Nominator } from './nominator.js'

@@ -2,8 +2,9 @@
  * Tracks which waiting pods are nominated to which node (backend/queue/nominator.go). Preemption has freed resources for them there, which
  * pods of lower priority must not take. A nomination applies immediately, before it is written to the pod's status.
  */
+
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Pod } from '../api/types/core-v1.js'
-import type { PodInfo } from './framework/pod-info.js'
 
 export interface Nominator {
   /** Nominates `pod` to `node`. '' clears the nomination. */

@@ -13,6 +13,7 @@
  */
 
 import type { Trigger } from '../api/causes/explanation.js'
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Pod } from '../api/types/core-v1.js'
 import { assert } from '../base/assert.js'
 import { asTimer, type Clock, type Timer } from '../base/clock.js'
@@ -20,7 +21,6 @@ import { Heap } from '../base/heap.js'
 import { currentTrigger } from '../client/causes.js'
 import { type ClusterEvent, podChanges } from './framework/events.js'
 import type { Queued } from './framework/plugin.js'
-import type { PodInfo } from './framework/pod-info.js'
 import type { Framework } from './framework/runtime.js'
 
 /** --pod-max-in-unschedulable-pods-duration */

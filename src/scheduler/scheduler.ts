@@ -8,6 +8,7 @@
  */
 
 import { type Gates, isGateOn } from '../api/gates/history.js'
+import { groupKeyOf, isTerminating, type PodInfo } from '../api/scheduling/pod-info.js'
 import { InvariantError } from '../base/assert.js'
 import { asHeartbeat, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -25,7 +26,6 @@ import { Explanations } from './explanations.js'
 import { callExtenders, extenderPlugin } from './extenders/cycle.js'
 import { Extender, type ExtenderTransport } from './extenders/extender.js'
 import type { GroupView } from './framework/plugin.js'
-import { groupKeyOf, isTerminating, type PodInfo } from './framework/pod-info.js'
 import type { Framework, PluginChoice, Services } from './framework/runtime.js'
 import { createGangs, type Gangs, hasGangs } from './gangs.js'
 import { createNominator } from './nominator.js'

@@ -3,7 +3,7 @@
  * cannot change during it, and a snapshot shares the cache's NodeInfos instead of copying them. It is rebuilt when a node is added, changed
  * or deleted.
  */
-import type { NodeInfo } from './framework/node-info.js'
+import type { NodeInfo } from '../api/scheduling/node-info.js'
 import type { Snapshot } from './framework/plugin.js'
 
 const zoneLabels = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zone'] as const

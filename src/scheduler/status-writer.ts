@@ -3,6 +3,7 @@
  * for a pod are merged, and one that changes nothing is skipped.
  */
 
+import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { PodCondition } from '../api/types/core-v1.js'
 import { messageOf } from '../base/errors.js'
 import { versionOf, withCause } from '../client/causes.js'
@@ -12,7 +13,6 @@ import { isConflict, isNotFound } from '../client/status-error.js'
 import { formatTime } from '../client/time.js'
 import { createWorkQueue } from '../client/workqueue.js'
 import type { Context } from '../kernel/context.js'
-import type { PodInfo } from './framework/pod-info.js'
 
 const workers = 8
 

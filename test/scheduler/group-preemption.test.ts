@@ -1,7 +1,7 @@
 /** Tests preemption for a whole PodGroup, and victims with disruptionMode PodGroup. */
 import t from 'tap'
+import { podInfoOf } from '../../src/api/scheduling/pod-info.js'
 import { createCache } from '../../src/scheduler/cache.js'
-import { podInfoOf } from '../../src/scheduler/framework/pod-info.js'
 import { success, unschedulable } from '../../src/scheduler/framework/status.js'
 import { selectGroupVictims } from '../../src/scheduler/preemption/group-victims.js'
 import type { Loose } from '../support/resource-harness.js'

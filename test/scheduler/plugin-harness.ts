@@ -1,4 +1,6 @@
 /** A harness that runs one scheduler plugin against given nodes and pods. */
+
+import { type PodInfo, podInfoOf } from '../../src/api/scheduling/pod-info.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom } from '../../src/base/random.js'
@@ -6,7 +8,6 @@ import { createCache } from '../../src/scheduler/cache.js'
 import { CycleState } from '../../src/scheduler/framework/cycle-state.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
 import type { Handle, NodeScore, Plugin, PluginFactory } from '../../src/scheduler/framework/plugin.js'
-import { type PodInfo, podInfoOf } from '../../src/scheduler/framework/pod-info.js'
 import { Framework, type Services } from '../../src/scheduler/framework/runtime.js'
 import { type PluginName, pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import type { Loose } from '../support/resource-harness.js'

@@ -1,6 +1,7 @@
 /** Tests the scheduling queue, the cache and the nominator with a manual clock. */
 
 import t from 'tap'
+import { type PodInfo, podInfoOf } from '../../src/api/scheduling/pod-info.js'
 import type { Clock, Timer } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
 import { deliver } from '../../src/client/causes.js'
@@ -8,7 +9,6 @@ import { nodes } from '../../src/client/resources.js'
 import { createCache } from '../../src/scheduler/cache.js'
 import type { ClusterEvent } from '../../src/scheduler/framework/events.js'
 import type { Plugin } from '../../src/scheduler/framework/plugin.js'
-import { type PodInfo, podInfoOf } from '../../src/scheduler/framework/pod-info.js'
 import { Framework, type Services } from '../../src/scheduler/framework/runtime.js'
 import { success, unresolvable } from '../../src/scheduler/framework/status.js'
 import { createNominator } from '../../src/scheduler/nominator.js'

@@ -7,6 +7,7 @@ import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest, forbidden, type Status, tooManyRequests } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
+import { canEvictUnhealthy, ignoresBudgets } from '../../api/scheduling/eviction.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
 import type { Eviction, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
@@ -68,11 +69,6 @@ export async function eviction(scope: RequestScope, call: ApiCall, target: Resou
   return { type: 'status', status }
 }
 
-/** Evicting a finished, pending or terminating Pod is not a disruption (canIgnorePDB). */
-function ignoresBudgets({ metadata, status }: Pod & KubeObject): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed' || status?.phase === 'Pending' || Boolean(metadata.deletionTimestamp)
-}
-
 /** Returns the budget that selects the Pod, if any. Throws 500 if there is more than one. */
 function budgetOf(scope: RequestScope, { metadata }: Pod & KubeObject): PodDisruptionBudget | undefined {
   const found = scope.lookup
@@ -81,14 +77,6 @@ function budgetOf(scope: RequestScope, { metadata }: Pod & KubeObject): PodDisru
   if (found.length > 1)
     throw new ApiError(500, '', 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
   return found[0]
-}
-
-/** Applies spec.unhealthyPodEvictionPolicy: an unready Pod can be evicted under AlwaysAllow, or while the budget is met. */
-function canEvictUnhealthy({ spec, status }: PodDisruptionBudget, pod: Pod): boolean {
-  const ready = pod.status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True')
-  if (ready) return false
-  if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true
-  return (status?.currentHealthy ?? 0) >= (status?.desiredHealthy ?? 0) && (status?.desiredHealthy ?? 0) > 0
 }
 
 interface Charge {

@@ -1,8 +1,4 @@
-/**
- * Rolling-update arithmetic (pkg/controller/deployment/util/deployment_util.go): maxSurge, maxUnavailable, and proportional scaling of
- * ReplicaSets during a rollout.
- */
-import { scaledValue } from '../../api/meta/int-or-string.js'
+import { resolveFenceposts } from '../../api/meta/rolling-update.js'
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.js'
 
 export const desiredReplicasAnnotation = 'deployment.kubernetes.io/desired-replicas'
@@ -14,15 +10,6 @@ export function replicasOf({ spec }: { readonly spec?: { readonly replicas?: num
 
 export function isRollingUpdate({ spec }: Deployment): boolean {
   return spec?.strategy?.type !== 'Recreate'
-}
-
-/** Resolves maxSurge and maxUnavailable to counts. If both are 0, which would block the rollout, maxUnavailable becomes 1. */
-function resolveFenceposts(deployment: Deployment): { surge: number; unavailable: number } {
-  const desired = replicasOf(deployment)
-  const { maxSurge = '25%', maxUnavailable = '25%' } = deployment.spec?.strategy?.rollingUpdate ?? {}
-  const surge = scaledValue(maxSurge, desired, true)
-  const unavailable = scaledValue(maxUnavailable, desired, false)
-  return { surge, unavailable: surge === 0 && unavailable === 0 ? 1 : unavailable }
 }
 
 export function maxSurgeOf(deployment: Deployment): number {

@@ -3,15 +3,15 @@
  * claim exists only in memory. It differs by node, because a node may offer the resource in its allocatable instead.
  */
 import { classOfResource, extendedRequests } from '../../api/devices/extended-resources.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { ContainerExtendedResourceRequest } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { keyOf, pods, resourceClaims } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import type { NodeView } from '../framework/node-info.js'
 import type { Handle } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { deallocate } from './writes.js'
 
 const annotation = 'resource.kubernetes.io/extended-resource-claim'

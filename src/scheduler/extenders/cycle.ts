@@ -2,13 +2,14 @@
  * A scheduling cycle with extenders. The cache changes while an HTTP call is in flight, and plugins assume that it does not. So the
  * extenders are called first, with the nodes that are feasible now, and an ordinary synchronous cycle then runs with their results.
  */
+
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import { InvariantError } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
 import type { Decision, Search } from '../cycle.js'
 import type { Candidate } from '../framework/candidates.js'
-import type { NodeView } from '../framework/node-info.js'
 import type { Handle, Plugin } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { type Status, skip, success, unresolvable } from '../framework/status.js'
 import type { Extender } from './extender.js'
 

@@ -1,9 +1,10 @@
 /** The client of one scheduler extender: the requests and responses of k8s.io/kube-scheduler/extender/v1. */
+
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import { CodedError } from '../../base/errors.js'
 import type { Candidate } from '../framework/candidates.js'
-import type { NodeView } from '../framework/node-info.js'
 import { type Snapshot, scoreMax } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { type Status, unresolvable, unschedulable } from '../framework/status.js'
 
 export interface ExtenderConfig {

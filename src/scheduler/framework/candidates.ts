@@ -1,6 +1,7 @@
 /** Nodes on which preemption would make room for a pod. */
+
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { StateKey } from './cycle-state.js'
-import type { PodInfo } from './pod-info.js'
 
 export interface Candidate {
   readonly node: string

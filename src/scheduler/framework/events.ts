@@ -3,9 +3,9 @@
  * that could undo its rejections, optionally with a queueing hint that inspects the change.
  */
 import { exactJson } from '../../api/codec/exact-json.js'
+import { podRequests } from '../../api/scheduling/resources.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
-import { podRequests } from './resources.js'
 
 /** 'Wildcard' matches every plugin. It stands for a timeout or an unclassified change. */
 export type ClusterEvent =

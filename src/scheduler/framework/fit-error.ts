@@ -1,6 +1,6 @@
 /** Collects the reason why each node rejected a pod, and formats the summary that users see (framework/types.go FitError). */
 
-import type { NodeView } from './node-info.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
 import type { NodeStatuses, Snapshot } from './plugin.js'
 import { type Status, unresolvable } from './status.js'
 

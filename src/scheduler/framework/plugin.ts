@@ -11,6 +11,8 @@
 
 import type { Gates } from '../../api/gates/history.js'
 import type { Labels } from '../../api/meta/labels.js'
+import type { NodeInfo, NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { ReplicaSet, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolume, PersistentVolumeClaim, ReplicationController, Service } from '../../api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
@@ -24,9 +26,7 @@ import type { SeriesRecorder } from '../../client/event-series.js'
 import type { DeviceLedger } from '../devices/ledger.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
-import type { NodeInfo, NodeView } from './node-info.js'
 import type { PluginArgs } from './plugin-args.js'
-import type { PodInfo } from './pod-info.js'
 import type { Status } from './status.js'
 
 /** The highest score. The lowest is 0. */

@@ -1,7 +1,8 @@
 /** The scoring strategies of NodeResourcesFit. */
+
+import type { Resources } from '../../api/scheduling/resources.js'
 import { scoreMax } from './plugin.js'
 import type { ResourceWeight, ScoringStrategy, ShapePoint } from './plugin-args.js'
-import type { Resources } from './resources.js'
 
 const shapeScoreMax = 10
 

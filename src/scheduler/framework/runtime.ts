@@ -2,10 +2,12 @@
  * Runs a profile's plugins at each extension point (framework/runtime/framework.go). It implements the rules that apply to all plugins:
  * skipping, which status ends an extension point, score weights, and counting nominated pods.
  */
+
+import type { NodeInfo, NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import { assert, InvariantError } from '../../base/assert.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
-import type { NodeInfo, NodeView } from './node-info.js'
 import {
   type EventRegistration,
   type GeneratedPlacements,
@@ -21,7 +23,6 @@ import {
   type Snapshot,
   scoreMax,
 } from './plugin.js'
-import type { PodInfo } from './pod-info.js'
 import { failed, isRejected, messageOfStatus, type Status, success, unresolvable, unschedulable } from './status.js'
 import { createWaitingPods } from './waiting-pods.js'
 

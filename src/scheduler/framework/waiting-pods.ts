@@ -1,7 +1,8 @@
 /** The pods that are waiting at Permit, between their scheduling cycle and their binding (framework/runtime/waiting_pods_map.go). */
+
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Clock, Timer } from '../../base/clock.js'
 import type { WaitingPod } from './plugin.js'
-import type { PodInfo } from './pod-info.js'
 import { isRejected, type Status, success, unschedulable } from './status.js'
 
 /** The longest that a plugin can make a pod wait (maxTimeout in framework/runtime/framework.go). */

@@ -3,6 +3,7 @@
  * terminating. If the response is lost, the plugin reads the pod to learn the outcome.
  */
 
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Binding } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
@@ -12,7 +13,6 @@ import { isNotFound, reasonOf } from '../../client/status-error.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import { bindCause } from '../framework/cause.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { failed, type Status, success } from '../framework/status.js'
 
 const bindings = resourceType<Binding>('v1', 'pods', 'Binding')

@@ -4,14 +4,14 @@
  * until it is done (../preemption/executor.ts). The victims of a PodGroup can be on any node.
  */
 
+import type { NodeInfo } from '../../api/scheduling/node-info.js'
+import { groupKeyOf, isTerminating, type PodInfo, podStartTime } from '../../api/scheduling/pod-info.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { keyOf } from '../../client/resources.js'
 import { type Candidate, candidateReview } from '../framework/candidates.js'
 import type { CycleState } from '../framework/cycle-state.js'
 import { Diagnosis } from '../framework/fit-error.js'
-import type { NodeInfo } from '../framework/node-info.js'
 import type { Handle, NodeStatuses, Plugin, PluginFactory, PostFilterResult } from '../framework/plugin.js'
-import { groupKeyOf, isTerminating, type PodInfo, podStartTime } from '../framework/pod-info.js'
 import { type Status, success, unresolvable, unschedulable } from '../framework/status.js'
 import { budgetsOf, splitByBudgets } from '../preemption/budgets.js'
 import { createPreemptionExecutor, disruptionReason } from '../preemption/executor.js'

@@ -2,8 +2,9 @@
  * GangScheduling schedules the pods of a PodGroup with the policy `gang` all or nothing (KEP-4671; plugins/gangscheduling). They are gated
  * until `minCount` of them exist, and none is bound until that many have a node. ../gangs.ts schedules them together.
  */
+
+import { groupKeyOf } from '../../api/scheduling/pod-info.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import { groupKeyOf } from '../framework/pod-info.js'
 import { failed, success, unresolvable } from '../framework/status.js'
 
 export const gangSchedulingName = 'GangScheduling'

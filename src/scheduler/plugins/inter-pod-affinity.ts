@@ -1,16 +1,9 @@
-/**
- * InterPodAffinity implements pod affinity and anti-affinity (plugins/interpodaffinity). Anti-affinity is symmetric, so an existing pod's
- * terms can reject the incoming pod.
- *
- * PreFilter counts the matching pods in each domain, which is a topology key and value. Filter then only looks up the node's own domains.
- */
-import type { Labels } from '../../api/meta/labels.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import { type AffinityTerm, meetsAll, type PodInfo, podInfoOf } from '../../api/scheduling/pod-info.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { ClusterEvent } from '../framework/events.js'
-import type { NodeView } from '../framework/node-info.js'
 import { type Handle, type Plugin, type PluginFactory, type Snapshot, scoreMax } from '../framework/plugin.js'
-import { type AffinityTerm, type PodInfo, podInfoOf } from '../framework/pod-info.js'
 import { type Status, skip, success, unresolvable, unschedulable } from '../framework/status.js'
 
 const affinityMismatch = unresolvable("node(s) didn't match pod affinity rules")
@@ -117,10 +110,6 @@ function meetsAffinity(affinity: Domains, pod: PodInfo, labels: Readonly<Record<
   if (terms.every(({ topologyKey: key }) => at(affinity, key, labels[key]) > 0)) return true
   // Allow the first pod of a set that has affinity to itself, or none of them could ever be scheduled.
   return affinity.size === 0 && meetsAll(terms, pod, handle.namespaceLabels(pod.namespace))
-}
-
-function meetsAll(terms: readonly AffinityTerm[], pod: PodInfo, namespaceLabels: Labels | undefined): boolean {
-  return terms.length > 0 && terms.every((term) => term.matches(pod, namespaceLabels))
 }
 
 /** Computes each domain's score from the incoming pod's preferred terms and from existing pods' terms that match it. */

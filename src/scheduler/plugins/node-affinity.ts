@@ -1,10 +1,10 @@
 /** NodeAffinity implements spec.nodeSelector and required and preferred node affinity (plugins/nodeaffinity). */
 
 import { matchesNodeSelector, matchesNodeSelectorTerm, matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Node, NodeAffinity, Pod, PreferredSchedulingTerm } from '../../api/types/core-v1.js'
 import { normalizeScores } from '../framework/normalize.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { type Status, skip, success, unresolvable } from '../framework/status.js'
 
 const mismatch = unresolvable("node(s) didn't match Pod's node affinity/selector")

@@ -1,8 +1,8 @@
 /** NodeDeclaredFeatures: a pod that needs a recent kubelet feature runs only on nodes that list it in status.declaredFeatures. */
 
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { skip, success, unresolvable } from '../framework/status.js'
 
 const refusal = unresolvable("node(s) didn't match Pod's required features")

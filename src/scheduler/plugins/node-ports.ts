@@ -1,5 +1,5 @@
 /** NodePorts rejects a node on which one of the pod's host ports is in use (plugins/nodeports). */
-import { hostPortsOf, portsCollide } from '../framework/host-ports.js'
+import { hostPortsOf, portsCollide } from '../../api/scheduling/host-ports.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import { skip, success, unschedulable } from '../framework/status.js'
 

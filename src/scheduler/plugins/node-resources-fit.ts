@@ -5,12 +5,12 @@
  */
 
 import { classOfResource } from '../../api/devices/extended-resources.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
+import { type Resources, resourcesOf } from '../../api/scheduling/resources.js'
 import type { Node } from '../../api/types/core-v1.js'
-import type { NodeView } from '../framework/node-info.js'
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { resourceScorer, resourcesOrDefault } from '../framework/resource-scores.js'
-import { type Resources, resourcesOf } from '../framework/resources.js'
 import { type Status, success } from '../framework/status.js'
 
 /** Whether a resource is left to an extender, or to DynamicResources because the node offers it as devices. */

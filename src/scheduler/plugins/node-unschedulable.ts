@@ -1,9 +1,10 @@
 /** NodeUnschedulable rejects cordoned nodes, unless the pod tolerates the unschedulable taint (plugins/nodeunschedulable). */
+
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
+import { tolerates, unschedulableTaint } from '../../api/scheduling/taints.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { success, unresolvable } from '../framework/status.js'
-import { tolerates, unschedulableTaint } from '../framework/taints.js'
 
 const cordoned = unresolvable('node(s) were unschedulable')
 

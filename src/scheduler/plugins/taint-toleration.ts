@@ -2,13 +2,14 @@
  * TaintToleration rejects nodes with untolerated NoSchedule or NoExecute taints, and lowers the score for each untolerated PreferNoSchedule
  * taint (plugins/tainttoleration).
  */
+
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
+import { tolerates, untoleratedTaint } from '../../api/scheduling/taints.js'
 import type { Node, Taint, Toleration } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import { normalizeScores } from '../framework/normalize.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { success, unresolvable } from '../framework/status.js'
-import { tolerates, untoleratedTaint } from '../framework/taints.js'
 
 const untolerated = unresolvable('node(s) had untolerated taint(s)')
 /** The pod's tolerations that can match a PreferNoSchedule taint. */

@@ -2,10 +2,11 @@
  * TopologyPlacementGenerator generates one placement for each value of a PodGroup's topology label (plugins/topologyaware). If some of the
  * group's pods already have a node, only their domain qualifies. ../group-cycle.ts tries the placements.
  */
+
+import type { NodeInfo } from '../../api/scheduling/node-info.js'
+import { groupKeyOf } from '../../api/scheduling/pod-info.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
-import type { NodeInfo } from '../framework/node-info.js'
 import type { GeneratedPlacements, PluginFactory } from '../framework/plugin.js'
-import { groupKeyOf } from '../framework/pod-info.js'
 import { failed, success, unschedulable } from '../framework/status.js'
 
 export const topologyPlacementGeneratorName = 'TopologyPlacementGenerator'

@@ -4,16 +4,25 @@
  * emptiest by more than maxSkew. A ScheduleAnyway constraint lowers its score. A pod without constraints gets defaults, with the selector
  * of its Services and controller.
  */
-import { type LabelQuery, labelsQuery, matchesLabels, requirement } from '../../api/meta/labels.js'
-import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
-import type { Node, TopologySpreadConstraint } from '../../api/types/core-v1.js'
+import { type LabelQuery, labelsQuery, matchesLabels } from '../../api/meta/labels.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import { isTerminating, type PodInfo, queryOf } from '../../api/scheduling/pod-info.js'
+import {
+  bump,
+  type Constraint,
+  constraint,
+  countSpreads,
+  hasKeys,
+  hasRoom,
+  includes,
+  matching,
+  type Spread,
+} from '../../api/scheduling/spread.js'
+import type { TopologySpreadConstraint } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { ClusterEvent } from '../framework/events.js'
-import type { NodeView } from '../framework/node-info.js'
 import { type Handle, type NodeScore, type Plugin, type PluginFactory, scoreMax } from '../framework/plugin.js'
-import { isTerminating, type PodInfo, podMatches, queryOf } from '../framework/pod-info.js'
 import { skip, success, unresolvable, unschedulable } from '../framework/status.js'
-import { untoleratedTaint } from '../framework/taints.js'
 
 const hostname = 'kubernetes.io/hostname'
 const missingLabel = unresolvable("node(s) didn't match pod topology spread constraints (missing required label)")
@@ -23,23 +32,6 @@ const systemDefaults: readonly TopologySpreadConstraint[] = [
   { maxSkew: 3, topologyKey: hostname, whenUnsatisfiable: 'ScheduleAnyway' },
   { maxSkew: 5, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway' },
 ]
-
-interface Constraint {
-  readonly key: string
-  readonly maxSkew: number
-  readonly minDomains: number
-  readonly query: LabelQuery
-  readonly honorAffinity: boolean
-  readonly honorTaints: boolean
-}
-
-/** The number of pods that match a constraint, by domain. */
-interface Spread {
-  readonly constraint: Constraint
-  readonly pods: Map<string, number>
-  /** The cached minimum over all domains, or undefined if it must be recomputed. */
-  least: number | undefined
-}
 
 interface SoftSpread {
   readonly constraints: readonly Constraint[]
@@ -68,24 +60,16 @@ export const topologySpread: PluginFactory = (handle) => {
     preFilter(state, pod, snapshot) {
       const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
       if (constraints.length === 0) return { status: skip }
-      const spreads = constraints.map((constraint): Spread => ({ constraint, pods: new Map(), least: undefined }))
-      for (const node of snapshot.nodes) {
-        if (!hasKeys(node.labels, constraints)) continue
-        for (const { constraint, pods } of spreads)
-          if (includes(constraint, pod, node.node)) bump(pods, node.labels[constraint.key] ?? '', matching(node, pod, constraint))
-      }
-      state.write(hard, spreads)
+      state.write(hard, countSpreads(constraints, pod, snapshot.nodes))
       return { status: success }
     },
     addPod: (state, pod, other, node) => shift(state.read(hard), pod, other, node, 1),
     removePod: (state, pod, other, node) => shift(state.read(hard), pod, other, node, -1),
     filter(state, pod, { labels }) {
       for (const spread of state.read(hard) ?? []) {
-        const { key, maxSkew, query } = spread.constraint
-        const domain = labels[key]
+        const domain = labels[spread.constraint.key]
         if (domain === undefined) return missingLabel
-        const self = matchesLabels(query, pod.labels) ? 1 : 0
-        if ((spread.pods.get(domain) ?? 0) + self - least(spread) > maxSkew) return skewExceeded
+        if (!hasRoom(spread, pod, domain)) return skewExceeded
       }
       return success
     },
@@ -160,22 +144,6 @@ function constraintsOf(handle: Handle, pod: PodInfo, action: 'DoNotSchedule' | '
   return query === undefined ? [] : defaults.map((one) => constraint(one, {}, query))
 }
 
-function constraint(
-  given: TopologySpreadConstraint,
-  labels: Readonly<Record<string, string>>,
-  query = queryOf(given.labelSelector),
-): Constraint {
-  const keys = (given.matchLabelKeys ?? []).filter((key) => Object.hasOwn(labels, key))
-  return {
-    key: given.topologyKey,
-    maxSkew: given.maxSkew,
-    minDomains: given.minDomains ?? 1,
-    query: query === 'nothing' ? query : [...query, ...keys.map((key) => requirement(key, '=', [labels[key] ?? '']))],
-    honorAffinity: (given.nodeAffinityPolicy ?? 'Honor') === 'Honor',
-    honorTaints: given.nodeTaintsPolicy === 'Honor',
-  }
-}
-
 /**
  * Merges the selectors of the pod's Services and controller (plugins/helper/spread.go DefaultSelector). Returns undefined if there are
  * none.
@@ -199,34 +167,6 @@ function ownersQuery(handle: Handle, pod: PodInfo): LabelQuery | undefined {
 
 function selectorOf(set: { readonly spec?: { readonly selector?: Parameters<typeof queryOf>[0] } | undefined } | undefined): LabelQuery {
   return set ? queryOf(set.spec?.selector) : []
-}
-
-/** Returns the fewest matching pods in any domain, or 0 if there are fewer domains than minDomains. */
-function least(spread: Spread): number {
-  if (spread.pods.size < spread.constraint.minDomains) return 0
-  return (spread.least ??= Math.min(...spread.pods.values()))
-}
-
-/** Applies the constraint's node inclusion policies. */
-function includes({ honorAffinity, honorTaints }: Constraint, { pod }: PodInfo, node: Node): boolean {
-  if (honorAffinity && !matchesRequiredNodeAffinity(pod, node)) return false
-  return !honorTaints || untoleratedTaint(node.spec?.taints, pod.spec?.tolerations) === undefined
-}
-
-function hasKeys(labels: Readonly<Record<string, string>>, constraints: readonly Constraint[]): boolean {
-  return constraints.every(({ key }) => Object.hasOwn(labels, key))
-}
-
-function matching({ equivalentPods }: NodeView, { namespace }: PodInfo, { query }: Constraint): number {
-  // As upstream, an empty selector counts no pods.
-  if (query.length === 0) return 0
-  let total = 0
-  for (const { pod, count } of equivalentPods.values()) if (!isTerminating(pod) && podMatches(pod, namespace, query)) total += count
-  return total
-}
-
-function bump(pods: Map<string, number>, domain: string, by: number): void {
-  pods.set(domain, (pods.get(domain) ?? 0) + by)
 }
 
 function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodInfo, node: NodeView, by: number): void {

@@ -6,7 +6,10 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { matchesLabels } from '../../api/meta/labels.js'
-import { matchesNodeSelector } from '../../api/meta/node-selector.js'
+import type { NodeView } from '../../api/scheduling/node-info.js'
+import { claimNames, type PodInfo, queryOf } from '../../api/scheduling/pod-info.js'
+import { amountOf } from '../../api/scheduling/resources.js'
+import { reaches } from '../../api/scheduling/volume-topology.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import type { CSIStorageCapacity } from '../../api/types/storage-v1.js'
 import {
@@ -21,12 +24,9 @@ import { getOwn } from '../../base/records.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
-import type { NodeView } from '../framework/node-info.js'
 import type { Handle, Plugin, PluginFactory } from '../framework/plugin.js'
 import type { ShapePoint } from '../framework/plugin-args.js'
-import { claimNames, type PodInfo, queryOf } from '../framework/pod-info.js'
 import { interpolate } from '../framework/resource-scores.js'
-import { amountOf } from '../framework/resources.js'
 import { failed, type Status, skip, success, unresolvable } from '../framework/status.js'
 
 /** The pod's bound claims, and those that are waiting for their first consumer. */
@@ -177,11 +177,6 @@ function claimsOf(handle: Handle, pod: Pod): Claims | Status {
     else return unresolvable('pod has unbound immediate PersistentVolumeClaims')
   }
   return { bound, waiting: [...new Set(waiting)].sort((a, b) => bytesOf(a) - bytesOf(b)) }
-}
-
-function reaches({ node }: NodeView, { spec }: PersistentVolume): boolean {
-  const { required } = spec?.nodeAffinity ?? {}
-  return !required || matchesNodeSelector(required, node)
 }
 
 /** Chooses a volume or provisioning for each claim. Returns undefined if neither is possible for some claim on this node. */

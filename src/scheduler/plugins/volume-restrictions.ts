@@ -1,9 +1,9 @@
 /** VolumeRestrictions: one pod in the cluster may use a ReadWriteOncePod claim, and one pod on a node may write to a block device. */
 
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Volume } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { PluginFactory } from '../framework/plugin.js'
-import type { PodInfo } from '../framework/pod-info.js'
 import { skip, success, unschedulable } from '../framework/status.js'
 
 const diskConflict = unschedulable('node(s) had no available disk')

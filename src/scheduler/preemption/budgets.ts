@@ -1,7 +1,7 @@
 /** Determines which preemption victims would violate a PodDisruptionBudget (framework/preemption FilterPodsWithPDBViolation). */
 import type { LabelQuery } from '../../api/meta/labels.js'
+import { type PodInfo, podMatches, queryOf } from '../../api/scheduling/pod-info.js'
 import type { Handle } from '../framework/plugin.js'
-import { type PodInfo, podMatches, queryOf } from '../framework/pod-info.js'
 
 export interface Budget {
   readonly namespace: string

@@ -2,11 +2,12 @@
  * Selects the victims to evict so that a whole PodGroup fits (framework/preemption/podgrouppreemption.go). Victims can be on any node. The
  * pods of a group with disruptionMode PodGroup are evicted together or not at all.
  */
+
+import type { NodeInfo } from '../../api/scheduling/node-info.js'
+import { groupKeyOf, type PodInfo, podStartTime } from '../../api/scheduling/pod-info.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import { sleep } from '../../base/clock.js'
-import type { NodeInfo } from '../framework/node-info.js'
 import type { Handle } from '../framework/plugin.js'
-import { groupKeyOf, type PodInfo, podStartTime } from '../framework/pod-info.js'
 import { failed, type Status, unresolvable } from '../framework/status.js'
 import { budgetsOf, splitByBudgets } from './budgets.js'
 

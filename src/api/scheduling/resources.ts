@@ -2,8 +2,8 @@
  * Resource amounts as numbers, and the computation of a pod's requests (k8s.io/component-helpers/resource/helpers.go, framework/types.go).
  * CPU is in millicores, and everything else is in whole units such as bytes or devices.
  */
-import { Quantity } from '../../api/meta/quantity.js'
-import type { Container, ContainerStatus, Pod, PodSpec } from '../../api/types/core-v1.js'
+import { Quantity } from '../meta/quantity.js'
+import type { Container, ContainerStatus, Pod, PodSpec } from '../types/core-v1.js'
 
 /** Amounts by resource name. A missing entry is zero. */
 export type Resources = ReadonlyMap<string, number>

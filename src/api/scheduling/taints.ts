@@ -2,7 +2,7 @@
  * Taint and toleration helpers for the NodeUnschedulable, TaintToleration and PodTopologySpread plugins
  * (k8s.io/component-helpers/scheduling/corev1/helpers.go).
  */
-import type { Taint, Toleration } from '../../api/types/core-v1.js'
+import type { Taint, Toleration } from '../types/core-v1.js'
 
 /** The taint of a cordoned node. */
 export const unschedulableTaint: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }

@@ -1,5 +1,5 @@
 /** The host ports that pods use, and conflicts between them (framework/types.go HostPortInfo). */
-import type { PodSpec } from '../../api/types/core-v1.js'
+import type { PodSpec } from '../types/core-v1.js'
 
 export interface HostPort {
   readonly ip: string

@@ -1,9 +1,8 @@
 /** PodInfo holds a Pod and the derived values that plugins need, computed once for each version of the Pod. */
-import { type LabelQuery, type Labels, labelSelectorQuery, matchesLabels, requirement } from '../../api/meta/labels.js'
-import type { Pod, PodAffinityTerm, WeightedPodAffinityTerm } from '../../api/types/core-v1.js'
-import type { LabelSelector } from '../../api/types/meta-v1.js'
-import { keyOf } from '../../client/resources.js'
-import { parseTime } from '../../client/time.js'
+import { type LabelQuery, type Labels, labelSelectorQuery, matchesLabels, requirement } from '../meta/labels.js'
+import { parseTime } from '../meta/time.js'
+import type { Pod, PodAffinityTerm, WeightedPodAffinityTerm } from '../types/core-v1.js'
+import type { LabelSelector } from '../types/meta-v1.js'
 import { type HostPort, hostPortsOf } from './host-ports.js'
 import { podRequests, type Resources } from './resources.js'
 
@@ -11,6 +10,7 @@ import { podRequests, type Resources } from './resources.js'
 export interface AffinityTerm {
   readonly topologyKey: string
   readonly weight: number
+  readonly query: LabelQuery
   /** Reports whether the term selects `pod`. `namespaceLabels` are the labels of that pod's namespace. */
   matches(pod: PodInfo, namespaceLabels: Labels | undefined): boolean
 }
@@ -53,7 +53,7 @@ export function podInfoOf(pod: Pod): PodInfo {
     terms?.length ? terms.map(({ podAffinityTerm, weight }) => affinityTerm(pod, podAffinityTerm, weight)) : none
   return {
     pod,
-    key: keyOf(pod),
+    key: pod.metadata.namespace ? `${pod.metadata.namespace}/${pod.metadata.name}` : pod.metadata.name,
     uid: pod.metadata.uid ?? '',
     name: pod.metadata.name,
     namespace: pod.metadata.namespace ?? '',
@@ -73,7 +73,7 @@ export function podInfoOf(pod: Pod): PodInfo {
 
 /** Returns status.startTime in milliseconds since the epoch, or undefined if the kubelet has not set it. */
 export function podStartTime({ pod }: PodInfo): number | undefined {
-  return parseTime(pod.status?.startTime)
+  return parseTime(pod.status?.startTime ?? '')
 }
 
 export function isTerminating({ pod }: PodInfo): boolean {
@@ -94,6 +94,7 @@ function affinityTerm(owner: Pod, term: PodAffinityTerm, weight: number): Affini
   return {
     topologyKey: term.topologyKey,
     weight,
+    query,
     matches: (pod, namespaceLabels) =>
       (namespaces.has(pod.namespace) || matchesLabels(namespaceQuery, namespaceLabels)) && matchesLabels(query, pod.labels),
   }
@@ -135,4 +136,9 @@ export function claimNames({ metadata, spec }: Pick<Pod, 'metadata' | 'spec'>): 
     if (persistentVolumeClaim) return [{ name: persistentVolumeClaim.claimName, isOwn: false }]
     return ephemeral ? [{ name: `${metadata.name}-${name}`, isOwn: true }] : []
   })
+}
+
+/** Whether there are terms, and each selects the pod. */
+export function meetsAll(terms: readonly AffinityTerm[], pod: PodInfo, namespaceLabels: Labels | undefined): boolean {
+  return terms.length > 0 && terms.every((term) => term.matches(pod, namespaceLabels))
 }

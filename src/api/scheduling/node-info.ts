@@ -3,8 +3,8 @@
  * framework/types.go). Preemption works on clones. checkNodeInfo() asserts that the totals match the pods.
  */
 
-import type { Node } from '../../api/types/core-v1.js'
 import { assert } from '../../base/assert.js'
+import type { Node } from '../types/core-v1.js'
 import type { HostPort } from './host-ports.js'
 import type { PodInfo } from './pod-info.js'
 import { addResources, type Resources, resourcesOf } from './resources.js'
