@@ -24,7 +24,7 @@ import {
   storageClasses,
 } from '../../src/client/resources.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
-import { patch, wait, workloadOf } from './support.js'
+import { check, patch, wait, workloadOf } from './support.js'
 
 t.setTimeout(300_000)
 const clusterRoleBindings = resourceType('rbac.authorization.k8s.io/v1', 'clusterrolebindings', 'ClusterRoleBinding', false)
@@ -38,15 +38,6 @@ const mounting = (name, source) => podOf(name, { volumeMounts: [{ name: 'v', mou
 const claiming = (name, claimName) => mounting(name, { persistentVolumeClaim: { claimName } })
 const serviceOf = (name, app, targetPort = 80) => ({ metadata: { name }, spec: { selector: { app }, ports: [{ port: 80, targetPort }] } })
 const withImage = (image) => ({ spec: { template: { spec: { containers: [{ name: 'c', image }] } } } })
-const pathOf = ({ blockers: [first] = [] }) => (first ? [`${first.object.kind}:${first.reason}`, ...pathOf(first)] : [])
-
-/** Checks the state and the path to the first root cause, as in 'stuck Pod:Unschedulable Node:Cordoned', and the text. */
-async function check(t, { hand }, object, expected, text = '', options = {}) {
-  const explanation = await hand.why(object, options)
-  const printed = formatExplanation(explanation)
-  t.equal([...(explanation.stuck ? ['stuck'] : []), ...pathOf(explanation)].join(' '), expected, object, { printed })
-  if (text) t.match(printed, text)
-}
 
 await playTests(t, process.env.TROUPE_SEED ?? '1', {
   async 'nothing is stuck at any moment of a healthy life'(t, given) {
@@ -137,8 +128,8 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await given.remove(configMaps, 'settings')
     const annotations = { 'troupe.dev/run-seconds': '0.01', 'troupe.dev/exit-code': '3' }
     const cases = [
-      [podOf('selector', {}, { nodeSelector: { disk: 'none' } }), 'Unschedulable', 'disk=none'],
-      [podOf('large', { resources: { requests: { cpu: '9999' } } }), 'Unschedulable', 'Insufficient cpu'],
+      [podOf('selector', {}, { nodeSelector: { disk: 'none' } }), 'Unschedulable Pod:NodeSelector', 'disk=none'],
+      [podOf('large', { resources: { requests: { cpu: '9999' } } }), 'Unschedulable Node:TooSmall', 'Insufficient cpu'],
       [podOf('gated', {}, { schedulingGates: [{ name: 'example.com/gate' }] }), 'SchedulingGated', 'example.com/gate'],
       [podOf('foreign', {}, { schedulerName: 'other' }), 'NotScheduled', 'other has not placed it'],
       [claiming('no-claim', 'none'), 'Unschedulable PersistentVolumeClaim:NotFound'],

@@ -1,4 +1,6 @@
 /** Helpers for the tests of `why` on a simulated cluster. */
+
+import { formatExplanation } from '../../src/api/causes/format.js'
 import { sleep } from '../../src/base/clock.js'
 import type { ResourceType } from '../../src/client/resources.js'
 import type { Loose } from '../support/resource-harness.js'
@@ -16,4 +18,14 @@ export function workloadOf(name: string, spec: Loose = {}, container: Loose = {}
     metadata: { name },
     spec: { selector: { matchLabels: labels }, template: { ...podOf(name, container, podSpec), metadata: { labels } }, ...spec },
   }
+}
+
+const pathOf = ({ blockers: [first] = [] }) => (first ? [`${first.object.kind}:${first.reason}`, ...pathOf(first)] : [])
+
+/** Checks the state and the path to the first root cause, as in 'stuck Pod:Unschedulable Node:Cordoned', and the text. */
+export async function check(t, { hand }, object, expected, text = '', options = {}) {
+  const explanation = await hand.why(object, options)
+  const printed = formatExplanation(explanation)
+  t.equal([...(explanation.stuck ? ['stuck'] : []), ...pathOf(explanation)].join(' '), expected, object, { printed })
+  if (text) t.match(printed, text)
 }

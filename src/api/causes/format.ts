@@ -24,6 +24,9 @@ export function formatExplanation(explanation: Explanation, options: { readonly 
   return [...chain, ...(waits.length > 0 ? ['', ...waits] : [])].join('\n')
 }
 
+/** Unless they are stuck, these describe a risk and not a wait. */
+const noteReasons = ['Skewed', 'ReplicasApplied', 'NoDisruptionsAllowed', 'BudgetOverlap']
+
 interface BlockerLine {
   readonly depth: number
   readonly text: string
@@ -31,7 +34,8 @@ interface BlockerLine {
 
 /** A heading, and below each blocker what it waits for. Empty if the object waits for nothing. */
 export function blockerLines({ object: asked, blockers = [], stuck, notChecked = [] }: Explanation): BlockerLine[] {
-  const lines: BlockerLine[] = blockers.length > 0 ? [{ depth: 0, text: stuck ? 'Stuck:' : 'Waiting:' }] : []
+  const isNote = blockers.every((one) => noteReasons.includes(one.reason) && one.blockers.length === 0)
+  const lines: BlockerLine[] = blockers.length > 0 ? [{ depth: 0, text: stuck ? 'Stuck:' : isNote ? 'Note:' : 'Waiting:' }] : []
   const add = ({ object, reason, message, by, blockers: next, more }: Blocker, depth: number): void => {
     const namespace = object.namespace && object.namespace !== asked.namespace ? `${object.namespace}/` : ''
     const writer = by ? ` [${reason === 'NotFound' ? 'deleted' : 'set'} by ${writerOf(by)}]` : ''

@@ -5,7 +5,7 @@ import type { ObjectWrites } from '../writes.js'
 import type { Finding } from './inquiry.js'
 
 /** Older writes do not count, and a fight is over when its field has been left alone for `quietMs`. */
-const windowMs = 30 * 60_000
+export const windowMs = 30 * 60_000
 const quietMs = 5 * 60_000
 
 /** One manager's consecutive writes to a field. */

@@ -3,25 +3,43 @@ import type { ApiObject } from '../../meta/object.js'
 import type { Blocker, Explanation, ObjectName } from '../explanation.js'
 import { historyKey } from '../history.js'
 import { beginsDeletion, isCut } from '../writes.js'
+import { autoscalerRule, scaledRule } from './autoscalers.js'
 import { claimRule } from './claims.js'
+import { budgetRule, drainRule, evictionRule } from './drains.js'
 import { fightsOver } from './fights.js'
-import { type ClusterView, type Finding, named, type Rule } from './inquiry.js'
+import { type ClusterView, type Finding, type Inquiry, named, type Rule } from './inquiry.js'
 import { nodeRule, podRule } from './pods.js'
+import { rejectionRule, replacementRule } from './replacements.js'
 import { serviceRule } from './services.js'
+import { skewRule } from './spread.js'
 import { terminationRule } from './termination.js'
 import { daemonSetRule, deploymentRule, jobRule, replicaSetRule, statefulSetRule } from './workloads.js'
 
-const rules: Readonly<Record<string, Rule<never>>> = {
-  '/Node': nodeRule,
-  '/PersistentVolumeClaim': claimRule,
-  '/Pod': podRule,
-  '/ReplicationController': replicaSetRule,
-  '/Service': serviceRule,
-  'apps/DaemonSet': daemonSetRule,
-  'apps/Deployment': deploymentRule,
-  'apps/ReplicaSet': replicaSetRule,
-  'apps/StatefulSet': statefulSetRule,
-  'batch/Job': jobRule,
+type Rules = Readonly<Record<string, readonly Rule<never>[]>>
+
+const rules: Rules = {
+  '/Node': [nodeRule],
+  '/PersistentVolumeClaim': [claimRule],
+  '/Pod': [podRule],
+  '/ReplicationController': [replacementRule, replicaSetRule],
+  '/Service': [serviceRule],
+  'apps/DaemonSet': [replacementRule, daemonSetRule],
+  'apps/Deployment': [deploymentRule],
+  'apps/ReplicaSet': [replacementRule, replicaSetRule],
+  'apps/StatefulSet': [replacementRule, statefulSetRule],
+  'batch/Job': [jobRule],
+}
+
+/** These apply only to the object in question, because what they find does not hold up an object that waits for it. */
+const ownRules: Rules = {
+  '/Node': [drainRule],
+  '/Pod': [rejectionRule, evictionRule],
+  '/ReplicationController': [scaledRule],
+  'apps/Deployment': [scaledRule, skewRule],
+  'apps/ReplicaSet': [scaledRule, skewRule],
+  'apps/StatefulSet': [scaledRule, skewRule],
+  'autoscaling/HorizontalPodAutoscaler': [autoscalerRule],
+  'policy/PodDisruptionBudget': [budgetRule],
 }
 
 const examinedMax = 200
@@ -45,8 +63,13 @@ export async function findBlockers(
       skip(`only ${examinedMax} objects were examined`)
       return []
     }
-    const rule = target.metadata.deletionTimestamp ? terminationRule : rules[`${name.group}/${name.kind}`]
-    return rule?.({ ...view, follow: (type, next) => examine(named(type, next), next, [...path, key]) }, target as never, name) ?? []
+    const kind = `${name.group}/${name.kind}`
+    const ofKind = [...(rules[kind] ?? []), ...(path.length === 0 ? (ownRules[kind] ?? []) : [])]
+    const inquiry: Inquiry = { ...view, follow: (type, next) => examine(named(type, next), next, [...path, key]) }
+    const found: Finding[] = []
+    for (const rule of target.metadata.deletionTimestamp ? [terminationRule] : ofKind)
+      found.push(...(await rule(inquiry, target as never, name)))
+    return found
   }
   const writes = await view.writes(object)
   const fights = writes ? fightsOver(writes, stored.metadata.uid, view.nowMs, field) : []

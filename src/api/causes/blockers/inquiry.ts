@@ -1,7 +1,14 @@
 /** What the rules for blockers share: the cluster as the asking user may see it, and the limits of one answer. */
+
+import { conditionIs } from '../../meta/conditions.js'
+import { matchesLabels } from '../../meta/labels.js'
 import type { ApiObject } from '../../meta/object.js'
+import { controllerOf } from '../../meta/owner-references.js'
 import { parseTime } from '../../meta/time.js'
-import type { Event } from '../../types/core-v1.js'
+import { queryOf } from '../../scheduling/pod-info.js'
+import type { ReplicaSet } from '../../types/apps-v1.js'
+import type { Event, Pod } from '../../types/core-v1.js'
+import type { LabelSelector } from '../../types/meta-v1.js'
 import type { Blocker, ObjectName } from '../explanation.js'
 import type { ObjectWrites } from '../writes.js'
 
@@ -35,9 +42,12 @@ export type Rule<T> = (inquiry: Inquiry, object: T, name: ObjectName) => Promise
 
 /** A wait that shows no error counts as stuck after this long. */
 const patienceMs = 30_000
+const namesMax = 5
 
 export const core = (kind: string): Type => ({ group: '', kind })
 export const apps = (kind: string): Type => ({ group: 'apps', kind })
+
+export const nodeNamed = (name: string): ObjectName => ({ ...core('Node'), namespace: '', name })
 
 export const named = ({ group, kind }: Type, { metadata }: ApiObject): ObjectName => ({
   group,
@@ -79,3 +89,38 @@ export async function lastEvent(view: ClusterView, { metadata }: ApiObject, reas
 }
 
 export const withDetail = (text: string, detail: string | undefined): string => (detail ? `${text}: ${detail}` : text)
+
+/** The first few of `names`. */
+export const listed = (names: readonly string[]): string =>
+  `${names.slice(0, namesMax).join(', ')}${names.length > namesMax ? ` and ${names.length - namesMax} more` : ''}`
+
+export const unobserved = (object: ObjectName): Finding => ({
+  object,
+  reason: 'NotObserved',
+  message: 'waits for its controller to observe its spec',
+})
+
+export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
+export const isReady = ({ status }: Pod): boolean => conditionIs(status?.conditions, 'Ready', 'True')
+export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.deletionTimestamp
+
+export async function owned<T extends ApiObject>(inquiry: Inquiry, type: Type, { metadata }: ApiObject): Promise<T[]> {
+  return (await inquiry.list<T>(type, metadata.namespace ?? ''))?.filter((one) => controllerOf(one)?.uid === metadata.uid) ?? []
+}
+
+export async function selectedPods(view: ClusterView, namespace: string, selector: LabelSelector | undefined): Promise<Pod[]> {
+  const query = queryOf(selector)
+  return (await view.list<Pod>(core('Pod'), namespace))?.filter(({ metadata }) => matchesLabels(query, metadata.labels)) ?? []
+}
+
+/** The ReplicaSets, StatefulSets and DaemonSets that control the pods. */
+export async function controllersOf(view: ClusterView, pods: readonly Pod[]): Promise<[ObjectName, ReplicaSet][]> {
+  const found: [ObjectName, ReplicaSet][] = []
+  for (const pod of new Map(pods.map((one) => [controllerOf(one)?.uid, one])).values()) {
+    const { kind = '', name = '', uid } = controllerOf(pod) ?? {}
+    const object = { ...named(apps(kind), pod), name }
+    const owner = ['ReplicaSet', 'StatefulSet', 'DaemonSet'].includes(kind) && (await view.get<ReplicaSet>(object))
+    if (typeof owner === 'object' && owner.metadata.uid === uid) found.push([object, owner])
+  }
+  return found
+}

@@ -1,15 +1,23 @@
 /** Why a pod is not scheduled, not started or not ready. */
 import { conditionIs, findCondition } from '../../meta/conditions.js'
-import { matchesRequiredNodeAffinity } from '../../meta/node-selector.js'
-import { tolerates } from '../../meta/tolerations.js'
 import type { ContainerStatus, Node, Pod, Probe } from '../../types/core-v1.js'
 import { claimNames } from '../../volumes/claim-users.js'
 import type { ObjectName } from '../explanation.js'
-import { taintField, taintText } from '../members.js'
-import { core, type Finding, followName, type Inquiry, isOverdue, lastEvent, missing, named, type Rule, withDetail } from './inquiry.js'
-
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
-export const isReady = ({ status }: Pod): boolean => conditionIs(status?.conditions, 'Ready', 'True')
+import {
+  core,
+  type Finding,
+  followName,
+  hasEnded,
+  type Inquiry,
+  isOverdue,
+  isReady,
+  lastEvent,
+  missing,
+  nodeNamed,
+  type Rule,
+  withDetail,
+} from './inquiry.js'
+import { placementOf } from './placement.js'
 
 export const podRule: Rule<Pod> = async (inquiry, pod, object) => {
   if (hasEnded(pod) || isReady(pod)) return []
@@ -31,7 +39,7 @@ export const nodeRule: Rule<Node> = async (inquiry, { metadata, status }, object
 
 /** What is wrong with the pod's node. A node that is only Terminating still runs pods. */
 export async function nodeOf(inquiry: Inquiry, { spec }: Pod): Promise<Finding[]> {
-  const name = { ...core('Node'), namespace: '', name: spec?.nodeName ?? '' }
+  const name = nodeNamed(spec?.nodeName ?? '')
   const node = await inquiry.get<Node>(name)
   return node === 'forbidden' ? [] : node === 'absent' ? [missing(name)] : nodeRule(inquiry, node, name)
 }
@@ -49,17 +57,15 @@ async function unscheduled(inquiry: Inquiry, pod: Pod, object: ObjectName): Prom
     const stuck = isLate && !reason && claims.length === 0
     return { object, reason: 'NotScheduled', message: `is Pending: ${pod.spec?.schedulerName} has not placed it`, stuck, blockers: claims }
   }
-  // A pod is also unschedulable while its volume is being provisioned, and while the victims of its preemption stop.
-  const mayPass = /unbound immediate|waiting for ephemeral/.test(message) || Boolean(pod.status?.nominatedNodeName)
-  const blockers = [...claims, ...(/taint|were unschedulable/.test(message) ? await closedNodes(inquiry, pod) : [])]
-  const selector = message.includes('selector') ? Object.entries(pod.spec?.nodeSelector ?? {}).map((pair) => pair.join('=')) : []
-  const text = `is Pending${selector.length > 0 ? ` with the nodeSelector ${selector}` : ''}`
+  const { blockers, outlook } = await placementOf(inquiry, pod)
+  // A pod is also unschedulable while its volume is being provisioned, and while the pods in its way stop.
+  const mayPass = outlook === 'clearing' || (outlook === 'unknown' && claimNames(pod).length > 0) || Boolean(pod.status?.nominatedNodeName)
   return {
     object,
     reason: 'Unschedulable',
-    message: withDetail(text, message.split(/ (?:no new claims to deallocate, )?preemption: /)[0]),
+    message: withDetail('is Pending', message.split(/ (?:no new claims to deallocate, )?preemption: /)[0]),
     stuck: isLate || !mayPass,
-    blockers,
+    blockers: [...claims, ...blockers],
   }
 }
 
@@ -72,21 +78,6 @@ async function claimsOf(inquiry: Inquiry, pod: Pod, { namespace }: ObjectName): 
     found.push(...ofClaim.filter(({ reason }) => reason !== 'WaitForFirstConsumer' && (isReferenced || reason !== 'NotFound')))
   }
   return found
-}
-
-/** The nodes that the pod selects, but that are cordoned or tainted. */
-async function closedNodes(inquiry: Inquiry, pod: Pod): Promise<Finding[]> {
-  const nodes = (await inquiry.list<Node>(core('Node'), '')) ?? []
-  return nodes.flatMap((node): Finding[] => {
-    const taint = node.spec?.taints?.find(
-      (one) => one.effect !== 'PreferNoSchedule' && !pod.spec?.tolerations?.some((own) => tolerates(own, one)),
-    )
-    if (!taint || !matchesRequiredNodeAffinity(pod, node)) return []
-    const object = named(core('Node'), node)
-    return taint.key === 'node.kubernetes.io/unschedulable'
-      ? [{ object, reason: 'Cordoned', message: 'is cordoned', setIn: 'spec.unschedulable' }]
-      : [{ object, reason: 'Tainted', message: `has the taint ${taintText(taint)}`, setIn: taintField(taint) }]
-  })
 }
 
 async function failingContainer(inquiry: Inquiry, status: ContainerStatus, object: ObjectName): Promise<Finding[]> {

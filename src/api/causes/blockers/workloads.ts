@@ -1,13 +1,27 @@
 /** Why a workload does not have all of its pods up to date and available. */
 import { findCondition } from '../../meta/conditions.js'
 import type { ApiObject } from '../../meta/object.js'
-import { controllerOf } from '../../meta/owner-references.js'
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../types/apps-v1.js'
 import type { Job } from '../../types/batch-v1.js'
 import type { Pod, ResourceQuota } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
-import { apps, core, type Finding, followAll, type Inquiry, lastEvent, type Rule, type Type, withDetail } from './inquiry.js'
-import { hasEnded, isReady } from './pods.js'
+import {
+  apps,
+  core,
+  type Finding,
+  followAll,
+  hasEnded,
+  type Inquiry,
+  isReady,
+  lastEvent,
+  named,
+  owned,
+  type Rule,
+  unobserved,
+  withDetail,
+} from './inquiry.js'
+import { replacementRule } from './replacements.js'
+import { daemonSetStrategy, deploymentStrategy } from './strategies.js'
 
 export const deploymentRule: Rule<Deployment> = async (inquiry, deployment, object) => {
   const { spec, status } = deployment
@@ -16,18 +30,22 @@ export const deploymentRule: Rule<Deployment> = async (inquiry, deployment, obje
   if (progress?.reason === 'ReplicaSetCreateError') return [await refused(inquiry, object, 'create its ReplicaSet', progress.message)]
   if (!isObserved(deployment)) return [unobserved(object)]
   const wanted = spec?.replicas ?? 1
-  if (replicas === wanted && updated === wanted && available >= wanted) return []
+  const sets = await owned<ReplicaSet>(inquiry, apps('ReplicaSet'), deployment)
+  const current = sets.find((set) => revisionOf(set) === revisionOf(deployment))
+  if (replicas === wanted && updated === wanted && available >= wanted)
+    return current ? replacementRule(inquiry, current, named(apps('ReplicaSet'), current)) : []
   const message = `${counts(wanted, available, updated)}${replicas > updated ? `, ${replicas - updated} old` : ''}`
   if (spec?.paused && (replicas > updated || !revisionOf(deployment)))
     return [{ object, reason: 'Paused', message: `${message}, and is paused`, stuck: true, setIn: 'spec.paused' }]
-  const sets = await owned<ReplicaSet>(inquiry, apps('ReplicaSet'), deployment)
   const blockers: Finding[] = []
   // The broken pods of an old revision do not hold up a rollout, unless they cannot be removed.
   for (const set of sets)
-    if (revisionOf(set) === revisionOf(deployment) || failureOf(set)?.reason === 'FailedDelete')
-      blockers.push(...(await inquiry.follow(apps('ReplicaSet'), set)))
+    if (set === current || failureOf(set)?.reason === 'FailedDelete') blockers.push(...(await inquiry.follow(apps('ReplicaSet'), set)))
   if (spec?.strategy?.type === 'Recreate' && updated === 0)
     for (const set of sets) blockers.push(...(await podsOf(inquiry, set, (pod) => isTerminating(pod) && !hasEnded(pod))))
+  const old: Pod[] = []
+  for (const set of sets) if (set !== current) old.push(...(await owned<Pod>(inquiry, core('Pod'), set)))
+  blockers.push(...deploymentStrategy(deployment, old, blockers))
   if (progress?.reason !== 'ProgressDeadlineExceeded') return [{ object, reason: 'Incomplete', message, blockers }]
   return [{ object, reason: progress.reason, message: `is past its progress deadline, and ${message}`, stuck: true, blockers }]
 }
@@ -51,10 +69,11 @@ export const statefulSetRule: Rule<StatefulSet> = (inquiry, set, object) => {
   return rollout(inquiry, set, object, { wanted, existing, available, updated, partition: updateStrategy?.rollingUpdate?.partition ?? 0 })
 }
 
-export const daemonSetRule: Rule<DaemonSet> = (inquiry, set, object) => {
+export const daemonSetRule: Rule<DaemonSet> = async (inquiry, set, object) => {
   const { desiredNumberScheduled: wanted = 0, currentNumberScheduled: existing = 0 } = set.status ?? {}
   const { numberAvailable: available = 0, updatedNumberScheduled: updated = 0 } = set.status ?? {}
-  return rollout(inquiry, set, object, { wanted, existing, available, updated, partition: 0 })
+  const waits = await rollout(inquiry, set, object, { wanted, existing, available, updated, partition: 0 })
+  return [...waits, ...daemonSetStrategy(set, await owned<Pod>(inquiry, core('Pod'), set), waits)]
 }
 
 export const jobRule: Rule<Job> = async (inquiry, job, object) => {
@@ -113,10 +132,6 @@ async function refused(inquiry: Inquiry, object: ObjectName, action: string, err
   return { ...finding, blockers: [{ object: quotaName, reason: 'Quota', message: `has ${usage.join(', ')} in use`, setIn: 'spec.hard' }] }
 }
 
-async function owned<T extends ApiObject>(inquiry: Inquiry, type: Type, { metadata }: ApiObject): Promise<T[]> {
-  return (await inquiry.list<T>(type, metadata.namespace ?? ''))?.filter((one) => controllerOf(one)?.uid === metadata.uid) ?? []
-}
-
 async function podsOf(inquiry: Inquiry, owner: ApiObject, matters: (pod: Pod) => boolean): Promise<Finding[]> {
   const pods = (await owned<Pod>(inquiry, core('Pod'), owner)).filter((pod) => isTerminating(pod) || !(isReady(pod) || hasEnded(pod)))
   return followAll(inquiry, core('Pod'), pods.filter(matters))
@@ -127,10 +142,5 @@ const failureOf = ({ status }: ReplicaSet) => findCondition(status?.conditions, 
 const revisionOf = ({ metadata }: ApiObject): string | undefined => metadata.annotations?.['deployment.kubernetes.io/revision']
 const isObserved = ({ metadata, status }: Deployment | ReplicaSet | StatefulSet | DaemonSet): boolean =>
   (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0)
-const unobserved = (object: ObjectName): Finding => ({
-  object,
-  reason: 'NotObserved',
-  message: 'waits for its controller to observe its spec',
-})
 const counts = (wanted: number, available: number, updated?: number): string =>
   `has ${available} of ${wanted} pods available${updated === undefined ? '' : `, ${updated} up to date`}`

@@ -1,0 +1,97 @@
+/** Why a HorizontalPodAutoscaler does not scale, and what else sets its target's replicas. */
+import { getOwn } from '../../../base/records.js'
+import { type ApiObject, parseApiVersion } from '../../meta/object.js'
+import type { Deployment } from '../../types/apps-v1.js'
+import type { HorizontalPodAutoscaler, MetricSpec } from '../../types/autoscaling-v2.js'
+import type { Pod } from '../../types/core-v1.js'
+import type { ObjectName } from '../explanation.js'
+import { historyKey, type WriteRecord } from '../history.js'
+import { windowMs } from './fights.js'
+import { type Finding, type Inquiry, isActive, isOverdue, listed, missing, type Rule, selectedPods, withDetail } from './inquiry.js'
+
+const autoscalerType = { group: 'autoscaling', kind: 'HorizontalPodAutoscaler' }
+
+export const autoscalerRule: Rule<HorizontalPodAutoscaler> = async (inquiry, autoscaler, object) => {
+  const name = targetOf(autoscaler)
+  const isStored = inquiry.types().some(({ group, kind }) => group === name.group && kind === name.kind)
+  const target = isStored ? await inquiry.get<Deployment>(name) : undefined
+  if (target === 'absent')
+    return [{ object, reason: 'NoTarget', message: 'has nothing to scale', setIn: 'spec.scaleTargetRef', blockers: [missing(name)] }]
+  if (typeof target !== 'object') return failures(inquiry, autoscaler, object)
+  // The pods count, not the template, because admission can add requests and containers.
+  const pods = name.group === 'apps' ? (await selectedPods(inquiry, name.namespace, target.spec?.selector)).filter(isActive) : []
+  const requests = (autoscaler.spec.metrics ?? [])
+    .flatMap((metric) => pods.flatMap((pod) => missingRequest(metric, pod)).slice(0, 1))
+    .map((message): Finding => ({ object, reason: 'MissingRequest', message, stuck: true }))
+  const found = [...requests, ...(await scaledRule(inquiry, target, name))]
+  return found.some(({ stuck }) => stuck) ? found : [...(await failures(inquiry, autoscaler, object)), ...found]
+}
+
+/** For a workload that autoscalers may target. */
+export const scaledRule: Rule<ApiObject> = async (inquiry, target, object) => {
+  const all = (await inquiry.list<HorizontalPodAutoscaler>(autoscalerType, object.namespace)) ?? []
+  const names = all.filter((one) => historyKey(targetOf(one)) === historyKey(object)).map(({ metadata }) => metadata.name)
+  if (names.length === 0) return []
+  const scaled = `is scaled by HorizontalPodAutoscaler ${listed(names)}`
+  const found: Finding[] = []
+  if (names.length > 1)
+    found.push({ object, reason: 'AutoscalerOverlap', message: `${scaled}, but only one may control its pods`, stuck: true })
+  const rival = (await overwrittenReplicas(inquiry, target, object)) ?? appliedReplicas(target)
+  return rival ? [...found, { object, reason: 'ReplicasApplied', message: `${scaled}, but ${rival}` }] : found
+}
+
+function targetOf({ metadata, spec }: HorizontalPodAutoscaler): ObjectName {
+  const { apiVersion = '', kind, name } = spec.scaleTargetRef
+  return { group: parseApiVersion(apiVersion)?.group ?? '', kind, namespace: metadata.namespace ?? '', name }
+}
+
+/** New pods have no metrics at first, so their lack counts only when it is overdue. */
+const failures: Rule<HorizontalPodAutoscaler> = async (inquiry, autoscaler, object) => {
+  const { kind, name } = autoscaler.spec.scaleTargetRef
+  return (autoscaler.status?.conditions ?? [])
+    .filter(({ type, status }) => status === 'False' && (type === 'AbleToScale' || type === 'ScalingActive'))
+    .map(({ type, reason = type, message, lastTransitionTime }) => ({
+      object,
+      reason,
+      message: withDetail(`cannot scale ${kind} ${name}`, message),
+      stuck: reason !== 'ScalingDisabled' && isOverdue(inquiry, lastTransitionTime),
+    }))
+}
+
+function missingRequest({ resource, containerResource }: MetricSpec, { metadata, spec }: Pod): string[] {
+  const { name = '', target } = resource ?? containerResource ?? {}
+  const only = containerResource?.container
+  if (target?.averageUtilization === undefined || (!only && getOwn(spec?.resources?.requests, name) !== undefined)) return []
+  const sidecars = spec?.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? []
+  const counted = [...(spec?.containers ?? []), ...sidecars].filter((one) => !only || one.name === only)
+  const lacking = counted.filter(({ resources }) => getOwn(resources?.requests, name) === undefined).map((one) => one.name)
+  const text = `cannot compute ${name} utilization: Pod ${metadata.name} has no`
+  if (counted.length === 0) return [`${text} container ${only}`]
+  return lacking.length > 0 ? [`${text} resources.requests.${name} in container ${listed(lacking)}`] : []
+}
+
+/** The last recent write of an outside client that replaced the autoscaler's count. */
+async function overwrittenReplicas(inquiry: Inquiry, { metadata }: ApiObject, object: ObjectName): Promise<string | undefined> {
+  const countOf = ({ changes }: WriteRecord) => changes.find(({ path }) => path === 'spec.replicas')?.value
+  const writes = (await inquiry.writes(object))?.records.filter((one) => one.uid === metadata.uid && countOf(one) !== undefined) ?? []
+  const at = writes.findLastIndex(({ outside }, i) => outside && writes[i - 1]?.read?.kind === autoscalerType.kind)
+  const [before, write] = [writes[at - 1], writes[at]]
+  if (!before || !write || inquiry.nowMs - write.timeMs > windowMs) return undefined
+  return `${write.manager ?? write.actor} (${write.user}) set spec.replicas to ${countOf(write)} after the autoscaler had set it to ${countOf(before)}`
+}
+
+function appliedReplicas({ metadata }: ApiObject): string | undefined {
+  type Fields = { readonly [key: string]: Fields } | undefined
+  const owner = metadata.managedFields?.find(
+    ({ operation, fieldsV1 }) => operation === 'Apply' && (fieldsV1 as Fields)?.['f:spec']?.['f:replicas'],
+  )
+  if (owner) return `field manager ${owner.manager} also applies spec.replicas`
+  try {
+    const applied = JSON.parse(metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'] ?? '{}') as Deployment | null
+    const replicas = applied?.spec?.replicas
+    return typeof replicas === 'number' ? `each kubectl apply of its manifest sets spec.replicas to ${replicas}` : undefined
+  } catch {
+    // The annotation can hold any text.
+    return undefined
+  }
+}

@@ -1,0 +1,42 @@
+/** The rollouts that wait for a new pod, while their strategy keeps the old pod that is in its way. */
+import { scaledValue } from '../../meta/int-or-string.js'
+import { resolveFenceposts } from '../../meta/rolling-update.js'
+import type { DaemonSet, Deployment } from '../../types/apps-v1.js'
+import type { Pod } from '../../types/core-v1.js'
+import { historyKey } from '../history.js'
+import { apps, core, type Finding, isActive, isReady, listed, named } from './inquiry.js'
+
+/** `waits` is what the new ReplicaSet waits for. */
+export function deploymentStrategy(deployment: Deployment, old: readonly Pod[], waits: readonly Finding[]): Finding[] {
+  const { replicas = 1, strategy } = deployment.spec ?? {}
+  const kept = inTheWay(old, waits)
+  if (!kept || strategy?.type === 'Recreate') return []
+  const { unavailable } = resolveFenceposts(deployment)
+  if ((deployment.status?.availableReplicas ?? 0) > replicas - unavailable) return []
+  const given = strategy?.rollingUpdate?.maxUnavailable
+  const message = `${keeps(kept, unavailable)}${typeof given === 'string' ? ` (${given} of ${replicas})` : ''}`
+  return [{ object: named(apps('Deployment'), deployment), reason: 'UpdateStrategy', message, setIn: 'spec.strategy' }]
+}
+
+export function daemonSetStrategy(set: DaemonSet, pods: readonly Pod[], waits: readonly Finding[]): Finding[] {
+  const { desiredNumberScheduled = 0, updatedNumberScheduled = 0 } = set.status ?? {}
+  const surges = scaledValue(set.spec?.updateStrategy?.rollingUpdate?.maxSurge ?? 0, 1, true) > 0
+  const kept = surges && updatedNumberScheduled < desiredNumberScheduled && inTheWay(pods, waits)
+  return kept
+    ? [{ object: named(apps('DaemonSet'), set), reason: 'UpdateStrategy', message: keeps(kept, 0), setIn: 'spec.updateStrategy' }]
+    : []
+}
+
+const keeps = (names: string, unavailable: number): string =>
+  `keeps the old Pod ${names} until a new pod is available, because its strategy has maxUnavailable ${unavailable}`
+
+const flatten = (findings: readonly Finding[]): Finding[] => findings.flatMap((one) => [one, ...flatten(one.blockers ?? [])])
+
+/** Spread constraints and quotas count pods without naming one. */
+function inTheWay(old: readonly Pod[], waits: readonly Finding[]): string {
+  const all = flatten(waits)
+  const keys = new Set(all.map(({ object }) => historyKey(object)))
+  const areCounted = all.some(({ reason }) => reason === 'TopologySpread' || reason === 'Quota')
+  const kept = old.filter((pod) => isActive(pod) && isReady(pod) && (areCounted || keys.has(historyKey(named(core('Pod'), pod)))))
+  return listed(kept.map(({ metadata }) => metadata.name))
+}
