@@ -48,7 +48,7 @@ export function skewOf({ pods, cluster }: Rehearsal, workload: KubeObject): Skew
     const [fullest, emptiest] = [counts[0], counts.at(-1)]
     if (!fullest || !emptiest || fullest[1] - least(spread) <= maxSkew) continue
     return {
-      index: newest.spec?.topologySpreadConstraints?.findIndex((one) => one === hard[i]) ?? 0,
+      index: newest.spec?.topologySpreadConstraints?.indexOf(hard[i] as TopologySpreadConstraint) ?? 0,
       description: `${fullest[1]} pods in ${fullest[0]} and ${emptiest[1]} in ${emptiest[0]}, although its maxSkew over ${key} is ${maxSkew}`,
     }
   }
