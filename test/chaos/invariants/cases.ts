@@ -51,6 +51,27 @@ const inNamespace = (script: Script, metadata: Fields = {}) => script.put('v1', 
 export const node = (script: Script, allocatable: Fields = { cpu: '2', pods: '10' }) =>
   script.put('v1', 'Node', { name: 'n1' }, { status: { allocatable } })
 
+const rejected = { phase: 'Failed', reason: 'OutOfcpu' }
+const disrupted = (reason: string) => ({ conditions: [{ type: 'DisruptionTarget', status: 'True', reason }] })
+const taint = (script: Script, key?: string) =>
+  script.put('v1', 'Node', { name: 'n1' }, { spec: { taints: key ? [{ key, effect: 'NoExecute' }] : [] } })
+
+/** In each round, a new owner's pods are created, bound and lost with this status. */
+function churn(script: Script, status: Fields, { rounds = 10, pods = 1, everyMs = 10, kind = 'ReplicaSet', lateTaint = '' } = {}): Script {
+  const uid = `owner-${script.events.length}`
+  script.put(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, { namespace: 'default', name: uid, uid })
+  const bound = { ...ownedBy(kind, uid), spec: { nodeName: 'n1' } }
+  const names = Array.from({ length: pods }, (_, at) => `p${at}`)
+  for (let round = 0; round < rounds; round++) {
+    if (lateTaint) taint(script)
+    for (const name of names) script.pod(name, ownedBy(kind, uid)).pod(name, bound)
+    if (lateTaint) taint(script, lateTaint)
+    script.pass(everyMs)
+    for (const name of names) script.pod(name, { ...bound, status }).remove('Pod', name)
+  }
+  return script
+}
+
 export const cases: Readonly<Record<string, Case>> = {
   ObjectVersionsRise: {
     rightly: (s) => s.pod('a').pod('a', { status: ready }).remove('Pod', 'a').pod('a'),
@@ -432,6 +453,23 @@ export const cases: Readonly<Record<string, Case>> = {
           for (let i = 0; i < 6; i++) s.pod('a').pass(10_000)
         },
         /written 4 times with nothing changed/,
+      ],
+    },
+  },
+  NoPodChurn: {
+    rightly: (s) => {
+      for (const status of [ready, disrupted('EvictionByEvictionAPI'), disrupted('PreemptionByScheduler')]) churn(taint(s, 'x'), status)
+      churn(s, rejected, { kind: 'Job' })
+      churn(s, rejected, { rounds: 2, pods: 20 })
+      churn(s, disrupted('DeletionByTaintManager'), { lateTaint: 'x' })
+      churn(s.fault('stale', 'begin'), rejected).fault('stale', 'end')
+      churn(taint(s, 'node.kubernetes.io/disk-pressure'), { phase: 'Failed', reason: 'Evicted' })
+    },
+    planted: {
+      'pods that a kubelet rejects': [(s) => churn(s, rejected), /ReplicaSet default\/owner.*8 in a row.*OutOfcpu/],
+      'a toleration that runs out': [
+        (s) => churn(taint(s, 'x'), disrupted('DeletionByTaintManager'), { everyMs: 300_000 }),
+        /3 in a row.*NoExecute taint of node n1/,
       ],
     },
   },

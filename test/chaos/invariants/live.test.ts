@@ -75,6 +75,14 @@ const repeat = (times, action) => () => Promise.all(Array.from({ length: times }
 const takeOver = (name) => edit(`leases/default/${name}`, 'spec', { holderIdentity: 'b', renewTime: microTime() })
 const evicted = { conditions: [{ type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' }] }
 
+async function rejectPods() {
+  const { key, stored } = await find('pods/default/web')
+  for (let i = 0; i < 8; i++) {
+    const metadata = { ...stored.metadata, name: stored.metadata.name + i, uid: `rejected-${i}` }
+    await plant(key + i, { ...stored, metadata, status: { phase: 'Failed', reason: 'OutOfcpu' } })
+  }
+}
+
 const planted = [
   ['ObjectVersionsRise', edit('configmaps/default/held', 'metadata', { uid: 'other' }), 'uid changed'],
   ['GenerationCountsSpec', edit('deployments/default/web', 'spec', { minReadySeconds: 1 }), 'generation is still'],
@@ -94,6 +102,7 @@ const planted = [
   ['LeaseOneHolder', takeOver('current'), 'acquired by b'],
   ['Converges', edit('statefulsets/default/db', 'status', { availableReplicas: 0 }), 'wants 1, has 0 available'],
   ['NoHotLoop', repeat(4, edit('configmaps/default/held', 'metadata', {})), 'with nothing changed'],
+  ['NoPodChurn', rejectPods, 'replaces its pods without end'],
 ]
 
 t.same(

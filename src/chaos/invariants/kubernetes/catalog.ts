@@ -19,6 +19,7 @@ import { noOrphans } from './no-orphans.js'
 import { nodeCapacity } from './node-capacity.js'
 import { objectVersions } from './object-versions.js'
 import { podBoundOnce } from './pod-bound-once.js'
+import { podChurn } from './pod-churn.js'
 import { podIpUnique } from './pod-ip-unique.js'
 import { replicaSetSurplus } from './replica-set-surplus.js'
 import { statefulIdentity } from './stateful-identity.js'
@@ -42,5 +43,6 @@ export const kubernetesInvariants: readonly Invariant[] = [
   leaseHolder,
   convergence,
   hotLoop,
+  podChurn,
   idempotence,
 ]
