@@ -4,6 +4,7 @@ import { type Alias, type Document, isAlias, isMap, isScalar, isSeq, type Node, 
 import { bytesOfBase64 } from '../../base/bytes.js'
 import { put } from '../../base/records.js'
 import { wholeNumber } from './json-text.js'
+import type { Outline } from './outline.js'
 import { isTimestamp, type PlainValue, resolvePlain } from './yaml-plain.js'
 import { depthMax, YamlError, type YamlSource } from './yaml-syntax.js'
 
@@ -38,6 +39,26 @@ export class ValueReader {
     this.#nodes = 1
     this.#aliasedNodes = 0
     return { value: this.#value(document.contents, 0), repeated: this.#repeated }
+  }
+
+  /** For a document that read() accepts under kubectl's rules. A field that comes from an alias is located at its anchor. */
+  outline(document: Document.Parsed): Outline {
+    this.#targets = aliasTargets(document)
+    return { offset: offsetOf(document.contents), children: this.#children(document.contents) }
+  }
+
+  #children(given: unknown): Outline['children'] {
+    const resolve = (one: unknown): unknown => (isAlias(one) ? this.#targets.get(one) : one)
+    const node = resolve(given)
+    if (isSeq(node)) return new Map(node.items.map((item, i) => [String(i), { offset: offsetOf(item), children: this.#children(item) }]))
+    if (!isMap(node)) return undefined
+    return new Map(
+      node.items.flatMap(({ key, value }): [string, Outline][] =>
+        isMergeKey(key)
+          ? (isSeq(value) ? [...value.items].reverse() : [value]).flatMap((merged) => [...(this.#children(merged) ?? [])])
+          : [[this.#key(resolve(key), 0), { offset: offsetOf(key), children: this.#children(value) }]],
+      ),
+    )
   }
 
   #count(node: unknown, depth: number): void {

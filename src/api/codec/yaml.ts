@@ -2,6 +2,7 @@
 import { type Document, visit } from 'yaml'
 import { exact } from './exact-json.js'
 import { JsonSyntaxError, parseJsonStream } from './json-text.js'
+import { jsonOutline, type Outline, offsetIn } from './outline.js'
 import { composeDocuments, YamlError, type YamlRules, YamlSource } from './yaml-syntax.js'
 import { ValueReader } from './yaml-values.js'
 
@@ -12,6 +13,11 @@ export interface YamlDocument {
   readonly value: unknown
   /** Duplicate key errors, such as `yaml: unmarshal errors:\n  line 3: key "a" already set in map`. */
   readonly strict: readonly string[]
+}
+
+interface LocatedDocument extends YamlDocument {
+  /** The line of a field, or else of its nearest parent, counted from 1. */
+  lineOf(path: readonly (string | number)[]): number
 }
 
 /**
@@ -32,6 +38,13 @@ export function parseYaml(text: string): YamlDocument {
  * space in place of a space.
  */
 export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): YamlDocument[] {
+  return readDocuments(text, rules).map(({ value, strict }) => ({ value, strict }))
+}
+
+/** Like parseYamlDocuments(). Syntax trees are large, so none is kept: the first lineOf() of a field parses its document again. */
+export const parseLocatedDocuments = (text: string): LocatedDocument[] => readDocuments(text, 'kubectl')
+
+function readDocuments(text: string, rules: YamlRules): LocatedDocument[] {
   const json = /^\s*\{\s*"/.test(text) ? readJson(text) : undefined
   if (Array.isArray(json)) return json
   try {
@@ -41,14 +54,23 @@ export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): 
   }
 }
 
-function readJson(text: string): YamlDocument[] | YamlError {
+function readJson(text: string): LocatedDocument[] | YamlError {
+  const source = new YamlSource(withLineFeeds(text), 'kubectl')
+  let outline: Outline | undefined
   try {
-    return parseJsonStream(text).flatMap(({ value, repeated }) => {
+    return parseJsonStream(text).flatMap(({ value, repeated }, i): LocatedDocument[] => {
       const keys = [...repeated.values()].flatMap((entries) => {
         const seen = new Set<string>()
         return entries.flatMap(([key]) => (seen.size === seen.add(key).size ? [`json: key "${key}" already set in map`] : []))
       })
-      return value === null ? [] : [{ value: exact(value), strict: keys }]
+      if (value === null) return []
+      return [
+        {
+          value: exact(value),
+          strict: keys,
+          lineOf: (path) => source.lineOf(offsetIn((outline ??= jsonOutline(source.text)), [i, ...path])),
+        },
+      ]
     })
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error
@@ -56,17 +78,32 @@ function readJson(text: string): YamlDocument[] | YamlError {
   }
 }
 
-function readAll(source: YamlSource): YamlDocument[] {
+function readAll(source: YamlSource): LocatedDocument[] {
   const values = new ValueReader(source)
-  const documents: YamlDocument[] = []
+  const documents: LocatedDocument[] = []
+  let start = 0
   for (const document of composeDocuments(source, tokensMax.file)) {
     const tab = document.errors.find(({ code }) => code === 'TAB_AS_INDENT')
     if (tab) throw source.error(tab.pos[0], `${goYamlMessage(tab.message)}; indent with spaces, not tabs`)
     const parsed = read(document, source, values)
     if (source.text.includes('\u00a0')) rejectNonBreakingSpaces(document, source)
-    if (parsed.value !== null) documents.push(parsed)
+    const end = document.range[2]
+    if (parsed.value !== null) documents.push({ ...parsed, lineOf: locator(source, start, document.contents?.range[0] ?? start, end) })
+    start = end
   }
   return documents
+}
+
+/** For the document between the offsets `start` and `end`, whose value begins at `valueAt`. */
+function locator(source: YamlSource, start: number, valueAt: number, end: number): LocatedDocument['lineOf'] {
+  let outline: Outline | undefined
+  return (path) => {
+    if (path.length > 0 && !outline) {
+      const part = new YamlSource(source.text.slice(start, end), source.rules)
+      for (const document of composeDocuments(part, Number.POSITIVE_INFINITY)) outline = new ValueReader(part).outline(document)
+    }
+    return source.lineOf(outline ? start + offsetIn(outline, path) : valueAt)
+  }
 }
 
 function read(document: Document.Parsed, source: YamlSource, values: ValueReader): YamlDocument {
@@ -86,9 +123,12 @@ const suspects: readonly (readonly [RegExp, string])[] = [
   [/^\t/m, 'tabs'],
 ]
 
-/** Treats a lone CR as a line end, as go-yaml does, and adds the likely cause to a syntax error. */
+/** A lone CR is a line end too, as in go-yaml. */
+const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
+
+/** Adds the likely cause to a syntax error. */
 function withHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource) => T): T {
-  const source = new YamlSource(text.replace(/\r\n?/g, '\n'), rules)
+  const source = new YamlSource(withLineFeeds(text), rules)
   try {
     return parse(source)
   } catch (error) {

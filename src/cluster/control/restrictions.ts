@@ -3,8 +3,9 @@ import type { Fault } from '../../chaos/catalog.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
 import type { Step } from '../../chaos/plan/plan.js'
+import { manifestNestingMax } from '../../client/manifest-objects.js'
 import { matchesActor } from '../../kernel/faults.js'
-import { isManifestPath, manifestNestingMax, sourceText } from '../handle/options.js'
+import { isManifestPath, sourceText } from '../handle/options.js'
 import { type Fields, notRemote } from './wire.js'
 
 /** Throws 'NotRemote'. */

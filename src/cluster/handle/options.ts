@@ -7,8 +7,6 @@
  */
 export type ManifestSource = string | URL | object | readonly ManifestSource[]
 
-export const manifestNestingMax = 32
-
 /** The text of a string or URL. Not instanceof: a test environment can have its own URL class. */
 export const sourceText = (part: unknown): string | undefined =>
   typeof part === 'string' || typeof (part as URL | null)?.href === 'string' ? String(part) : undefined

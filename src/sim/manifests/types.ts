@@ -1,25 +1,9 @@
 /** The input and the result of a check of manifests. The result is plain JSON. */
 import type { Explanation } from '../../api/causes/explanation.js'
-import type { KubeObject } from '../../api/meta/object.js'
 import type { Assessment } from '../../base/obligations.js'
+import type { FieldPath, Manifest, SourceLocation } from '../../client/manifest-text.js'
 
-export type FieldPath = readonly (string | number)[]
-
-export interface SourceLocation {
-  /** The file as the user named it. For Helm's output, the template. */
-  readonly file: string
-  /** From 1. Absent for an object that was not given as text. */
-  readonly line?: number
-  /** Set if `line` counts in this program's output, and not in `file`. */
-  readonly renderedBy?: 'helm' | 'kustomize'
-}
-
-/** One object of the input. */
-export interface Manifest {
-  readonly object: KubeObject
-  /** Where the field is written, or else its nearest parent. */
-  locate(field: FieldPath): SourceLocation
-}
+export type { FieldPath, Manifest, SourceLocation }
 
 /** docs/reference/manifests.md describes each. */
 export type ManifestRule =

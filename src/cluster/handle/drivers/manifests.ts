@@ -4,14 +4,14 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
+import { invalidManifest, manifestNestingMax, objectsOf } from '../../../client/manifest-objects.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
-import { isManifestPath, type ManifestSource, manifestNestingMax, sourceText } from '../options.js'
+import { isManifestPath, type ManifestSource, sourceText } from '../options.js'
 import { buildKustomization, kustomizationNames } from './kustomize.js'
 
 const fileOptions = { maxMiB: 64, regularOnly: true }
 
-const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidManifest', `Cannot read ${origin}: ${problem}`)
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
 /** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
@@ -20,7 +20,7 @@ export async function readManifests(source: ManifestSource, signal?: AbortSignal
   let path: string | undefined
   for (const part of [source as unknown].flat(manifestNestingMax)) {
     const text = sourceText(part)
-    if (text === undefined) parts.push(objectsOf(part, 'the manifest', 0))
+    if (text === undefined) parts.push(objectsOf(part, 'the manifest').map(({ object }) => withApiNames(object)))
     else if (!isManifestPath(text)) parts.push(await parse(dedent(text), 'the manifest text'))
     else parts.push(await readPath((path = text), signal))
   }
@@ -66,47 +66,19 @@ async function manifestFilesIn(folder: string): Promise<string[]> {
 /** A base and its overlays are alternatives. Building all of them would apply each object in several variants. */
 function rejectOverlays(folder: string, kustomizations: readonly string[]): void {
   if (kustomizations.length < 2 || !kustomizations.some((file) => /^[^#\n]*\.\.(\/|\s*$)/m.test(readTextFile(file, fileOptions)))) return
-  throw invalid(`"${folder}"`, `it contains kustomizations that build on others. Name one of: ${kustomizations.map(dirname).join(', ')}`)
+  throw invalidManifest(
+    `"${folder}"`,
+    `it contains kustomizations that build on others. Name one of: ${kustomizations.map(dirname).join(', ')}`,
+  )
 }
 
 async function parse(text: string, origin: string): Promise<Unstructured[]> {
-  const { parseYamlDocuments, YamlError } = await import('../../../api/codec/yaml.js')
-  try {
-    return parseYamlDocuments(text).flatMap(({ value }, i) => objectsOf(value, `document ${i + 1} of ${origin}`, 0))
-  } catch (error) {
-    throw error instanceof YamlError ? invalid(origin, error.message) : error
-  }
+  const { parseManifestText } = await import('../../../client/manifest-text.js')
+  return parseManifestText(text, origin, { origin }).map(({ object }) => withApiNames(object))
 }
 
 /** In an indented template literal, `---` would not separate documents. */
 function dedent(text: string): string {
   const indent = (text.match(/^ *(?=\S)/gm) ?? ['']).reduce((least, one) => (one.length < least.length ? one : least))
   return indent === '' ? text : text.replace(new RegExp(`^ {1,${indent.length}}`, 'gm'), '')
-}
-
-function objectsOf(value: unknown, origin: string, depth: number): Unstructured[] {
-  if (depth >= manifestNestingMax) throw invalid(origin, `lists are nested more than ${manifestNestingMax} deep`)
-  if (Array.isArray(value)) return value.flatMap((item, i) => objectsOf(item, `item ${i + 1} of ${origin}`, depth + 1))
-  if (typeof value !== 'object' || value === null)
-    throw invalid(origin, `expected a Kubernetes object, found ${value === null ? 'null' : typeof value}`)
-  const object = value as Unstructured
-  for (const field of ['apiVersion', 'kind']) requireString(object[field], field, origin)
-  if (object.apiVersion.startsWith('kustomize.config.k8s.io/'))
-    throw invalid(origin, `a ${object.kind} is input for kustomize. Save it as kustomization.yaml and pass its folder`)
-  if (object.kind.endsWith('List') && (object.items === null || Array.isArray(object.items)))
-    return objectsOf(itemsOf(object), origin, depth + 1)
-  requireString(object.metadata?.generateName ? (object.metadata.name ?? '') : object.metadata?.name, 'metadata.name', origin)
-  return [withApiNames(object)]
-}
-
-/** The API server leaves apiVersion and kind out of the items of a typed list, such as a PodList. */
-function itemsOf({ apiVersion, kind, items }: Unstructured): unknown[] {
-  const isBare = (item: Unstructured | null): boolean => kind !== 'List' && typeof item === 'object' && !item?.kind && !item?.apiVersion
-  return (items ?? []).map((item: Unstructured) => (isBare(item) ? { ...item, apiVersion, kind: kind.slice(0, -'List'.length) } : item))
-}
-
-function requireString(value: unknown, field: string, origin: string): void {
-  if (typeof value === 'string') return
-  if (value === undefined || value === null) throw invalid(origin, `${field} ${value === null ? 'has no value' : 'is missing'}`)
-  throw invalid(origin, `${field} must be a string${typeof value === 'object' ? '' : `, but is ${String(value)}; put it in quotes`}`)
 }
