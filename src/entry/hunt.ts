@@ -1,8 +1,9 @@
 /** troupe/hunt: finds bugs in an unmodified operator by injecting faults. See docs/guides/hunt.md. */
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
+import { readDocument } from '../client/drivers/user-file.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
-import { besideFile, readDocument, readJson } from '../hunt/drivers/files.js'
+import { besideFile, readJson } from '../hunt/drivers/files.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'

@@ -1,11 +1,12 @@
 /** A hunt's result as one HTML page without scripts or external files. */
 
 import { toYaml } from '../api/codec/yaml-text.js'
+import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
-import { acceptEntry, diffLines, effectLines, entryLine, headline, hintsFor, scopeLines, summary, unusedEntries } from './report-text.js'
+import { acceptEntry, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
 import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } from './types.js'
 
 const ownStyle = `

@@ -1,16 +1,9 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
+import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
-import { escapeXml } from '../chaos/report/junit.js'
-import { entryLine, findingLines, scopeLines, summary, unusedEntries } from './report-text.js'
+import { junitSuite, type TestCase } from '../chaos/report/junit-suite.js'
+import { findingLines, scopeLines, summary } from './report-text.js'
 import type { PointResult, ReportedResult } from './types.js'
-
-interface TestCase {
-  readonly group: string
-  readonly name: string
-  readonly tag: 'failure' | 'error' | 'skipped' | undefined
-  readonly message: string
-  readonly lines: readonly string[]
-}
 
 const tags = {
   passed: undefined,
@@ -40,18 +33,5 @@ export function junitReport(result: ReportedResult): string {
       (entry): TestCase => ({ group: 'accepted', name: entry.id, tag: 'skipped', message: entryLine(entry), lines: [] }),
     ),
   ]
-  const count = (tag: TestCase['tag']): number => cases.filter((one) => one.tag === tag).length
-  const totals = `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${(durationMs / 1000).toFixed(3)}"`
-  const elements = cases.map(({ group, name, tag, message, lines }) => {
-    const problem = tag ? `<${tag} message="${escapeXml(message)}">${escapeXml(lines.join('\n'))}</${tag}>` : ''
-    return `    <testcase classname="${escapeXml(group)}" name="${escapeXml(name)}">${problem}</testcase>`
-  })
-  return `<?xml version="1.0" encoding="UTF-8"?>
-<testsuites ${totals}>
-  <testsuite name="troupe hunt" ${totals} skipped="${count('skipped')}">
-${elements.join('\n')}
-    <system-out>${escapeXml([...scopeLines(result), producerOf(result)].join('\n'))}</system-out>
-  </testsuite>
-</testsuites>
-`
+  return junitSuite('troupe hunt', cases, [...scopeLines(result), producerOf(result)], durationMs)
 }

@@ -1,9 +1,10 @@
 /** A hunt's result for a terminal or an assertion message. */
+import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
-import type { AcceptedResult, Difference, Finding, HuntPlan, ReportedResult } from './types.js'
+import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
 const linesMax = 8
 const valueLengthMax = 200
@@ -53,14 +54,6 @@ export const effectLines = ({ failures, differences }: Finding): string[] =>
 /** An entry for the file of accepted findings. It is invalid until it has a reason. */
 export const acceptEntry = ({ id = '', fault }: Finding): string =>
   `- { id: ${id}, ${classOfId(id) === classOfFault(fault) && classOfId(id) !== fault ? `fault: ${fault}, ` : ''}reason: "" }`
-
-export function entryLine({ id, reason, status, gap }: AcceptedResult): string {
-  return status === 'stale'
-    ? `Stale entry: ${id} (${reason.trim()}) was not found. Remove it from the accepted findings.`
-    : `Untested entry: ${id} (${reason.trim()}) was not found, but may remain: ${gap}.`
-}
-
-export const unusedEntries = ({ accepted = [] }: ReportedResult): AcceptedResult[] => accepted.filter(({ status }) => status !== 'found')
 
 /** What a reader may not expect of this fault's findings. */
 export function hintsFor({ fault, plan }: Finding): string[] {

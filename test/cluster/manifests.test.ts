@@ -1,10 +1,9 @@
 /** Reading users' files: encodings, limits, lists and kustomizations. */
 import { join } from 'node:path'
 import t from 'tap'
-import { readTextFile } from '../../src/client/drivers/user-file.js'
+import { readDocument, readTextFile } from '../../src/client/drivers/user-file.js'
 import { readConfigFile } from '../../src/cluster/config/config-file.js'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
-import { readDocument } from '../../src/hunt/drivers/files.js'
 import { readPlan } from '../../src/hunt/search/plans.js'
 import { noKubectl } from '../support/kubectl.js'
 

@@ -1,8 +1,8 @@
 /** The plans of commit 3b4467b reproduce their findings, a hunt of 0bc0581a resumes, and the findings of 86567b78 keep their ids. */
 import { join } from 'node:path'
 import t from 'tap'
+import { readDocument } from '../../src/client/drivers/user-file.js'
 import { htmlReport, junitReport, textReport } from '../../src/entry/hunt.js'
-import { readDocument } from '../../src/hunt/drivers/files.js'
 import { readAccepted } from '../../src/hunt/search/accepted.js'
 import { findingId } from '../../src/hunt/search/finding-id.js'
 import { readPlan } from '../../src/hunt/search/plans.js'

@@ -28,13 +28,30 @@ export function unreadable(path: string, cause: unknown, role?: string): CodedEr
 export function readTextFile(path: string, { role, maxMiB = 16, regularOnly = false }: FileOptions = {}): string {
   try {
     if (regularOnly && !statSync(path).isFile()) throw new Error('it is not a regular file')
-    const bytes = readAtMost(path, maxMiB)
-    // TextDecoder drops the byte order mark.
-    return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]).decode(bytes)
+    return decode(readAtMost(path, maxMiB))
   } catch (cause) {
     throw unreadable(path, cause, role)
   }
 }
+
+/** Like readTextFile(), for a stream such as standard input. It does not block the thread. */
+export async function readTextStream(name: string, stream: AsyncIterable<Buffer>, maxMiB: number): Promise<string> {
+  const chunks: Buffer[] = []
+  let total = 0
+  try {
+    for await (const chunk of stream) {
+      total += chunk.length
+      if (total > maxMiB * 2 ** 20) throw new Error(`it is larger than ${maxMiB} MiB`)
+      chunks.push(chunk)
+    }
+  } catch (cause) {
+    throw unreadable(name, cause)
+  }
+  return decode(Buffer.concat(chunks))
+}
+
+/** TextDecoder drops the byte order mark. */
+const decode = (bytes: Buffer): string => new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]).decode(bytes)
 
 /** The YAML or JSON documents of a file, without the empty ones. Throws 'FileUnusable'. */
 export async function readYamlFile(path: string, options: FileOptions & { readonly rules?: YamlRules } = {}): Promise<YamlDocument[]> {
@@ -46,6 +63,15 @@ export async function readYamlFile(path: string, options: FileOptions & { readon
   } catch (cause) {
     throw unreadable(path, cause, options.role)
   }
+}
+
+/** Reads a file with one YAML or JSON document, or with none if `ifEmpty` is given. Throws 'FileUnusable'. */
+export async function readDocument(path: string, ifEmpty?: unknown): Promise<unknown> {
+  const [document, ...others] = await readYamlFile(path, { regularOnly: true, rules: 'specification' })
+  if (!document && ifEmpty) return ifEmpty
+  if (!document) throw unreadable(path, 'the file is empty')
+  if (others.length > 0) throw unreadable(path, `expected one YAML document, found ${others.length + 1}`)
+  return document.value
 }
 
 /** Counts while it reads, because a pipe has no size. */

@@ -3,13 +3,13 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { readDocument } from '../../client/drivers/user-file.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { invalidOption, type Settings } from '../options.js'
 import type { Files } from '../ports.js'
 import { type Choice, chooseFrom, type Project } from '../project/choose.js'
 import type { SampleFile } from '../project/samples.js'
-import { readDocument } from './files.js'
 
 const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
 const crdFolderOf = (root: string): string | undefined =>

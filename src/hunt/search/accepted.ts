@@ -1,6 +1,6 @@
 /** Reads the list of accepted findings, and reports what became of each entry. */
-import { CodedError } from '../../base/errors.js'
-import { formatPath, list, object, oneOf, parse, required, string, where } from '../../base/schema.js'
+import { acceptedReason, type ReadDocument, readAcceptedList } from '../../base/accepted.js'
+import { object, oneOf, required, string, where } from '../../base/schema.js'
 import type { Settings } from '../options.js'
 import { type AcceptedFinding, type AcceptedResult, type Finding, huntFaults, type PointKind, type PointResult } from '../types.js'
 import { classOfFault, classOfId } from './finding-id.js'
@@ -9,37 +9,17 @@ import { isSettled } from './ledger.js'
 const kinds: readonly PointKind[] = [...huntFaults, 'explore', 'random', 'plan']
 const faultsOf = (id: string): PointKind[] => kinds.filter((fault) => classOfFault(fault) === classOfId(id))
 
-const schema = list(
-  object({
-    id: required(where(string, "a finding's id, such as drift-0123456789ab", (id) => faultsOf(id).length > 0)),
-    reason: required(where(string, 'a text that says why the finding is accepted', (reason) => reason.trim() !== '')),
-    fault: oneOf(...kinds),
-  }),
-)
+const schema = object({
+  id: required(where(string, "a finding's id, such as drift-0123456789ab", (id) => faultsOf(id).length > 0)),
+  reason: acceptedReason,
+  fault: oneOf(...kinds),
+})
 
 /** Throws 'FileUnusable' for a file, and 'InvalidOption' for a list. */
-export async function readAccepted(
-  given: Settings['accepted'] = [],
-  readDocument: (path: string, ifEmpty: unknown) => Promise<unknown>,
-): Promise<AcceptedFinding[]> {
-  const invalid = (problem: string): CodedError =>
-    typeof given === 'string'
-      ? new CodedError('FileUnusable', `Cannot read "${given}": ${problem}`, { details: { path: given } })
-      : new CodedError('InvalidOption', `Cannot read the accepted findings: ${problem}`)
-  const document = typeof given === 'string' ? await readDocument(given, []) : given
-  if (!Array.isArray(document)) throw invalid('expected a list of entries, each with an id and a reason')
-  const entries = parse(schema, document, (problem) => {
-    const [index, ...field] = problem.path
-    const text = problem.type === 'unknown-field' ? `unknown field "${problem.name}"` : `${formatPath(field) || 'it'} ${problem.message}`
-    return invalid(`entry ${Number(index) + 1}: ${text}`)
-  })
-  const ids = new Set<string>()
-  for (const { id, fault } of entries) {
-    if (ids.has(id)) throw invalid(`${id} appears twice`)
-    if (fault && !faultsOf(id).includes(fault)) throw invalid(`the fault of ${id} must be one of ${faultsOf(id).join(', ')}`)
-    ids.add(id)
-  }
-  return entries
+export function readAccepted(given: Settings['accepted'] = [], readDocument: ReadDocument): Promise<AcceptedFinding[]> {
+  return readAcceptedList(given, readDocument, schema, ({ id, fault }) =>
+    fault && !faultsOf(id).includes(fault) ? `the fault of ${id} must be one of ${faultsOf(id).join(', ')}` : undefined,
+  )
 }
 
 interface Coverage {
