@@ -1,5 +1,6 @@
 /** The exit codes of `troupe`, as docs/reference/cli.md lists them. */
 import { codeOf } from '../base/errors.js'
+import type { Outcome } from '../base/obligations.js'
 
 export const exitCodes = {
   ok: 0,
@@ -24,6 +25,12 @@ export const exitCodes = {
   /** The node cannot join: its token, CA hash, name, clock or certificate is wrong, or the cluster cannot take it. */
   joinRefused: 10,
 } as const
+
+export const simExitCodes: Readonly<Record<Outcome, number>> = {
+  passed: exitCodes.ok,
+  failed: exitCodes.failed,
+  inconclusive: exitCodes.inconclusive,
+}
 
 const byErrorCode: Readonly<Record<string, number>> = {
   InvalidOption: exitCodes.usage,

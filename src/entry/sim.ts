@@ -11,14 +11,17 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
-import { signal as abortSignal, anyObject, boolean, callback, either, number, string, strings } from '../base/schema.js'
+import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback, either, number, string, strings } from '../base/schema.js'
 import { parsePlan } from '../chaos/plan/parse-plan.js'
+import type { ManifestSource } from '../cluster/handle/options.js'
 import { jobsEntry } from '../cluster/topology/entries.js'
+import { type CheckManifestsOptions, checkManifestSource } from '../jobs/drivers/manifest-check.js'
 import { loadScenario } from '../jobs/scenario-file.js'
 import { checkCall } from '../kernel/thread/check-options.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import { createJobPool } from '../kernel/thread/pool.js'
 import { type Exhausted, exhaust } from '../sim/exhaustive.js'
+import type { ManifestResult } from '../sim/manifests/types.js'
 import { type OwnScenario, ownScenario } from '../sim/own-scenario.js'
 import { directedPoints, executeRun, type RunResult, type RunSpec } from '../sim/run.js'
 import type { ScenarioContext } from '../sim/scenario-context.js'
@@ -55,10 +58,14 @@ export {
 } from '../client/resources.js'
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaustive.js'
+export { manifestReportHtml } from '../sim/manifests/report/html.js'
+export { manifestReportJunit } from '../sim/manifests/report/junit.js'
+export { type ManifestReportOptions, manifestReportText } from '../sim/manifests/report/text.js'
+export type { AcceptedManifestFinding, ManifestFinding, ManifestRule, PodTimeline, SourceLocation } from '../sim/manifests/types.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../sim/own-controller.js'
 export type { OwnScenario } from '../sim/own-scenario.js'
 export type { RunResult } from '../sim/run.js'
-export type { ScenarioContext }
+export type { CheckManifestsOptions, ManifestResult, ManifestSource, ScenarioContext }
 
 /** @deprecated Use ScenarioContext. */
 export type Stagehand = ScenarioContext
@@ -176,6 +183,30 @@ export async function exhaustive(
   quiet()
   const found = await resolve(scenario)
   return exhaust({ ...bounds, seed, scenario: found.scenario }, { turn: nextTurn, signal }).finally(() => checkSignal(signal))
+}
+
+/**
+ * Rehearses rollouts, drains and outages of your manifests on all cores, as `troupe sim --manifests` does. For a chart alone, pass `[]` as
+ * the source. See docs/reference/manifests-command.md. Rejects with code 'InvalidOption', 'InvalidManifest', 'FileUnusable' or 'Aborted'.
+ */
+export async function checkManifests(source: ManifestSource, options: CheckManifestsOptions = {}): Promise<ManifestResult> {
+  checkCall('checkManifests()', options, {
+    ...seeded,
+    seeds: positiveInteger,
+    steps: strings,
+    shrink: boolean,
+    namespace: string,
+    kubernetesVersion: string,
+    chart: string,
+    values: strings,
+    set: strings,
+    release: string,
+    upgradeTo: anything,
+    accepted: either(string, anyArray),
+    onProgress: callback,
+  })
+  const given: CheckManifestsOptions = Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== null))
+  return checkManifestSource(source, { ...given, seed: given.seed?.toString() })
 }
 
 interface Found {

@@ -94,4 +94,4 @@ const writerOf = ({ actor, user, outside }: Pick<CauseStep, 'actor' | 'user' | '
 const isSame = (a: ObjectName, b: ObjectName): boolean => a.kind === b.kind && a.namespace === b.namespace && a.name === b.name
 
 /** Names, keys and user agents come from clients, and must not control the terminal or fake a line. */
-const printable = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')
+export const printable = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd')

@@ -17,7 +17,7 @@ import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { isNotable, pointsLeft, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
@@ -109,12 +109,6 @@ async function search(options: SimOptions): Promise<number> {
 }
 
 const interruption = unmeasured('the rest of the search, which was interrupted')
-
-const exitCodeOf: Readonly<Record<Outcome, number>> = {
-  passed: exitCodes.ok,
-  failed: exitCodes.failed,
-  inconclusive: exitCodes.inconclusive,
-}
 
 function refuse(option: string, why: string): never {
   throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
@@ -256,7 +250,7 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
   const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
   if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
   else showAssessment({ outcome, checked, notChecked }, false)
-  return exitCodeOf[outcome]
+  return simExitCodes[outcome]
 }
 
 /** One run for each interleaving of a small scenario. */
@@ -283,7 +277,7 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
         'Only events within 5 ms of each other were reordered. Set `faults` in the system to search all orders and faults.\n',
       )
     if (!json) showAssessment(found, false)
-    return exitCodeOf[found.outcome]
+    return simExitCodes[found.outcome]
   }
   // Run the failure again exactly as the printed replay command would.
   const { planWithoutFaults } = await import('../../sim/exhaustive.js')
@@ -311,7 +305,7 @@ async function finish(
   const first = completed.find(({ result }) => !result.ok)
   if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (first && shrink) await showShrunk(first, own, json)
-  return exitCodeOf[outcome]
+  return simExitCodes[outcome]
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {

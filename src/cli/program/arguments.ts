@@ -31,6 +31,9 @@ export function collected(text: string, before: readonly string[]): string[] {
   return [...before, text]
 }
 
+/** For a repeatable option without a default. */
+export const repeated = (text: string, earlier: readonly string[] = []): string[] => collected(text, earlier)
+
 export function listed(text: string, before: readonly string[]): string[] {
   return [...before, ...text.split(',').filter((one) => one !== '')]
 }

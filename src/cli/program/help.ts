@@ -59,7 +59,12 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'federation unjoin': ['troupe federation unjoin east'],
   'federation members': ['troupe federation members --name hub'],
   envtest: ['KUBEBUILDER_ASSETS=$(troupe envtest) go test ./...'],
-  sim: ['troupe sim --seed 7', 'troupe sim --scenario storm --seeds 100 --until-fail --shrink'],
+  sim: [
+    'troupe sim --manifests k8s/',
+    'troupe sim --chart ./chart --values production.yaml',
+    'troupe sim --seed 7',
+    'troupe sim --scenario storm --seeds 100 --until-fail --shrink',
+  ],
   'chaos run': ['troupe chaos run plan.yaml --ephemeral --report report.html', 'troupe chaos run --random --seed 7 --namespace shop'],
   'chaos check': ['troupe chaos check history.jsonl --model register'],
   'chaos validate': ['troupe chaos validate plan.yaml'],

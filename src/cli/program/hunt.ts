@@ -1,9 +1,7 @@
 /** `troupe hunt`. */
 import { type Command, Option } from 'commander'
 import { huntFaults } from '../../hunt/types.js'
-import { collected, duration, integer, type Run, wordsOf } from './arguments.js'
-
-const repeated = (text: string, earlier: readonly string[] = []): string[] => collected(text, earlier)
+import { collected, duration, integer, type Run, repeated, wordsOf } from './arguments.js'
 
 export function addHunt(program: Command, run: Run): void {
   program

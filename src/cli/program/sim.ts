@@ -1,13 +1,23 @@
 /** Options of `troupe sim`. */
-import { type Command, Option } from 'commander'
-import { integer, integers, type Run } from './arguments.js'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { CodedError } from '../../base/errors.js'
+import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { integer, integers, type Run, repeated } from './arguments.js'
+
+const manifestGroup = 'Checking manifests:'
+/** The flags outside that group that a check of manifests also uses. */
+const sharedFlags = ['seed', 'seeds', 'shrink', 'json']
 
 export function addSim(program: Command, run: Run): void {
   program
     .command('sim')
-    .description('Run a deterministic simulation of a cluster in virtual time')
+    .description('Run a deterministic simulation of a cluster in virtual time, or check your manifests in one')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
-    .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores', integer)
+    .option(
+      '--seeds <n>',
+      'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 4, or 2 above 100 pods)',
+      integer,
+    )
     .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race, tour or controllers (default: crashes)')
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option(
@@ -30,11 +40,50 @@ export function addSim(program: Command, run: Run): void {
     .option('--plan <file>', 'Fault plan (a file or inline JSON) to use instead of random faults')
     .option('--mutant <names...>', 'Enable planted bugs, to test the checkers')
     .option('--until-fail', 'Run seeds until one fails, up to --seeds')
-    .option('--shrink', 'Minimize the first failure and print its faults')
-    .option('--json', 'Print one JSON object per run')
+    .option('--shrink', 'Minimize the first failure and print its faults; for manifests, shorten every story')
+    .option('--json', 'Print one JSON object per run, or one for a check of manifests')
     .option('-v, --verbose', 'Print all actor logs on stderr')
     .addOption(
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )
-    .action((options) => run(async () => (await import('../commands/sim.js')).sim(options)))
+    .optionsGroup(manifestGroup)
+    .option('--manifests <paths...>', 'Check these files, folders or kustomizations; - reads standard input')
+    .option('--chart <chart>', 'Check this Helm chart: a folder, an archive or a reference', once)
+    .option('--values <file>', 'Values file for the chart (repeatable)', repeated)
+    .option('--set <key=value>', 'Value for the chart (repeatable)', repeated)
+    .option('--release <name>', 'Release name for the chart (default: release-name)')
+    .option('--upgrade-to <paths...>', 'Also rehearse an upgrade to these manifests, or to this chart')
+    .option('--namespace <name>', 'Namespace of the release, and of objects that name none (default: default)')
+    .option('--kubernetes-version <version>', `Kubernetes version: ${kubernetesVersions.join(', ')} (default: ${defaultKubernetesVersion})`)
+    .option(
+      '--steps <steps>',
+      'Steps to run after the installation, separated by commas (default: all)',
+      (text, earlier: string[] = []) => [...earlier, ...text.split(',')],
+    )
+    .option('--accepted <file>', 'YAML list of findings that do not fail the check, each with an id and a reason', once)
+    .option('--junit <file>', 'Also write the result as JUnit XML')
+    .option('--report <file>', 'Also write an HTML report')
+    .action((options, command: Command) =>
+      run(async () => {
+        const hasManifests = (options.manifests ?? options.chart) !== undefined
+        refuseUnusedFlags(command, hasManifests)
+        if (hasManifests) return (await import('../commands/sim-manifests.js')).simManifests(options)
+        return (await import('../commands/sim.js')).sim(options)
+      }),
+    )
+}
+
+/** Commander would keep only the last value. */
+function once(text: string, earlier: string | undefined): string {
+  if (earlier !== undefined) throw new InvalidArgumentError('The option can be given only once.')
+  return text
+}
+
+function refuseUnusedFlags(command: Command, hasManifests: boolean): void {
+  const option = command.options
+    .filter((one) => command.getOptionValueSource(one.attributeName()) === 'cli' && !sharedFlags.includes(one.name()))
+    .find((one) => (one.helpGroupHeading === manifestGroup) !== hasManifests)
+    ?.name()
+  const why = `it ${hasManifests ? 'has no effect with' : 'requires'} --manifests or --chart`
+  if (option) throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
 }

@@ -29,10 +29,13 @@ export function createJobPool({
   entry,
   threadsMax,
   queueMax = 1024,
+  idleMs = 1_000,
 }: {
   readonly entry: URL
   readonly threadsMax: number
   readonly queueMax?: number
+  /** How long a thread is kept without a job. */
+  readonly idleMs?: number
 }): JobPool {
   requireNode(process.versions)
   const pool = new Piscina({
@@ -40,7 +43,7 @@ export function createJobPool({
     minThreads: 0,
     maxThreads: threadsMax,
     maxQueue: queueMax,
-    idleTimeout: 1_000,
+    idleTimeout: idleMs,
     execArgv: pnpFlags(process),
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
     env: { ...process.env, NODE_OPTIONS: '' } as Record<string, string>,

@@ -5,48 +5,72 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
 import { invalidManifest, manifestNestingMax, objectsOf } from '../../../client/manifest-objects.js'
+import type { Manifest, TextOptions } from '../../../client/manifest-text.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
 import { isManifestPath, type ManifestSource, sourceText } from '../options.js'
 import { buildKustomization, kustomizationNames } from './kustomize.js'
 
-const fileOptions = { maxMiB: 64, regularOnly: true }
+export const manifestMiBMax = 64
+const fileOptions = { maxMiB: manifestMiBMax, regularOnly: true }
 
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
 /** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
-  const parts: Unstructured[][] = []
-  let path: string | undefined
-  for (const part of [source as unknown].flat(manifestNestingMax)) {
-    const text = sourceText(part)
-    if (text === undefined) parts.push(objectsOf(part, 'the manifest').map(({ object }) => withApiNames(object)))
-    else if (!isManifestPath(text)) parts.push(await parse(dedent(text), 'the manifest text'))
-    else parts.push(await readPath((path = text), signal))
-  }
-  const objects = parts.flat()
+  const parts = partsOf(source)
+  const read: Manifest[][] = []
+  for (const part of parts) read.push(await readPart(part, signal))
+  const objects = read.flat().map(({ object }) => object)
+  const path = parts.map(pathOf).findLast((one) => one !== undefined)
   if (objects.length === 0 && path !== undefined)
     process.emitWarning(`"${path}" is empty, or contains no Kubernetes object`, 'TroupeWarning', 'TROUPE_EMPTY_MANIFEST')
   return objects
 }
 
-async function readPath(given: string, signal: AbortSignal | undefined): Promise<Unstructured[]> {
+/** The texts, paths and objects of a source. */
+export const partsOf = (source: ManifestSource): unknown[] => [source as unknown].flat(manifestNestingMax)
+
+/** The path or URL, if the part is one. */
+export function pathOf(part: unknown): string | undefined {
+  const text = sourceText(part)
+  return text !== undefined && isManifestPath(text) ? text : undefined
+}
+
+/** The objects of one part of a source, with their locations. */
+export async function readPart(part: unknown, signal?: AbortSignal): Promise<Manifest[]> {
+  const text = sourceText(part)
+  if (text === undefined)
+    return objectsOf(part, 'the manifest').map(({ object }) => ({ object: withApiNames(object), locate: () => ({ file: '<object>' }) }))
+  return isManifestPath(text) ? readPath(text, signal) : readText(dedent(text), '<text>', { origin: 'the manifest text' })
+}
+
+export async function readPath(given: string, signal?: AbortSignal): Promise<Manifest[]> {
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
     const files = (await stat(path)).isDirectory() ? await manifestFilesIn(path) : [path]
     if (files.length === 0) throw new Error('the folder has no .yaml, .yml or .json manifest')
     rejectOverlays(given, files.filter(isKustomization))
-    const parts: Unstructured[][] = []
-    for (const file of files) {
-      if (isKustomization(file))
-        parts.push(await parse(await buildKustomization(file, fileOptions.maxMiB, signal), `the output of "${file}"`))
-      else parts.push(await parse(readTextFile(file, fileOptions), `"${file}"`))
-    }
+    const parts: Manifest[][] = []
+    for (const file of files) parts.push(await (isKustomization(file) ? readKustomization(file, signal) : readFile(file)))
     return parts.flat()
   } catch (error) {
     throw error instanceof CodedError ? error : unreadable(given, error)
   }
+}
+
+async function readFile(file: string): Promise<Manifest[]> {
+  const text = readTextFile(file, fileOptions)
+  if (basename(file) === 'Chart.yaml' && /^name:/m.test(text) && !/^kind:/m.test(text))
+    throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
+  return readText(text, file, { isSaved: true })
+}
+
+async function readKustomization(file: string, signal: AbortSignal | undefined): Promise<Manifest[]> {
+  const output = await buildKustomization(file, manifestMiBMax, signal)
+  const { locatedInSources } = await import('./kustomize-sources.js')
+  return locatedInSources(file, await readText(output, file, { origin: `the output of "${file}"`, isSaved: true }))
 }
 
 /** Recursive, in order of name. A kustomization stands for its whole folder. Links to folders are not followed. */
@@ -72,9 +96,9 @@ function rejectOverlays(folder: string, kustomizations: readonly string[]): void
   )
 }
 
-async function parse(text: string, origin: string): Promise<Unstructured[]> {
+export async function readText(text: string, file: string, options: TextOptions): Promise<Manifest[]> {
   const { parseManifestText } = await import('../../../client/manifest-text.js')
-  return parseManifestText(text, origin, { origin }).map(({ object }) => withApiNames(object))
+  return parseManifestText(text, file, options).map(({ object, locate }) => ({ object: withApiNames(object), locate }))
 }
 
 /** In an indented template literal, `---` would not separate documents. */

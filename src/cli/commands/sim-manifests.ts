@@ -1,0 +1,127 @@
+/** `troupe sim --manifests` and `--chart`: runs the check, prints its result and writes its reports. */
+import { access, constants, stat } from 'node:fs/promises'
+import { constants as os } from 'node:os'
+import { dirname, resolve } from 'node:path'
+import { addAbortSignal } from 'node:stream'
+import { printable } from '../../api/causes/format.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { shellOf } from '../../base/shell.js'
+import { readTextStream } from '../../client/drivers/user-file.js'
+import { invalidManifest } from '../../client/manifest-objects.js'
+import { manifestMiBMax, readPath, readText } from '../../cluster/handle/drivers/manifests.js'
+import { type CheckManifestsOptions, checkManifestSource } from '../../jobs/drivers/manifest-check.js'
+import { makeDirectory } from '../../kernel/drivers/make-directory.js'
+import { manifestReportText } from '../../sim/manifests/report/text.js'
+import type { Manifest, ManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
+import { simExitCodes } from '../exit-codes.js'
+import { print } from '../output.js'
+
+interface ManifestFlags extends CheckManifestsOptions {
+  readonly manifests?: readonly string[]
+  readonly upgradeTo?: readonly string[]
+  readonly accepted?: string
+  readonly junit?: string
+  readonly report?: string
+  readonly json?: boolean
+}
+
+const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
+const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+
+export async function simManifests(flags: ManifestFlags): Promise<number> {
+  if (pathsOf(flags).filter((path) => path === '-').length > 1)
+    throw new CodedError('InvalidOption', 'Cannot use - twice: standard input can be read only once')
+  await checkOutputs(flags)
+  const stopped = new AbortController()
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort(128 + os.signals[name]))
+  const { signal } = stopped
+  try {
+    const checking = checkManifestSource(flags.manifests ?? [], { ...flags, signal, onProgress: showProgress }, { read, nameOf: flagOf })
+    const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
+    await writeResult(flags, result)
+    return simExitCodes[result.outcome]
+  } catch (error) {
+    // An error can quote a manifest or a chart.
+    if (error instanceof CodedError) error.message = error.message.replaceAll('\t', '  ').split(/\r?\n/).map(printable).join('\n')
+    if (!signal.aborted) throw error
+    process.stderr.write('Interrupted before the check had a result\n')
+    return signal.reason
+  }
+}
+
+async function read(path: unknown, signal?: AbortSignal): Promise<Manifest[]> {
+  if (path !== '-') return readPath(String(path), signal)
+  const { stdin } = process
+  const origin = 'standard input'
+  if (stdin.isTTY)
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot read ${origin}: it is a terminal. Pipe the manifests in, as in: helm template ./chart | troupe sim --manifests -`,
+    )
+  const text = await readTextStream('<stdin>', signal ? addAbortSignal(signal, stdin) : stdin, manifestMiBMax)
+  const manifests = await readText(text, '<stdin>', { origin })
+  // If the command before the pipe failed, the other inputs must not pass without it.
+  if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
+  return manifests
+}
+
+/** Fails before the run instead of after it. */
+async function checkOutputs(flags: ManifestFlags): Promise<void> {
+  const taken = [...pathsOf(flags), ...(flags.values ?? []), flags.chart, flags.accepted].flatMap((path) => (path ? resolve(path) : []))
+  for (const file of [flags.junit, flags.report]) {
+    if (file === undefined) continue
+    try {
+      const existing = await stat(resolve(file)).catch(() => undefined)
+      if (existing?.isDirectory() || file.endsWith('/')) throw new Error('it is a directory')
+      if (taken.includes(resolve(file))) throw new Error('another option names the same file')
+      makeDirectory(dirname(file))
+      await access(existing ? file : dirname(file), constants.W_OK)
+    } catch (cause) {
+      throw new CodedError('FileUnusable', `Cannot write "${file}": ${messageOf(cause)}`, { cause })
+    }
+    taken.push(resolve(file))
+  }
+}
+
+function showProgress(message: string): void {
+  const { stderr } = process
+  stderr.write(stderr.isTTY ? `\r\x1b[2K${printable(message).slice(0, (stderr.columns || 80) - 1)}` : `${printable(message)}\n`)
+}
+
+async function writeResult(flags: ManifestFlags, result: ManifestResult): Promise<void> {
+  const { junit, report, json = false } = flags
+  const replayOf = (finding: ManifestFinding): string => replayCommand(flags, finding)
+  const replayHint = pathsOf(flags).includes('-') ? 'pipe the same manifests into this command' : undefined
+  const options = { replayOf, replayHint }
+  const withCommand = (finding: ManifestFinding): object => ({ ...finding, timeline: undefined, replayCommand: replayOf(finding) })
+  const lists = { findings: result.findings.map(withCommand), notes: result.notes.map(withCommand) }
+  print({ ...result, ...lists, timelines: undefined, replayHint }, json, () => manifestReportText(result, options))
+  if (!junit && !report) return
+  const { writeText } = await import('../../trace/drivers/save.js')
+  if (junit) await writeText(junit, (await import('../../sim/manifests/report/junit.js')).manifestReportJunit(result, options))
+  if (!report) return
+  await writeText(report, (await import('../../sim/manifests/report/html.js')).manifestReportHtml(result, options))
+  process.stderr.write(`Report: ${printable(report)}\n`)
+}
+
+/** It leaves out the reports, so that a replay does not overwrite them, and --accepted, so that it shows any finding in full. */
+function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): string {
+  const { word } = shellOf(process)
+  const { manifests, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
+  const options = {
+    manifests,
+    chart,
+    values,
+    set,
+    release,
+    upgradeTo,
+    namespace,
+    kubernetesVersion,
+    ...replay,
+    steps: replay.steps?.join(','),
+  }
+  const words = Object.entries(options).flatMap(([option, value]) =>
+    [value ?? []].flat().map((one) => `${flagOf(option)} ${word(String(one))}`),
+  )
+  return ['troupe sim', ...words].join(' ')
+}

@@ -1,0 +1,56 @@
+/** Runs a check of manifests on the job pool. The caller's thread loads none of the simulator's components. */
+import { availableParallelism } from 'node:os'
+import { acceptedReason, readAcceptedList } from '../../base/accepted.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { object, required, string, where } from '../../base/schema.js'
+import { readDocument } from '../../client/drivers/user-file.js'
+import type { ManifestSource } from '../../cluster/handle/options.js'
+import { jobsEntry } from '../../cluster/topology/entries.js'
+import { createJobPool } from '../../kernel/thread/pool.js'
+import { runManifestCheck } from '../../sim/manifests/check.js'
+import { isFindingId } from '../../sim/manifests/finding-id.js'
+import type { AcceptedManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
+import type { RunResult, RunSpec } from '../../sim/run.js'
+import { type Caller, type ManifestInputOptions, readInput } from './manifest-input.js'
+
+export interface CheckManifestsOptions extends ManifestInputOptions {
+  /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
+  readonly accepted?: string | readonly AcceptedManifestFinding[] | undefined
+  /** Receives a line of text as the check advances. */
+  readonly onProgress?: ((message: string) => void) | undefined
+}
+
+const acceptedEntry = object({
+  id: required(where(string, "a finding's id, in the form RULE/NAMESPACE/KIND/NAME", isFindingId)),
+  reason: acceptedReason,
+})
+
+/** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
+const idleMs = 60_000
+
+export async function checkManifestSource(
+  source: ManifestSource,
+  options: CheckManifestsOptions,
+  caller?: Caller,
+): Promise<ManifestResult> {
+  const { namespace, kubernetesVersion, seed, seeds, steps, shrink, onProgress, signal } = options
+  const concurrency = availableParallelism()
+  const pool = createJobPool({ entry: jobsEntry, threadsMax: concurrency, idleMs })
+  // Each run gets its own signal, because Node warns about more than ten listeners on the caller's.
+  const execute = (spec: RunSpec): Promise<RunResult> =>
+    pool.run<RunResult>('simulate', spec, signal && AbortSignal.any([signal])).catch((cause: unknown) => {
+      if (codeOf(cause) !== undefined) throw cause
+      throw new CodedError('Internal', `Seed ${spec.seed} ended without a result: ${messageOf(cause)}`, { cause })
+    })
+  try {
+    signal?.throwIfAborted()
+    const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
+    const input = await readInput(source, options, caller)
+    const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink }
+    return await runManifestCheck({ ...input, ...settings, accepted, execute, concurrency, onProgress })
+  } catch (error) {
+    throw signal?.aborted ? new CodedError('Aborted', 'The check was aborted', { cause: signal.reason }) : error
+  } finally {
+    await pool.close()
+  }
+}

@@ -1,0 +1,94 @@
+/** The result of a check of manifests, for a terminal or an assertion message. */
+import type { Explanation } from '../../../api/causes/explanation.js'
+import { blockerLines, explanationLines, printable } from '../../../api/causes/format.js'
+import { entryLine, unusedEntries } from '../../../base/accepted.js'
+import { producerOf } from '../../../base/version.js'
+import type { ManifestFinding, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+
+export interface ManifestReportOptions {
+  /** The command that repeats a finding. Default: its `replay` options. */
+  readonly replayOf?: (finding: ManifestFinding) => string
+  /** A remark below that command. */
+  readonly replayHint?: string | undefined
+}
+
+/** With these limits, a finding takes at most 24 lines. */
+const linesMax = { story: 10, blockers: 7, chain: 4 }
+const labelWidth = 'Remedy: '.length
+
+/** Formats the result of checkManifests() as text. */
+export function manifestReportText(result: ManifestResult, options: ManifestReportOptions = {}): string {
+  const { findings, outcome } = result
+  const blocks = findings.filter(isOpen).flatMap((finding) => [...findingLines(finding, options), ''])
+  const rest = [
+    ...findings.filter((finding) => !isOpen(finding)).map(acceptedLine),
+    ...scopeLines(result),
+    ...unusedEntries(result).map(entryLine),
+    `Version: ${producerOf(result)}`,
+    `Outcome: ${outcome} (${summary(result)})`,
+  ]
+  return [...blocks, ...rest.map(oneLine)].join('\n')
+}
+
+export const isOpen = ({ accepted }: ManifestFinding): boolean => accepted === undefined
+export const acceptedLine = ({ id, accepted = '' }: ManifestFinding): string => `Accepted: ${id} (${accepted.trim()})`
+
+export function findingLines(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
+  const { location, object, field, message, story, why, remedy, replay, id } = finding
+  return [
+    `${placeOf(location)}: ${object.kind} ${object.namespace && `${object.namespace}/`}${object.name}${field && `, ${field}`}`,
+    `  ${message}`,
+    ...labelled('Story:', folded(storyLines(story), linesMax.story)),
+    ...labelled('Why:', why ? whyLines(why) : []),
+    ...labelled('Remedy:', [remedy]),
+    ...labelled('Replay:', [replayOf?.(finding) ?? JSON.stringify(replay), ...(replayHint ? [`(${replayHint})`] : [])]),
+    ...labelled('Id:', [id]),
+  ].map(oneLine)
+}
+
+export function scopeLines({ notes, assumed, checked, notChecked }: ManifestResult): string[] {
+  return [
+    ...notes.map(({ location, message }) => `Note: ${placeOf(location)}: ${message}`),
+    ...assumed.map((line) => `Assumed: ${line}`),
+    ...checked.map((line) => `Checked: ${line}`),
+    ...notChecked.map((line) => `Not checked: ${line}`),
+  ]
+}
+
+export function summary({ findings, notes, workloads, nodes, zones, seeds }: ManifestResult): string {
+  const open = findings.filter(isOpen).length
+  const accepted = findings.length > open ? `, ${findings.length - open} accepted` : ''
+  const cluster = `${count(workloads.length, 'workload')} on ${count(nodes, 'node')}${zones > 0 ? ` in ${count(zones, 'zone')}` : ''}`
+  return `${count(open, 'finding')}${accepted}, ${count(notes.length, 'note')}; ${cluster}, ${count(seeds.length, 'seed')}`
+}
+
+/** An editor would open `file:line` at the wrong place if the line counts in a program's output. */
+function placeOf({ file, line, renderedBy }: SourceLocation): string {
+  if (line === undefined) return file
+  return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
+}
+
+function storyLines(story: readonly StoryLine[]): string[] {
+  const times = story.map(({ atMs }) => `+${((atMs - (story[0]?.atMs ?? 0)) / 1000).toFixed(1)}s`)
+  return story.map(({ text }, i) => `${times[i]?.padStart(times.at(-1)?.length ?? 0)}  ${text}`)
+}
+
+function whyLines(why: Explanation): string[] {
+  if (!why.blockers?.length)
+    return explanationLines(why)
+      .slice(-linesMax.chain)
+      .map(({ who, what }) => (who ? `${who} ${what}` : `(${what})`))
+  const lines = blockerLines(why).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
+  return folded(lines, linesMax.blockers, 0)
+}
+
+/** At most `most` lines, of which `last` come from the end. */
+function folded(lines: string[], most: number, last: number = most >> 1): string[] {
+  if (lines.length <= most) return lines
+  return [...lines.slice(0, most - last - 1), `(${lines.length - most + 1} more lines)`, ...lines.slice(lines.length - last)]
+}
+
+const labelled = (label: string, lines: readonly string[]): string[] =>
+  lines.map((line, i) => `  ${(i === 0 ? label : '').padEnd(labelWidth)}${line}`)
+const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' : 's'}`
+const oneLine = (text: string): string => printable(text.replace(/[\t\r\n]+/g, ' '))
