@@ -14,9 +14,9 @@ import { bandsOf, latencyPlot, rateChart, timelineChart } from './charts.js'
 import { checksSection, commandsSection, memorySection, type ReportMore } from './extra-sections.js'
 import { historySection } from './history.js'
 import { dataFacts, lossCharts, lossLines, savedLossChart } from './loss.js'
+import { listSection, page, reasonList } from './page.js'
 import { cards, percentile, rowsShown, table, text, without } from './parts.js'
 import { stepTable } from './steps.js'
-import { style } from './style.js'
 
 export function reportHtml(result: ChaosResult, { checks = [], commands = [], memory = [] }: ReportMore = {}): string {
   const { plan, verdict, stage, startedAt, lengthMs, workload } = result
@@ -70,33 +70,8 @@ export function reportHistoryHtml(name: string, result: HistoryResult, history?:
   )
 }
 
-function page(title: string, body: string): string {
-  return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${text(title)}</title><style>${style}</style></head><body><main>
-${body}
-</main></body></html>
-`
-}
-
-/** Further reasons are collapsed. */
-const reasonsShown = 5
-
-function reasonList(reasons: readonly string[], kind = 'reasons'): string {
-  const list = (some: readonly string[]) => `<ul class="${kind}">${some.map((reason) => `<li>${text(reason)}</li>`).join('')}</ul>`
-  if (reasons.length === 0) return ''
-  const rest = reasons.slice(reasonsShown)
-  return rest.length === 0
-    ? list(reasons)
-    : `${list(reasons.slice(0, reasonsShown))}<details class="inline"><summary>and ${rest.length} more</summary>${list(rest)}</details>`
-}
-
 function causesSection({ causes }: ChaosResult): string {
   return causes ? `<section><h2>Causes</h2><div class="scroll"><pre>${text(causeLines(causes).join('\n'))}</pre></div></section>` : ''
-}
-
-function listSection(title: string, items: readonly string[] = [], kind?: string): string {
-  return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items, kind)}</section>` : ''
 }
 
 function headline(result: ChaosResult): string {

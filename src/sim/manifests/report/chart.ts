@@ -1,0 +1,155 @@
+/** Draws the pods on each node over virtual time, as inline SVG with a caption that lists what is left out. */
+import { count, some, text } from '../../../chaos/report/parts.js'
+import type { PodTimeline, StoryLine } from '../types.js'
+import { type Excerpt, excerptOf, type Focus, type NodeRow } from './excerpt.js'
+import { type Drawing, drawnStates, podBars, podCounts } from './pod-shapes.js'
+import { box, label, letterWidth, plotWidth, rounded, shortened, withTooltip } from './svg.js'
+import { clockTime, compressedAxis, type TimeAxis } from './time-axis.js'
+
+/** States that outlast the axis reach into this width, so that the last change is visible too. */
+const tailWidth = 18
+const nameLetters = 26
+const slantedLetters = 36
+/** Above either number, pods are counted instead of drawn one by one. */
+const barLimits = { overview: { periods: 1_500, height: 1_100 }, finding: { periods: 300, height: 560 } }
+
+/** Without a focus, it is an overview of the whole run. */
+export function podChart(run: PodTimeline, focus?: Focus): string {
+  const excerpt = excerptOf(run, focus)
+  const { nodes, unscheduled, fromMs, toMs } = excerpt
+  const subject = `${focus ? `Pods of ${shortened(some(focus.workloads), 400)}` : 'All pods'}, with seed ${run.seed}`
+  const podPeriods = [...unscheduled, ...nodes.flatMap(({ stays }) => stays)].flatMap(({ periods }) => periods)
+  if (podPeriods.length === 0) return `<p class="meta">${text(subject)}: there were none to draw.</p>`
+  const periods = [...podPeriods, ...nodes.flatMap(({ outages }) => outages)]
+  const story = focus?.story ?? []
+  const ends = (period: { fromMs: number; toMs: number }): number[] => [period.fromMs, period.toMs]
+  const changes = [...periods.flatMap(ends), ...story.map(({ atMs }) => atMs)]
+  const axis = compressedAxis([fromMs, toMs, ...excerpt.phases.map((phase) => phase.fromMs)], changes, plotWidth - tailWidth)
+  const x: TimeAxis = (ms) => (ms > toMs ? plotWidth : axis(ms))
+
+  const pods = drawPods(excerpt, x, podPeriods.length, focus ? barLimits.finding : barLimits.overview)
+  const rows = drawRows([...nodes, { name: 'Unscheduled', zone: '', outages: [], stays: unscheduled }], pods.drawings, x)
+  const titles = phaseTitles(excerpt, x)
+  const marks = storyMarks(story, fromMs, x, rows.height)
+  const left = Math.ceil(16 + letterWidth * Math.min(nameLetters, Math.max(12, ...nodes.map(({ name }) => name.length))))
+  const viewBox = [-left, -titles.height, left + titles.right, titles.height + rows.height + (marks ? 42 : 20)].join(' ')
+  const omitted = [...excerpt.omitted, ...(titles.missing > 0 ? [`the titles of ${count(titles.missing, 'narrow phase')}`] : [])]
+  const caption = [
+    `${subject}. Times are virtual minutes and seconds, and the axis is not to scale.`,
+    pods.caption,
+    ...(marks ? ['The circles are lines of the story.'] : []),
+    ...(omitted.length > 0 ? [`Not shown: ${omitted.join('; ')}.`] : []),
+  ]
+  const shapes = phaseBands(excerpt, x, rows.height) + titles.svg + rows.svg + ticks(excerpt, changes, x, rows.height) + marks
+  return `<figure><div class="scroll"><svg viewBox="${viewBox}" role="img" aria-label="${text(subject)}">${shapes}</svg></div>
+${legend(new Set(periods.map(({ state }) => state)))}<figcaption>${text(caption.join(' '))}</figcaption></figure>`
+}
+
+/** One drawing for each node, and a last one for the unscheduled pods. */
+function drawPods(
+  { nodes, unscheduled }: Excerpt,
+  x: TimeAxis,
+  periods: number,
+  limit: typeof barLimits.finding,
+): { drawings: Drawing[]; caption: string } {
+  const bound = nodes.map(({ stays }) => stays)
+  if (periods <= limit.periods) {
+    const drawings = [...bound, unscheduled].map((stays) => podBars(stays, x))
+    if (drawings.reduce((sum, { height }) => sum + height, 0) <= limit.height) return { drawings, caption: 'Each bar is a pod.' }
+  }
+  const [placed, waiting] = [podCounts(bound, x), podCounts([unscheduled], x)]
+  return {
+    drawings: [...placed.drawings, ...waiting.drawings],
+    caption: `There are too many pods to draw each, so a row shows their number, and can miss brief states. A full row is ${count(placed.peak, 'pod')} on a node, or ${waiting.peak} unscheduled.`,
+  }
+}
+
+function drawRows(rows: readonly NodeRow[], drawings: readonly Drawing[], x: TimeAxis): Drawing {
+  const padding = 4
+  let [svg, y] = ['', 0]
+  for (const [i, { name, zone, outages }] of rows.entries()) {
+    if (zone !== (rows[i - 1]?.zone ?? '')) {
+      if (zone) svg += label('zone', 3, y + 14, `Zone: ${shortened(zone, 63)}`)
+      y += zone ? 19 : 8
+    }
+    const { svg: pods = '', height = 0 } = drawings[i] ?? {}
+    const full = height + 2 * padding
+    const shades = outages.map(({ state, fromMs, toMs }) =>
+      withTooltip(`${name} is ${state} from ${clockTime(fromMs)}`, box(state, x(fromMs), x(toMs), -padding, full)),
+    )
+    const heading = withTooltip(name, label('label', -8, height / 2 + 4, shortened(name, nameLetters)))
+    svg += `<g class="row" transform="translate(0 ${y + padding})">${heading}${box('frame', 0, plotWidth, -padding, full)}${shades.join('')}${pods}</g>`
+    y += full
+  }
+  return { svg, height: y }
+}
+
+/** Keeps the items that are at least `distance` from every one kept before. */
+function spaced<T>(items: readonly T[], positionOf: (item: T) => number, distance: number): T[] {
+  const taken: number[] = []
+  return items.filter((item) => {
+    const position = positionOf(item)
+    return taken.every((other) => Math.abs(other - position) >= distance) && taken.push(position)
+  })
+}
+
+function phaseBands({ phases }: Excerpt, x: TimeAxis, height: number): string {
+  return spaced(phases, ({ fromMs }) => x(fromMs), 2)
+    .map(({ title, fromMs, toMs }, i) =>
+      withTooltip(
+        `${title}, ${clockTime(fromMs)} to ${clockTime(toMs)}`,
+        box(i % 2 ? 'clear' : 'band', x(fromMs), x(toMs), -4, height + 4),
+      ),
+    )
+    .join('')
+}
+
+/** Above the plot. They are slanted unless each fits over its phase. `right` is the width that the chart needs for them. */
+function phaseTitles({ phases }: Excerpt, x: TimeAxis): Drawing & { right: number; missing: number } {
+  const all = phases.map(({ title, fromMs, toMs }) => ({ title, middle: (x(fromMs) + x(toMs)) / 2, width: x(toMs) - x(fromMs) }))
+  const right = plotWidth + 20
+  if (all.every(({ title, width }) => title.length * letterWidth <= width))
+    return { svg: all.map(({ title, middle }) => label('phase middle', middle, -9, title)).join(''), height: 24, right, missing: 0 }
+  const kept = spaced(
+    all.toSorted((a, b) => b.width - a.width),
+    ({ middle }) => middle,
+    17,
+  )
+  const extentOf = (title: string): number => Math.min(title.length, slantedLetters) * letterWidth * Math.SQRT1_2
+  const titles = kept.map(
+    ({ title, middle }) =>
+      `<g transform="translate(${rounded(middle)} -7) rotate(-45)">${label('phase', 0, 0, shortened(title, slantedLetters))}</g>`,
+  )
+  return {
+    svg: titles.join(''),
+    height: Math.ceil(16 + Math.max(...kept.map(({ title }) => extentOf(title)))),
+    right: Math.ceil(Math.max(right, ...kept.map(({ title, middle }) => middle + extentOf(title)))),
+    missing: all.length - kept.length,
+  }
+}
+
+function ticks({ fromMs, toMs, phases }: Excerpt, changes: readonly number[], x: TimeAxis, y: number): string {
+  const times = [fromMs, toMs, ...phases.map((phase) => phase.fromMs), ...changes.filter((ms) => ms > fromMs && ms < toMs)]
+  return spaced(times, x, 72)
+    .map((ms) => `<path class="tick" d="M${rounded(x(ms))} ${y}v4"/>${label('middle', x(ms), y + 15, clockTime(ms))}`)
+    .join('')
+}
+
+/** Where marks would overlap, the later line wins. */
+function storyMarks(story: readonly StoryLine[], fromMs: number, x: TimeAxis, y: number): string {
+  const lines = story.map((line, i) => ({ ...line, number: i + 1, at: rounded(x(line.atMs)) })).filter(({ atMs }) => atMs >= fromMs)
+  return spaced(lines.reverse(), ({ at }) => at, 18)
+    .map((line) =>
+      withTooltip(
+        line.text,
+        `<path class="moment" d="M${line.at} 0V${y}"/><circle cx="${line.at}" cy="${y + 30}" r="8.5"/>${label('number middle', line.at, y + 34, String(line.number))}`,
+      ),
+    )
+    .join('')
+}
+
+function legend(used: ReadonlySet<string>): string {
+  const entries = (states: readonly string[], noun: string): string[] =>
+    states.filter((state) => used.has(state)).map((state) => `<span><i class="${state}"></i>${noun} ${state}</span>`)
+  return `<p class="legend">${[...entries(drawnStates, 'pod'), ...entries(['cordoned', 'stopped'], 'node')].join(' ')}</p>`
+}

@@ -1,0 +1,113 @@
+/** Selects the part of a run that one chart shows. */
+import { count } from '../../../chaos/report/parts.js'
+import type { ManifestFinding, NodeState, PodState, PodTimeline } from '../types.js'
+
+export interface Period<State = PodState> {
+  readonly state: State
+  readonly fromMs: number
+  /** Infinite for the last state. */
+  readonly toMs: number
+}
+
+/** The time that one pod spent on a node, or without one. */
+export interface Stay {
+  readonly name: string
+  readonly workload: string
+  readonly periods: readonly Period[]
+}
+
+export interface NodeRow {
+  readonly name: string
+  readonly zone: string
+  readonly outages: readonly Period<NodeState>[]
+  readonly stays: readonly Stay[]
+}
+
+export interface Excerpt {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly phases: PodTimeline['phases']
+  /** By zone and name. */
+  readonly nodes: readonly NodeRow[]
+  readonly unscheduled: readonly Stay[]
+  /** Such as '3 later phases'. */
+  readonly omitted: readonly string[]
+}
+
+/** What the chart of a finding is about. */
+export type Focus = Pick<ManifestFinding, 'workloads' | 'story'>
+
+const nodesShown = { overview: 60, finding: 12 }
+const phasesOfFinding = 8
+
+export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
+  const momentMs = focus?.story.at(-1)?.atMs
+  const window = windowOf(run, momentMs)
+  const periodsOf = <State>(states: readonly { atMs: number; state: State }[], except: State): Period<State>[] =>
+    states
+      .map(({ atMs, state }, i) => ({ state, fromMs: atMs, toMs: states[i + 1]?.atMs ?? Number.POSITIVE_INFINITY }))
+      .filter(({ state, fromMs, toMs }) => state !== except && fromMs <= window.toMs && toMs > window.fromMs)
+  const rows = new Map<string, NodeRow & { stays: Stay[] }>(
+    run.nodes.map(({ name, zone, states }) => [name, { name, zone, outages: periodsOf(states, 'ready'), stays: [] }]),
+  )
+  const unscheduled: Stay[] = []
+  const workloads = new Set(focus?.workloads)
+  for (const { name, workload, node, states } of run.pods) {
+    if (focus && !workloads.has(workload)) continue
+    const periods = periodsOf(states, 'gone')
+    const isBound = ({ state }: Period): boolean => node !== '' && state !== 'pending'
+    if (!periods.every(isBound)) unscheduled.push({ name, workload, periods: periods.filter((one) => !isBound(one)) })
+    if (!periods.some(isBound)) continue
+    // spec.nodeName can name a node that does not exist.
+    if (!rows.has(node)) rows.set(node, { name: node, zone: 'not in the cluster', outages: [], stays: [] })
+    rows.get(node)?.stays.push({ name, workload, periods: periods.filter(isBound) })
+  }
+  const ranked = byRelevance([...rows.values()], momentMs ?? window.toMs)
+  const rest = ranked.splice(focus ? nodesShown.finding : nodesShown.overview)
+  const hiddenPods = rest.reduce((sum, { stays }) => sum + stays.length, 0)
+  const omitted = [
+    ...window.omitted,
+    ...(rest.length > 0 ? [`${count(rest.length, 'node')} with ${hiddenPods || 'none'} of these pods`] : []),
+  ]
+  return { ...window, nodes: ranked.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1)), unscheduled, omitted }
+}
+
+/** Puts node-2 before node-10. */
+const sortKey = ({ zone, name }: NodeRow): string => `${zone}\n${name}`.replace(/\d+/g, (digits) => digits.padStart(12, '0'))
+
+/** The whole run, or else the phases that lead to the moment. */
+function windowOf({ phases, pods, nodes }: PodTimeline, momentMs: number | undefined): Omit<Excerpt, 'nodes' | 'unscheduled'> {
+  const end =
+    momentMs === undefined
+      ? phases.length
+      : Math.max(
+          0,
+          phases.findLastIndex(({ fromMs }) => fromMs < momentMs),
+        ) + 1
+  const start = momentMs === undefined ? 0 : Math.max(0, end - phasesOfFinding)
+  const shown = phases.slice(start, end)
+  const later = phases.length - end
+  const lastChangeMs = later > 0 ? 0 : [...pods, ...nodes].reduce((ms, { states }) => Math.max(ms, states.at(-1)?.atMs ?? 0), 0)
+  const fromMs = shown[0]?.fromMs ?? 0
+  return {
+    fromMs,
+    toMs: Math.max(fromMs + 1, shown.at(-1)?.toMs ?? 0, momentMs ?? 0, lastChangeMs),
+    phases: shown,
+    omitted: [...(start > 0 ? [count(start, 'earlier phase')] : []), ...(later > 0 ? [count(later, 'later phase')] : [])],
+  }
+}
+
+/** Nodes with pods come first: those where something is amiss at the moment, and then those that changed nearest to it. */
+function byRelevance(rows: readonly NodeRow[], momentMs: number): NodeRow[] {
+  const scored = rows.map((row) => {
+    const periods = [...row.outages, ...row.stays.flatMap((stay) => stay.periods)]
+    const isAmiss = periods.some(
+      ({ state, fromMs, toMs }) => state !== 'ready' && state !== 'finished' && fromMs <= momentMs && momentMs <= toMs,
+    )
+    const distanceMs = periods.reduce((least, { fromMs }) => Math.min(least, Math.abs(fromMs - momentMs)), Number.MAX_SAFE_INTEGER)
+    return { row, isAmiss, rank: (row.stays.length > 0 ? 0 : 2) + (isAmiss ? 0 : 1), distanceMs }
+  })
+  // An empty node that is out of service can be why a pod waits. A whole lost zone must not crowd out the pods, though.
+  for (const one of scored.filter(({ row, isAmiss }) => isAmiss && row.stays.length === 0).slice(0, 2)) one.rank = 0
+  return scored.sort((a, b) => a.rank - b.rank || a.distanceMs - b.distanceMs).map(({ row }) => row)
+}
