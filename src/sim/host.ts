@@ -3,6 +3,7 @@
  * host. A killed actor is halted, so that its pending promises have no further effect.
  */
 import { assert } from '../base/assert.js'
+import type { Clock } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { programmingErrorOf } from '../base/programming-error.js'
@@ -44,6 +45,8 @@ export interface SimHostOptions {
   readonly onExit?: (address: Address, reason: ExitReason) => void
   /** Receives every message and lifecycle event. */
   readonly trace?: HostObserver
+  /** Default: the timeline's. */
+  readonly clockOf?: (actor: string) => Clock
   readonly actorMonitor?: ActorMonitorOptions
 }
 
@@ -189,7 +192,7 @@ class SimActor implements Incarnation {
 
   async begin(config: unknown, onRequest?: (request: SupervisorRequest) => void): Promise<void> {
     if (this.#over) return
-    const { timeline, onLog } = this.#shared
+    const { timeline, onLog, clockOf = timeline.clockOf } = this.#shared
     const { behaviour, ports } = this.#binding
     const { name, incarnation } = this.address
     try {
@@ -200,7 +203,7 @@ class SimActor implements Incarnation {
         config: structuredClone(config),
         ports,
         platform: {
-          clock: timeline.clockOf(name),
+          clock: clockOf(name),
           random: timeline.random.fork(`${name}/${incarnation}`),
           defer: (run) => {
             this.#deferred.push(run)

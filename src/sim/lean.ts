@@ -2,6 +2,7 @@
  * A lean cluster has only what decides where and when pods run, and does almost nothing while it is idle. Its control plane is not meant to
  * be given faults. It assumes that every container works.
  */
+import type { Clock } from '../base/clock.js'
 import type { ControllerName } from '../controllers/catalog.js'
 import type { StartSpec } from '../kernel/host.js'
 import type { ChildSpec, SupervisorSpec } from '../kernel/supervision/child-spec.js'
@@ -27,13 +28,27 @@ const controllers: readonly string[] = [
   'taint-eviction-controller',
 ] satisfies ControllerName[]
 
-const hourMs = 3_600_000
+/** It watches every resource, so it is dormant until the scenario activates it. */
+export const collectorActor = 'garbage-collector-controller'
+/** A scenario watches the store from an actor of this name. */
+export const observerActor = 'observer'
+/** Four times the usual period. A change to an autoscaler still takes effect at once. */
+export const autoscalerPeriodMs = 60_000
+
+const plumbing = ['store-1', 'apiserver', 'activator', observerActor]
+const shortMsMax = 1_000
+
+/** The longer timers of these actors are time-outs, keep-alives and clean-ups, which a cluster without faults can do without. */
+export function leanClock(actor: string, clock: Clock): Clock {
+  if (!plumbing.includes(actor)) return clock
+  return { ...clock, after: (delayMs, run) => (delayMs > shortMsMax ? { cancel() {} } : clock.after(delayMs, run)) }
+}
 
 const isNeeded = ({ entry, name }: StartSpec): boolean => entry !== 'proxy' && (entry !== 'controller' || controllers.includes(name))
 
 function prune(tree: SupervisorSpec): SupervisorSpec {
   const children = tree.children.flatMap((child): ChildSpec[] =>
-    child.type === 'supervisor' ? [prune(child)] : isNeeded(child.start) ? [child] : [],
+    child.type === 'supervisor' ? [prune(child)] : isNeeded(child.start) ? [{ ...child, ...(child.start.name === collectorActor && { onDemand: 'dormant' }) }] : [],
   )
   return { ...tree, children }
 }
@@ -41,15 +56,17 @@ function prune(tree: SupervisorSpec): SupervisorSpec {
 function settingsOf({ entry, config }: StartSpec): object {
   switch (entry) {
     case 'store-replica':
-      return { syncs: false, quiesceMs: hourMs, progressMs: 60_000 }
+      return { syncs: false, quiesceMs: 2 * shortMsMax, progressMs: 2 * shortMsMax }
     case 'apiserver':
-      return { providesVolumes: false, watchSecondsMin: 1_000_000 }
+      return { providesVolumes: false, authorizers: [{ type: 'AlwaysAllow' }], flowControl: { fairness: false, readsMax: 0, writesMax: 0 } }
     case 'activator': {
       const triggers = Object.entries((config as { readonly triggers: object }).triggers).filter(([name]) => controllers.includes(name))
-      return { triggers: Object.fromEntries(triggers), releasesOnce: true }
+      return { triggers: Object.fromEntries(triggers) }
     }
     case 'kubelet':
       return { skipsNormalEvents: true, skipsHeartbeats: true, allowedUnsafeSysctls: ['*'] }
+    case 'controller':
+      return { skipsNormalEvents: true, autoscaling: { periodMs: autoscalerPeriodMs } }
     default:
       return { skipsNormalEvents: true }
   }

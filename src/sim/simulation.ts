@@ -15,6 +15,7 @@ import type { TraceRecorder } from '../trace/recorder.js'
 import { createSimulatedPorts, type SimulatedPorts } from './behaviours.js'
 import { type Crash, createCrashWatch, type ExpectedCrash, givingUpOf } from './crash-watch.js'
 import { type ActorBinding, createSimHost, type SimHost } from './host.js'
+import { leanClock } from './lean.js'
 import { createWire, type WireSettings } from './link.js'
 import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
@@ -117,6 +118,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   const host = createSimHost({
     timeline,
     wire: createWire(timeline, options.wire),
+    ...(options.isLean && { clockOf: (actor: string) => leanClock(actor, timeline.clockOf(actor)) }),
     manyListeners: options.manyListeners,
     bind(spec) {
       const binding = bindOwnActor(spec, options.own) ?? ports.bind(spec)

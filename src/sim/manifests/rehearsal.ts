@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.js'
 import { sleep } from '../../base/clock.js'
 import type { Operation } from '../../chaos/faults/operations.js'
-import { type ClusterState, describeObject, groupKindOf } from '../../chaos/invariants/cluster-state.js'
+import { type ClusterState, describeObject, groupKindOf, uidOf } from '../../chaos/invariants/cluster-state.js'
 import { ofKind } from '../../chaos/invariants/kinds.js'
 import { podChurn } from '../../chaos/invariants/kubernetes/pod-churn.js'
 import { createMonitor } from '../../chaos/invariants/monitor.js'
@@ -11,6 +11,7 @@ import type { ObjectEvent } from '../../chaos/invariants/observed.js'
 import { LoadMeter } from '../../chaos/load.js'
 import { operate } from '../../chaos/operations/operate.js'
 import { OperationRun } from '../../chaos/operations/operation-run.js'
+import { autoscalerPeriodMs, collectorActor, observerActor } from '../lean.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from '../scenarios/observer.js'
 import { Installer } from './installer.js'
@@ -33,8 +34,7 @@ export interface Watcher {
 /** Ends an operation that the cluster at rest has not finished. */
 export class Stalled extends Error {}
 
-/** Two of an autoscaler's periods. */
-const autoscalerReactionMs = 35_000
+const autoscalerReactionMs = autoscalerPeriodMs + 5_000
 const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
 
 export class Rehearsal {
@@ -73,7 +73,16 @@ export class Rehearsal {
       isConverged: () => this.workloads().every((workload) => !this.shortfallOf(workload)),
       autoscalingMs: () => this.#autoscalingMs(),
     })
-    observeObjects(sim, (event) => this.#observe(event))
+  }
+
+  startObserving(): Promise<void> {
+    return this.sim.join(observerActor, {
+      role: 'cluster',
+      init: (context) => {
+        observeObjects({ ...this.sim, context }, (event) => this.#observe(event))
+        return {}
+      },
+    })
   }
 
   live<T extends KubeObject>(object: T): T | undefined {
@@ -163,6 +172,7 @@ export class Rehearsal {
     const violations = this.#monitor.observe(event)
     const [pod, node] = [ofKind('Pod', object), ofKind('Node', object)]
     const tracked = pod && this.pods.observePod(pod, type === 'DELETED', this.cluster)
+    if (type === 'DELETED' && this.cluster.dependents(uidOf(object)).length > 0) void this.sim.supervisor.activate(collectorActor)
     if (node) this.pods.observeNode(node)
     if (isWorkload(object))
       for (const key of ['', tracked?.workload ?? describeObject(topOwnerOf(object, this.cluster))])

@@ -39,6 +39,7 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       const run = new Rehearsal(sim, spec)
       onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
       run.watchers.add(new LoopWatch(run))
+      await run.startObserving()
       await prepareNodes(run)
       await install(run)
       await upgrade(run)

@@ -1,6 +1,7 @@
 /** Has the API server validate the objects that do not affect pods, and their upgrade. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { collectorActor } from '../../lean.js'
 import { identityOf, isHook, isKind, valueAt } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { reportRefusal } from './release.js'
@@ -19,7 +20,7 @@ export async function validate(run: Rehearsal): Promise<void> {
   if (!steps.includes('validate') || release.passive.length + (upgrade?.passive.length ?? 0) === 0) return
   ledger.beginPhase('validate')
   // It would watch every new resource.
-  await run.sim.supervisor.stopChild('garbage-collector-controller')
+  await run.sim.supervisor.stopChild(collectorActor)
   const created = new Set<string>()
   const replaced = new Set([...(upgrade?.passive ?? []), ...(upgrade?.removed ?? [])].map(identityOf))
   for (const { passive } of upgrade ? [release, upgrade] : [release]) {
