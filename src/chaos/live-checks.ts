@@ -4,7 +4,7 @@ import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { StoreClient } from '../store/client.js'
 import type { WatchItem } from '../store/protocol.js'
-import { groupKindOf } from './invariants/cluster-state.js'
+import { describeObject, groupKindOf } from './invariants/cluster-state.js'
 import { convergenceProblems } from './invariants/converged.js'
 import { type Aftereffect, FaultAftermath } from './invariants/fault-aftermath.js'
 import { defaultBounds } from './invariants/invariant.js'
@@ -245,6 +245,8 @@ class LiveMonitor implements ClusterMonitor {
       const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })
       this.#health.observe({ ...event, isInitial }, previous)
+      const [was, is] = [previous, object].map((one) => (ofKind('apps/Deployment', one) ?? ofKind('apps/StatefulSet', one))?.spec?.replicas)
+      if (was !== undefined && is !== undefined) this.#podLog.scaled(describeObject(object), is - was)
       const pod = ofKind('Pod', object)
       if (!pod) continue
       for (const observer of [this.#aftermath, this.#podLog])

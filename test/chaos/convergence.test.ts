@@ -327,3 +327,13 @@ t.test('a pod counts as replaced whether its successor comes before or after its
     t.has((await script.run({ settle: 1 })).application.total, { podsReplaced, podsLost: 1 - podsReplaced, longestUnreadyMs: 0 })
   }
 })
+
+t.test('a pod that scaling removes is neither lost nor replaced', async (t) => {
+  const set = (replicas) => ({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: metadata('db'), spec: { replicas } })
+  const member = (name) => pod(name, { owner: set(2) })
+  for (const timeline of [{ 500: set(1) }, { 300: set(3), 400: member('db-2'), 500: set(2) }]) {
+    const script = stageWith([set(2), member('db-0'), member('db-1')], timeline)
+    script.at(1_000, () => script.store.remove(member('db-1')))
+    t.has((await script.run({ settle: 1 })).application.total, { podsReplaced: 0, podsLost: 0 })
+  }
+})

@@ -23,6 +23,8 @@ interface Entry {
   readonly ready: Map<string, Pod>
   /** New pods that have replaced none yet. A rollout creates a pod before it deletes one. */
   readonly spare: Set<string>
+  /** The pods that scaling has yet to add, or if negative, to remove. They neither replace nor lose one. */
+  scaling: number
   /** When each container that has not restarted yet was first seen to have exited. */
   readonly exitedAt: Map<string, number>
 }
@@ -58,11 +60,17 @@ export class PodLog {
       }
   }
 
+  scaled(workload: string, by: number): void {
+    const entry = this.#entries.get(workload)
+    if (entry) entry.scaling += by
+  }
+
   observe(workload: string, pod: Pod, previous: Pod | undefined, isDeleted: boolean): void {
     const entry: Entry = this.#entries.get(workload) ?? {
       log: { workload, incidents: [], outages: [] },
       ready: new Map(),
       spare: new Set(),
+      scaling: 0,
       exitedAt: new Map(),
     }
     this.#entries.set(workload, entry)
@@ -75,7 +83,8 @@ export class PodLog {
     if (outage && (ready.size > 0 || hasCompleted(pod))) outage.toMs ??= atMs
     if (!previous) {
       const lost = log.incidents.find(({ type }) => type === 'lost')
-      if (lost) lost.type = 'replaced'
+      if (entry.scaling > 0) entry.scaling--
+      else if (lost) lost.type = 'replaced'
       else spare.add(uid)
       return
     }
@@ -83,7 +92,8 @@ export class PodLog {
     if (!isActive(previous) || (!isDeleted && isActive(pod))) return
     spare.delete(uid)
     const [successor = ''] = spare
-    if (!hasCompleted(pod)) log.incidents.push({ type: spare.delete(successor) ? 'replaced' : 'lost', atMs, what: `pod ${name}` })
+    if (entry.scaling < 0) entry.scaling++
+    else if (!hasCompleted(pod)) log.incidents.push({ type: spare.delete(successor) ? 'replaced' : 'lost', atMs, what: `pod ${name}` })
   }
 
   #observeContainers({ log, exitedAt }: Entry, pod: Pod, previous: Pod): void {

@@ -53,7 +53,7 @@ export function parsePlan(value: unknown): Plan {
     settleMs: reader.duration(reader.has('settleMs') ? 'settleMs' : 'settle', notOverADay, 60_000),
     ...(reader.has(stableFor) ? { stableForMs: reader.duration(stableFor, notOverADay) } : {}),
     ...(observeMs === undefined ? {} : { observeMs }),
-    ...(reader.boolean('syncVolumes', false) ? { syncVolumes: true } : {}),
+    ...(reader.boolean('syncVolumes', false) ? { syncVolumes: true } : reader.has('syncVolumes') && { syncVolumes: false }),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
     ...(clients.length > 0 ? { clients } : {}),

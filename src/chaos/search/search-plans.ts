@@ -132,6 +132,6 @@ function pairsOf(base: Plan, usable: readonly Disruption[], random: Random): Can
 
 function planOf(base: Plan, actions: readonly Timed[]): Plan {
   const durationMs = Math.max(base.durationMs, ...actions.map(({ atMs, forMs = aftermathMs }) => atMs + forMs + 1_000))
-  const syncVolumes = actions.some(({ fault }) => fault.type === 'power-loss')
+  const syncVolumes = actions.some(({ fault }) => fault.type === 'power-loss') ? (base.syncVolumes ?? true) : undefined
   return parsePlan({ ...base, durationMs, syncVolumes, steps: actions.map((action) => ({ ...action, optional: true })) })
 }

@@ -52,7 +52,8 @@ export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: 
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {
       process.stderr.write(`Applying ${manifests[i]} and waiting for its pods\n`)
-      await deploy(cluster, objects, limits)
+      const warning = await deploy(cluster, objects, limits)
+      if (warning) process.stderr.write(`${warning}\n`)
     }
     return cluster
   }
@@ -78,10 +79,11 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
   const renew = async (): Promise<void> => {
     if (!renewal?.manifests || !isUsed) return
     process.stderr.write(`Deleting ${renewal.manifests.join(', ')} with its data, and applying it again\n`)
-    await post('redeploy', {
+    const { warning } = await post<{ warning?: string }>('redeploy', {
       objects: await readManifests(renewal.manifests, interrupt),
       timeoutMs: renewal.startTimeout ?? rolloutMsDefault,
     })
+    if (warning) process.stderr.write(`${warning}\n`)
     isUsed = false
   }
   return {

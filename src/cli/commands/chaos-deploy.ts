@@ -1,15 +1,17 @@
 /** Installs the application for `troupe chaos run --manifests`. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { conditionIs, findCondition } from '../../api/meta/conditions.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolumeClaimSpec, Pod, Service } from '../../api/types/core-v1.js'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { unconverged } from '../../chaos/invariants/kubernetes/convergence.js'
 import { isTerminal } from '../../chaos/invariants/kubernetes/pods.js'
 import { describeProblem, isUp } from '../../chaos/invariants/pod-health.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { mayHaveTraffic, testPodRefs } from '../../chaos/plan/workloads.js'
 import { checkPowerLoss } from '../../cluster/drivers/runtime-checks.js'
 import type { CallOptions, Cluster, Unstructured } from '../../index.js'
-import { note } from './chaos-progress.js'
 
 const operatorQuietMs = 10_000
 const clientNode = 'clients'
@@ -17,37 +19,52 @@ const clientTaint = { key: 'troupe.dev/clients', effect: 'NoSchedule' } as const
 
 export const namespaceOf = ({ metadata }: Unstructured): string => metadata.namespace ?? 'default'
 
-function isRolledOut({ kind, spec, status = {} }: Unstructured): boolean {
-  if (kind !== 'DaemonSet') return (status.readyReplicas ?? 0) === spec?.replicas
-  return Boolean(status.observedGeneration) && status.numberReady === status.desiredNumberScheduled
-}
-
-export async function deploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<void> {
-  for (const object of await cluster.apply(objects, limits)) {
-    if (object.apiVersion === 'apps/v1' && object.kind !== 'ControllerRevision') await cluster.waitFor(object, isRolledOut, limits)
+/** Resolves with a warning if an operator has not finished in time. */
+export async function deploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<string | undefined> {
+  const applied = await cluster.apply(objects, limits)
+  for (const object of applied) {
+    if (object.apiVersion === 'apps/v1') await cluster.waitFor(object, isRolledOut, limits)
     else if (object.apiVersion === 'v1' && object.kind === 'Pod') await cluster.waitFor(object, 'Ready', limits)
   }
-  const isCustom = ({ apiVersion }: Unstructured): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
-  if (objects.some(isCustom)) await awaitOperators(cluster, new Set(objects.filter(isCustom).map(namespaceOf)), limits)
+  const custom = applied.filter(({ apiVersion }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
+  return custom.length > 0 ? awaitOperators(cluster, custom, limits) : undefined
 }
 
-/** An operator has no standard way to report that it is done, so this waits until the pods beside its resources stay ready and the same. */
-async function awaitOperators(cluster: Cluster, namespaces: ReadonlySet<string>, limits: CallOptions): Promise<void> {
+const isRolledOut = (object: Unstructured): boolean => unconverged(object as KubeObject) === undefined
+
+/** By the conventions of kstatus. */
+function unfinishedWork({ kind, metadata, status }: Unstructured): string | undefined {
+  const conditions = Array.isArray(status?.conditions) ? status.conditions : []
+  if (status?.observedGeneration < (metadata.generation ?? 0)) return `the operator has not seen the latest ${kind} ${metadata.name}`
+  const isBusy = conditionIs(conditions, 'Reconciling', 'True') || (findCondition(conditions, 'Ready')?.status ?? 'True') !== 'True'
+  return isBusy ? `${kind} ${metadata.name} is not Ready` : undefined
+}
+
+/** Not every operator reports that it is done, so this also waits until the pods beside its resources stay ready and the same. */
+async function awaitOperators(cluster: Cluster, resources: readonly Unstructured[], limits: CallOptions): Promise<string | undefined> {
+  const namespaces = new Set(resources.map(namespaceOf))
   const deadline = performance.now() + (limits.timeoutMs ?? 0) + operatorQuietMs
   for (let known = '', since = performance.now(); performance.now() - since < operatorQuietMs; await sleep(500, undefined, limits)) {
     const pods = (await cluster.client.list('pods', { ...limits, allNamespaces: true })).filter((pod) =>
       namespaces.has(pod.metadata.namespace ?? ''),
     )
     const unready = pods.find((pod) => !isUp(pod) && !isTerminal(pod))
+    // An operator may delete a resource that it has carried out.
+    const current = await Promise.all(
+      resources.map((one) =>
+        cluster.client.get(one, limits).catch((error: unknown) => (codeOf(error) === 'NotFound' ? [] : Promise.reject(error))),
+      ),
+    )
+    const problem = unready ? describeProblem(unready) : current.flat().map(unfinishedWork).find(Boolean)
     const uids = pods.map(({ metadata }) => metadata.uid).join()
-    if (unready || uids !== known) [known, since] = [uids, performance.now()]
-    if (performance.now() > deadline)
-      return note(`Warning: the run starts although ${unready ? describeProblem(unready) : 'pods are still being replaced'}`)
+    if (problem || uids !== known) [known, since] = [uids, performance.now()]
+    if (performance.now() > deadline) return `Warning: the run starts although ${problem ?? 'pods are still being replaced'}`
   }
+  return undefined
 }
 
 /** Keeps the objects that have no namespace. Deleting a Namespace or a CRD would delete more than the manifests list. */
-export async function redeploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<void> {
+export async function redeploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): ReturnType<typeof deploy> {
   const namespaced = (await cluster.client.apiResources(limits)).filter((one) => one.namespaced).map(({ kind }) => kind)
   const own = objects.filter(({ kind, metadata }) => namespaced.includes(kind) && metadata.name)
   const lasting = objects.find(({ kind }) => kind === 'PersistentVolume')
@@ -65,7 +82,7 @@ export async function redeploy(cluster: Cluster, objects: readonly Unstructured[
   }
   await cluster.delete(own, { ...limits, propagationPolicy: 'Foreground' })
   await cluster.delete(claims, limits)
-  await deploy(cluster, objects, limits)
+  return deploy(cluster, objects, limits)
 }
 
 /** As a phrase that starts with "needs". */

@@ -64,7 +64,8 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
       const { objects, timeoutMs } = (await json(request)) as { objects: Unstructured[]; timeoutMs: number }
       const cancel = new AbortController()
       response.once('close', () => cancel.abort())
-      await (await import('../commands/chaos-deploy.js')).redeploy(cluster, objects, { timeoutMs, signal: cancel.signal })
+      const { redeploy } = await import('../commands/chaos-deploy.js')
+      return { warning: await redeploy(cluster, objects, { timeoutMs, signal: cancel.signal }) }
     },
     'POST /chaos/cancel/*': ({ params: [id = ''] }) => cancelChaos(id),
     'POST /chaos/heal': () => chaos.healAll(),
