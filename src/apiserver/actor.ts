@@ -212,12 +212,13 @@ function resourceSettings(
     ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
+    tracksOnlyApplied: config.tracksOnlyApplied,
     prefill: config.prefill,
     bootstrapObjects: [
-      ...bootstrapPolicy([...featureApis(config), ...(config.gatesOn ?? [])], config.controllers, config),
+      ...(config.skipsPolicies ? [] : bootstrapPolicy([...featureApis(config), ...(config.gatesOn ?? [])], config.controllers, config)),
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
-      ...flowControlObjects,
+      ...(config.skipsPolicies ? [] : flowControlObjects),
       ...(config.providesVolumes ? [defaultStorageClass(config.nodeLocalVolumes ?? false)] : []),
     ],
   }

@@ -41,6 +41,10 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly nodeLocalVolumes?: boolean
   /** The accounts of the built-in controllers, including those that are disabled. */
   readonly controllers?: readonly ControllerAccount[]
+  /** Leaves out the default roles and flow schemas, for a server that uses neither RBAC nor fairness. */
+  readonly skipsPolicies?: boolean
+  /** An object has no managedFields until it is applied. */
+  readonly tracksOnlyApplied?: boolean
   readonly prefill?: Prefill
   /** The size of the history of causes in MiB. 0 records none. Default: 12. */
   readonly whyHistory?: number

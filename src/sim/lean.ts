@@ -48,7 +48,11 @@ const isNeeded = ({ entry, name }: StartSpec): boolean => entry !== 'proxy' && (
 
 function prune(tree: SupervisorSpec): SupervisorSpec {
   const children = tree.children.flatMap((child): ChildSpec[] =>
-    child.type === 'supervisor' ? [prune(child)] : isNeeded(child.start) ? [{ ...child, ...(child.start.name === collectorActor && { onDemand: 'dormant' }) }] : [],
+    child.type === 'supervisor'
+      ? [prune(child)]
+      : isNeeded(child.start)
+        ? [{ ...child, ...(child.start.name === collectorActor && { onDemand: 'dormant' }) }]
+        : [],
   )
   return { ...tree, children }
 }
@@ -58,7 +62,13 @@ function settingsOf({ entry, config }: StartSpec): object {
     case 'store-replica':
       return { syncs: false, quiesceMs: 2 * shortMsMax, progressMs: 2 * shortMsMax }
     case 'apiserver':
-      return { providesVolumes: false, authorizers: [{ type: 'AlwaysAllow' }], flowControl: { fairness: false, readsMax: 0, writesMax: 0 } }
+      return {
+        providesVolumes: false,
+        skipsPolicies: true,
+        tracksOnlyApplied: true,
+        authorizers: [{ type: 'AlwaysAllow' }],
+        flowControl: { fairness: false, readsMax: 0, writesMax: 0 },
+      }
     case 'activator': {
       const triggers = Object.entries((config as { readonly triggers: object }).triggers).filter(([name]) => controllers.includes(name))
       return { triggers: Object.fromEntries(triggers) }

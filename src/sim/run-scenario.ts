@@ -4,8 +4,10 @@ import type { LogRecord } from '../base/log.js'
 import { type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
+import { nodes as nodesResource } from '../client/resources.js'
 import type { HostObserver } from '../kernel/recording.js'
 import type { TraceRecorder } from '../trace/recorder.js'
+import type { ScenarioContext } from './scenario-context.js'
 import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
 import type { Schedule } from './schedule/strategy.js'
 import { type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
@@ -87,18 +89,25 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     judged = operations
     options?.onChecked?.(operations)
   }
-  const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, (sim) =>
-    scenario
+  const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, async (sim) => {
+    if (options?.plan?.steps.some(({ fault }) => 'zones' in fault)) await awaitNodes(sim)
+    await scenario
       .run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured, onGoal })
       .catch((error: unknown) => {
         if (codeOf(error) === 'InvalidPlan' || codeOf(error) === 'InvalidManifest') refused = error as CodedError
         throw error
-      }),
-  )
+      })
+  })
   const met = `the assertions of the scenario and its actors, over ${result.events} events`
   onMeasured({ measured: result.events, met, unmet: 'The run had no events' })
   const assessment = { ...assessRun(result, [...obligations, ...goals]), ...(goals.length > 0 && { goals }) }
   return { result, plan, chaos, judged, assessment, refused }
+}
+
+/** A node has no zone until its kubelet has registered it. */
+async function awaitNodes({ client, faultTarget, until }: ScenarioContext): Promise<void> {
+  const kubelets = faultTarget.actors().filter(({ role }) => role === 'kubelet').length
+  if (kubelets > 0) await until('the nodes are registered', async () => (await client.list(nodesResource)).items.length >= kubelets)
 }
 
 /** Takes over the chaos runner's decision, and its lines about steps and probes. The scenario reports its other checks itself. */

@@ -49,6 +49,7 @@ export async function create(scope: RequestScope, call: ApiCall, target: Resourc
       decoded = undefined
       dedupOwnerReferences(object, warnTo(call))
       const { registry, context } = scope
+      if (scope.tracksOnlyApplied) return object
       return trackWrite({ registry, kind, subresource: '', manager: options.fieldManager, now: context.clock.now() }, object, undefined)
     },
   })

@@ -39,4 +39,5 @@ export interface RequestScope {
   readonly watchSecondsMin?: number | undefined
   /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
   readonly garbageCollectionOff?: boolean | undefined
+  readonly tracksOnlyApplied?: boolean | undefined
 }

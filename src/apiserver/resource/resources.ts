@@ -209,6 +209,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     decide: options.decide,
     freeze,
     watchSecondsMin: settings.watchSecondsMin,
+    tracksOnlyApplied: settings.tracksOnlyApplied,
     garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,
     committer: new WriteGate(context, withCauses(fenced, options.causes, context)),

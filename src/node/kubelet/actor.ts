@@ -74,7 +74,8 @@ export interface KubeletPorts {
 const volumeRefreshMs = 10_000
 const housekeepingMs = 5_000
 /** A simulated runtime loses no events and has no files, and a cluster may have thousands of such nodes. */
-const simulatedPeriodMs = 60_000
+const simulatedMs = 60_000
+const quietPeriodMs = 3_600_000
 const evictionMs = 10_000
 const pluginsMs = 1_000
 const staticPodsMs = 2_000
@@ -256,6 +257,7 @@ class Kubelet {
   #startPeriodicTasks(): void {
     const { context, config, csi, dra, runtime } = this.#parts
     const isSimulated = config.runtime === 'sim'
+    const simulatedPeriodMs = config.skipsHeartbeats ? quietPeriodMs : simulatedMs
     const relist = timeRelists(context, () => this.#relist())
     repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, () => this.#housekeeping(relist))
     repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {

@@ -64,8 +64,8 @@ export class Ledger {
     this.#hits.set(step, (this.#hits.get(step) ?? 0) + count)
   }
 
-  why({ kind, metadata: { name, namespace } }: KubeObject, field?: string): Promise<Explanation | undefined> {
-    return this.#sim.why(`${kind.toLowerCase()}/${name}`, { namespace, field }).catch(ignoreNotFound)
+  why({ kind, metadata: { name, namespace } }: KubeObject): Promise<Explanation | undefined> {
+    return this.#sim.why(`${kind.toLowerCase()}/${name}`, { namespace }).catch(ignoreNotFound)
   }
 
   has(rule: ManifestRule, object: KubeObject): boolean {

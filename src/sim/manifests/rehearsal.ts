@@ -35,6 +35,7 @@ export interface Watcher {
 export class Stalled extends Error {}
 
 const autoscalerReactionMs = autoscalerPeriodMs + 5_000
+const nodeMonitorActor = 'node-lifecycle-controller'
 const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
 
 export class Rehearsal {
@@ -113,6 +114,19 @@ export class Rehearsal {
     await this.sim.supervisor.stopChild(autoscalerActor)
   }
 
+  /** Leaves out a workload that has lost pods in an earlier turn. The turns can take hours, in which neither nodes nor load change. */
+  async inTurn(workloads: readonly KubeObject[], work: (workload: KubeObject) => Promise<void>): Promise<void> {
+    const { supervisor } = this.sim
+    const wasAutoscaling = this.#isAutoscaling && this.autoscalers().length > 0
+    await Promise.all([this.stopAutoscaling(), supervisor.stopChild(nodeMonitorActor)])
+    for (const workload of workloads) {
+      if (this.shortfallOf(workload)) await this.settle()
+      if (!this.shortfallOf(workload)) await work(workload)
+    }
+    await Promise.all([wasAutoscaling && supervisor.restart(autoscalerActor), supervisor.restart(nodeMonitorActor)])
+    this.#isAutoscaling = wasAutoscaling
+  }
+
   sleep(ms: number): Promise<void> {
     return sleep(this.sim.context.clock, ms)
   }
@@ -162,7 +176,12 @@ export class Rehearsal {
   #autoscalingMs(): number {
     const all = this.#isAutoscaling ? this.autoscalers() : []
     if (all.length === 0) return 0
-    const isDelayed = all.some(({ status }) => status?.conditions?.some(({ reason = '' }) => delayedScaling.includes(reason)))
+    const isDelayed = all.some(({ spec, status }) =>
+      status?.conditions?.some(
+        ({ reason = '' }) =>
+          delayedScaling.includes(reason) && !(reason.startsWith('ScaleDown') && status.currentReplicas === spec.minReplicas),
+      ),
+    )
     return isDelayed ? Number.POSITIVE_INFINITY : autoscalerReactionMs
   }
 

@@ -105,7 +105,7 @@ function obligationsOf({ prepared: { spec }, trials }: Search): Obligation[] {
   const ofSteps = Object.entries(summaries).flatMap(([kind, summary]): Obligation[] => {
     const hits = Object.entries(report.hits).filter(([step]) => kindOfStep(step) === kind)
     const measured = hits.reduce((sum, [, one]) => sum + one, 0)
-    return hits.length > 0
+    return measured > 0 || (hits.length > 0 && report.broken.length === 0 && !report.sightings.some(({ step }) => step === kind))
       ? [{ measured, met: summary(hits.length, measured), unmet: `the step ${kind} changed no pod`, optional: true }]
       : []
   })

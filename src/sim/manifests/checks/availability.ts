@@ -103,7 +103,7 @@ export class AvailabilityWatch implements Watcher {
     for (const group of this.#groups) {
       const [{ dip, members }, current] = [group, run.live(group.object)]
       const owners = members.map(({ owner }) => run.live(owner) ?? owner)
-      const workload = owners.find((one) => replicasOf(one) > 0)
+      const workload = owners.find((one) => replicasOf(one) > 1) ?? owners.find((one) => replicasOf(one) > 0)
       if (!dip || !current || !workload || !hasSelector(current) || dip.lowest >= neededBy(current)) continue
       const problem = ofKind(budgetKind, current)
         ? this.#brokenBudget(group, dip, workload)
@@ -183,7 +183,10 @@ export class AvailabilityWatch implements Watcher {
     const lasted =
       dip.toMs === undefined || this.#isLoss ? '' : `, for ${formatDuration(Math.ceil((dip.toMs - dip.fromMs) / 1_000) * 1_000)}`
     const isServed = object.kind === 'Service' || (spec.served.includes(name) && workload.kind !== 'DaemonSet')
-    const reason = excuse ?? (isServed ? undefined : 'No Service in the input selects them.')
+    const isReplicated = workloadsOf(members).length < members.length
+    const reason =
+      excuse ??
+      (isServed ? (isReplicated ? undefined : 'Each is the only replica of its workload.') : 'No Service in the input selects them.')
     return {
       rule: `${disruption}-outage`,
       object: workload,

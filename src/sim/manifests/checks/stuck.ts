@@ -164,7 +164,7 @@ export async function reportStuck(run: Rehearsal, workload: KubeObject, rule: St
     ...problem,
     rule,
     isNote: isGuess,
-    message: `${what}, because ${because}. It ${run.shortfallOf(workload) ?? 'has not converged'}.`,
+    message: `${what}, because ${because}${because === unknown.because ? `: it ${run.shortfallOf(workload)}` : ''}.`,
   })
   if (isGuess && !run.ledger.isOld)
     run.ledger.doubts.add(`${name} needs more room than the assumed nodes have. Add your Node objects to the input`)

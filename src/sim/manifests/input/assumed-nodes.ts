@@ -8,6 +8,7 @@ import { zoneAt } from '../../nodes.js'
 import { containersIn, isKind, isWorkload, itemsOf, podSpecOf, valueAt } from '../objects.js'
 import type { NodeModel } from '../rehearsal-spec.js'
 import type { Assumptions } from './assumptions.js'
+import { isNodeName } from './own-nodes.js'
 
 type Draft = Pick<NodeModel, 'name' | 'labels'>
 type Selection = Pick<PodSpec, 'nodeSelector' | 'affinity' | 'nodeName'>
@@ -94,7 +95,9 @@ function withSelected(first: readonly Draft[], selections: ReturnType<typeof sel
       assumed.add('The nodes have the labels that the workloads select', description)
     } else if (needsNode) {
       const count = base.length + added.length
-      const pool = (names ?? [undefined, undefined, undefined]).map((name, i) => labelled(draftAt(count + i, name), i))
+      const pool = (names ?? [undefined, undefined, undefined]).map((name, i) =>
+        labelled(draftAt(count + i, isNodeName(name) ? name : undefined), i),
+      )
       const usable = pool.filter((node) => fits(selection, node) && ![...base, ...added].some(({ name }) => name === node.name))
       added.push(...usable)
       if (usable.length > 0) assumed.add('There are further nodes with these labels', description)

@@ -12,6 +12,9 @@ import type { Assumptions } from './assumptions.js'
 /** The node lifecycle controller sets these again if they apply. */
 const conditionTaint = /^node\.kubernetes\.io\/(not-ready|unreachable|unschedulable|network-unavailable|.*-pressure)$/
 
+export const isNodeName = (name = ''): boolean =>
+  name.length <= 253 && name.split('.').every((part) => /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(part))
+
 /** Throws 'InvalidManifest'. */
 export function ownNode({ object, locate }: Manifest, assumed: Assumptions): NodeModel {
   const {
@@ -26,7 +29,7 @@ export function ownNode({ object, locate }: Manifest, assumed: Assumptions): Nod
       `Cannot use the Node "${name}" (${file}${line ? `:${line}` : ''}): ${field.join('.')} ${problem}`,
     )
   }
-  if (!/^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(name ?? '')) refuse(['metadata', 'name'], 'must be a DNS name in lower case')
+  if (!isNodeName(name)) refuse(['metadata', 'name'], 'must be a DNS name in lower case')
   if (!isRecord(labels ?? {})) refuse(['metadata', 'labels'], 'must be a map')
   if (spec?.taints && itemsOf(spec.taints).length !== spec.taints.length) refuse(['spec', 'taints'], 'must be a list of objects')
   const capacity = new Map<string, string>()

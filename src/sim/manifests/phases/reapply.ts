@@ -32,7 +32,7 @@ async function applyAgain(run: Rehearsal, workload: KubeObject, step: string): P
   ledger.hit(step)
   const declared = numberAt(run.manifestOf(workload), 'spec', 'replicas') ?? before
   if (declared === before) return
-  const why = await ledger.why(workload, 'spec.replicas')
+  const why = await ledger.why(workload)
   const [autoscaler] = run.autoscalers(workload)
   await run.sleep(1_000)
   ledger.add({

@@ -3,7 +3,6 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject } from '../../../chaos/invariants/cluster-state.js'
 import { whyNoRollout } from '../../../chaos/operations/rollout.js'
 import { AvailabilityWatch } from '../checks/availability.js'
-import { groupsOf, workloadsOf } from '../checks/groups.js'
 import { checkSkew, mustSpread, skewOf } from '../checks/skew.js'
 import { reportStuck } from '../checks/stuck.js'
 import { podMetadataOf, podSpecOf } from '../objects.js'
@@ -24,22 +23,9 @@ export async function restart(run: Rehearsal): Promise<void> {
   if (targets.length === 0) return
   const watch = new AvailabilityWatch(run, 'rollout')
   await runPhase(run, { step: 'restart', occasion: 'during its rollout' }, async () => {
-    for (const wave of wavesOf(run, targets)) await Promise.all(wave.map((one) => roll(run, one)))
+    await run.inTurn(targets, (one) => roll(run, one))
   })
   await watch.finish()
-}
-
-/** Workloads roll together, as in a release, unless they share a Service or a budget. */
-function wavesOf(run: Rehearsal, targets: readonly KubeObject[]): KubeObject[][] {
-  const groups = groupsOf(run).map(({ members }) => workloadsOf(members))
-  const waves: KubeObject[][] = []
-  for (const target of targets) {
-    const peers = groups.filter((names) => names.includes(describeObject(target))).flat()
-    const wave = waves.find((others) => !others.some((one) => peers.includes(describeObject(one))))
-    if (wave) wave.push(target)
-    else waves.push([target])
-  }
-  return waves
 }
 
 async function roll(run: Rehearsal, workload: KubeObject): Promise<void> {
@@ -59,8 +45,6 @@ async function roll(run: Rehearsal, workload: KubeObject): Promise<void> {
 async function rollBack(run: Rehearsal, workload: KubeObject, previous: string | null): Promise<void> {
   if (run.broken.has(describeObject(workload))) return
   await reportStuck(run, workload, 'rollout-stuck')
-  // Other stuck rollouts are explained before this one frees anything.
-  await run.sleep(3_000)
   await run.installer.patch(workload, { spec: { template: { metadata: { annotations: { [restartedAt]: previous } } } } })
   await run.settle()
   if (run.shortfallOf(workload)) run.broken.add(describeObject(workload))

@@ -23,7 +23,7 @@ export async function scale(run: Rehearsal): Promise<void> {
     await run.stopAutoscaling()
     const others = targets.filter((one) => !isAutoscaled(one))
     if (others.some(mustSpread)) await run.sleep(30_000 + 2 * run.spec.longestWaitMs)
-    await Promise.all(others.map((one) => scaleByHand(run, one)))
+    await run.inTurn(others, (one) => scaleByHand(run, one))
   })
 }
 

@@ -1,0 +1,155 @@
+/** Other forms of each kind of failure, beside similar workloads that are fine. */
+import t from 'tap'
+import { affinity, autoscaler, budget, node, object, rehearse, requests, service, spread, workload, zone } from './rehearse.js'
+
+t.test('rollouts', async (t) => {
+  const metadata = { namespace: 'small' }
+  const ports = (port) => ({ ports: [{ containerPort: port, hostPort: port }] })
+  const { found, findings, notChecked } = await rehearse(
+    [
+      workload('port', { replicas: 3, container: ports(80) }),
+      workload('daemon', {
+        kind: 'DaemonSet',
+        container: ports(81),
+        updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      }),
+      object('v1', 'ResourceQuota', 'pods', { spec: { hard: { pods: '1' } } }, metadata),
+      workload('quota', { metadata }),
+      workload('recreate', { replicas: 2, strategy: { type: 'Recreate' } }),
+      service('recreate'),
+      workload('worker', { replicas: 2, strategy: { type: 'Recreate' } }),
+      workload('hasty', { replicas: 3, strategy: { rollingUpdate: { maxUnavailable: 2 } } }),
+      budget('hasty'),
+      workload('slow', {
+        minReadySeconds: 900,
+        container: { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 1500 } },
+        progressDeadlineSeconds: 3000,
+      }),
+      workload('set', { kind: 'StatefulSet', replicas: 3, pod: affinity('podAntiAffinity', 'set') }),
+      workload('manual', { kind: 'StatefulSet', updateStrategy: { type: 'OnDelete' } }),
+    ],
+    { steps: ['restart'] },
+  )
+  t.same(found, ['budget-broken hasty', 'rollout-outage recreate', 'rollout-stuck daemon', 'rollout-stuck port', 'rollout-stuck quota'])
+  t.match(findings.map(({ message }) => message).join(), /host port.*ResourceQuota/)
+  t.match(notChecked.join(), /not selected.*manual: it has the update strategy OnDelete/)
+})
+
+t.test('one blocked drain does not hide another, or cause an outage', async (t) => {
+  const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 400 } }
+  const { found, noted } = await rehearse(
+    [
+      ...[workload('one'), budget('one', { minAvailable: '50%' })],
+      ...[workload('none', { replicas: 2, container }), service('none'), budget('none', { maxUnavailable: 0 })],
+      ...[workload('twice', { replicas: 2 }), budget('twice'), budget('again', undefined, 'twice')],
+      ...[workload('zonal', { replicas: 6, pod: spread('zonal') }), budget('zonal')],
+      ...[workload('slow', { replicas: 2, container }), service('slow'), budget('slow')],
+      object('v1', 'Pod', 'bare', { spec: workload('bare').spec.template.spec }),
+    ],
+    { steps: ['drain'] },
+  )
+  t.same(
+    found,
+    ['none', 'one', 'twice', 'zonal'].map((name) => `drain-blocked ${name}`),
+  )
+  t.ok(noted.includes('bare-pod bare'))
+})
+
+t.test('losing a node or a zone', async (t) => {
+  const { found, noted } = await rehearse(
+    [
+      ...[node('a1', 'a'), node('a2', 'a'), node('b1', 'b')],
+      workload('together', { replicas: 2, pod: affinity('podAffinity', 'together') }),
+      workload('zonal', { replicas: 2, pod: { nodeSelector: { [zone]: 'a' } } }),
+      workload('apart', { replicas: 3, pod: affinity('podAntiAffinity', 'apart') }),
+      workload('single', { pod: { nodeName: 'a1' } }),
+      ...['together', 'zonal', 'apart', 'single'].map((name) => service(name)),
+    ],
+    { steps: ['stop-node', 'stop-zone'] },
+  )
+  t.same(found, ['node-outage together', 'zone-outage zonal'])
+  t.same(noted, ['single-replica single', 'waits-for-node apart'])
+})
+
+t.test('what never comes to rest, or never starts', async (t) => {
+  const metadata = { namespace: 'strict' }
+  const { found } = await rehearse(
+    [
+      ...[node('a', 'a', { spec: { taints: [{ key: 'x', effect: 'NoExecute' }] } }), node('b', 'b')],
+      workload('slowly', {
+        pod: {
+          nodeSelector: { [zone]: 'a' },
+          tolerations: [{ key: 'x', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 3600 }],
+        },
+      }),
+      workload('large', { pod: { nodeName: 'b' }, container: requests('9') }),
+      workload('nowhere', { pod: { nodeName: 'c' } }),
+      workload('typo', { pod: { nodeSelector: { [zone]: 'c' } } }),
+      workload('crash', { annotations: { 'troupe.dev/run-seconds': '20' } }),
+      workload('job', { kind: 'Job', backoffLimit: 1, annotations: { 'troupe.dev/exit-code': '1' } }),
+      object('v1', 'ConfigMap', 'settings', { data: { a: '' } }),
+      workload('key', { container: { env: [{ name: 'B', valueFrom: { configMapKeyRef: { name: 'settings', key: 'b' } } }] } }),
+      object('v1', 'Namespace', 'strict', {}, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } }),
+      workload('root', { metadata }),
+      ...[workload('torn'), autoscaler('low', 1, 1, 'torn'), autoscaler('high', 2, 2, 'torn')],
+    ],
+    { steps: ['install'] },
+  )
+  const neverReady = ['crash', 'job', 'key', 'nowhere', 'root', 'typo'].map((name) => `never-ready ${name}`)
+  t.same(found, ['autoscaler-conflict low', ...neverReady, 'pod-churn large', 'pod-churn slowly'])
+})
+
+t.test('scaling', async (t) => {
+  const { found, noted } = await rehearse(
+    [
+      ...[node('a1', 'a'), node('a2', 'a'), node('b1', 'b')],
+      workload('uneven', { replicas: 2, pod: spread('uneven') }),
+      ...[workload('capped', { pod: affinity('podAntiAffinity', 'capped') }), autoscaler('capped', 2, 4)],
+      workload('fixed', { replicas: 3, pod: affinity('podAntiAffinity', 'fixed') }),
+      ...[workload('pinned', { replicas: 2 }), autoscaler('pinned', 2, 2)],
+      ...[workload('full', { replicas: 2 }), autoscaler('full', 1, 2)],
+    ],
+    { steps: ['reapply', 'scale'] },
+  )
+  t.same(found, ['replicas-conflict full', 'scale-skew uneven', 'scale-stuck capped'])
+  t.ok(noted.includes('scale-stuck fixed') && noted.includes('autoscaler-inactive capped'))
+})
+
+t.test('an upgrade', async (t) => {
+  const claim = (storage) => [
+    { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } },
+  ]
+  const binding = (name) =>
+    object('rbac.authorization.k8s.io/v1', 'ClusterRoleBinding', 'rights', {
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name },
+    })
+  const release = (version) => {
+    const container = { image: `example.com/app:${version}` }
+    return [
+      workload('selector', { app: `v${version}` }),
+      workload('disk', { kind: 'StatefulSet', volumeClaimTemplates: claim(`${version}Gi`) }),
+      workload('job', { kind: 'Job', container }),
+      workload('hook', { kind: 'Job', container, metadata: { annotations: { 'helm.sh/hook': 'pre-install,pre-upgrade' } } }),
+      workload('stuck', { replicas: 3, container, pod: affinity('podAntiAffinity', 'stuck') }),
+      workload('mended', { container: { image: version === 1 ? 'troupe-missing-image' : 'app' } }),
+      workload('web', { container }),
+      service('web', { selector: { app: version === 1 ? 'web' : 'wbe' } }),
+      binding(`v${version}`),
+    ]
+  }
+  const { found, findings, noted } = await rehearse([...release(1), workload('left', { replicas: -1 })], {
+    upgradeTo: release(2),
+    steps: ['validate'],
+  })
+  t.same(found, [
+    'refused left',
+    'rollout-outage web',
+    'rollout-stuck stuck',
+    ...['disk', 'job', 'rights', 'selector'].map((name) => `upgrade-refused ${name}`),
+  ])
+  t.has(
+    findings.find(({ object }) => object.name === 'selector'),
+    { field: 'spec.selector', location: { file: 'next.yaml' } },
+  )
+  t.ok(noted.includes('never-ready mended'))
+})

@@ -1,0 +1,152 @@
+/** What the input does not say is assumed, and is never a finding. What cannot be checked never passes. */
+import t from 'tap'
+import { affinity, autoscaler, budget, fixture, node, object, rehearse, requests, service, spread, workload, zone } from './rehearse.js'
+
+t.test('things that are made elsewhere', async (t) => {
+  const claim = (name, spec) => ({
+    metadata: { name },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...spec },
+  })
+  const volumes = [
+    { name: 'a', secret: { secretName: 'tls', items: [{ key: 'tls.crt', path: 'crt' }] } },
+    { name: 'b', persistentVolumeClaim: { claimName: 'data' } },
+    { name: 'c', csi: { driver: 'secrets-store.csi.k8s.io' } },
+    { name: 'd', hostPath: { path: '/run/x.sock', type: 'Socket' } },
+    { name: 'e', projected: { sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'kube-root-ca.crt' } }] } },
+    { name: 'f', ephemeral: { volumeClaimTemplate: { spec: claim('f').spec } } },
+  ]
+  const { found, assumed, checked } = await rehearse([
+    workload('needs', {
+      kind: 'StatefulSet',
+      metadata: { namespace: 'team' },
+      volumeClaimTemplates: [
+        claim('x', { storageClassName: 'gp3' }),
+        claim('y', { storageClassName: '' }),
+        claim('z', { storageClassName: 'ebs' }),
+      ],
+      pod: {
+        volumes,
+        priorityClassName: 'top',
+        runtimeClassName: 'gvisor',
+        schedulerName: 'volcano',
+        readinessGates: [{ conditionType: 'example.com/lb' }],
+      },
+      container: {
+        command: ['sleep', '5'],
+        volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` })),
+        envFrom: [{ configMapRef: { name: 'env' } }],
+        resources: { limits: { cpu: 64, 'nvidia.com/gpu': 2 } },
+      },
+    }),
+    object('storage.k8s.io/v1', 'StorageClass', 'ebs', { provisioner: 'ebs.csi.aws.com', volumeBindingMode: 'WaitForFirstConsumer' }),
+    workload('pool', {
+      pod: {
+        nodeSelector: { pool: 'a' },
+        serviceAccountName: 'app',
+        hostUsers: false,
+        ...spread('pool', 'rack'),
+        ...affinity('podAffinity', 'db'),
+      },
+    }),
+    workload('windows', { pod: { os: { name: 'windows' }, nodeSelector: { pool: 'b', 'kubernetes.io/os': 'windows' } } }),
+    workload('named', {
+      pod: {
+        nodeName: 'worker-7.example.com',
+        securityContext: { runAsNonRoot: true, sysctls: [{ name: 'net.core.somaxconn', value: '1' }] },
+      },
+      container: { image: 'nginx' },
+    }),
+    service('pool', { clusterIP: '172.20.0.10', ipFamilyPolicy: 'RequireDualStack' }),
+    object('batch/v1', 'CronJob', 'often', {
+      spec: { schedule: '* * * * *', jobTemplate: { spec: workload('often', { kind: 'Job' }).spec } },
+    }),
+    object('cert-manager.io/v1', 'Certificate', 'tls'),
+    object('gateway.networking.k8s.io/v1', 'HTTPRoute', 'web'),
+    autoscaler('elsewhere', 1, 2),
+  ])
+  t.same(found, [])
+  for (const word of ['Secret team/tls', 'StorageClass gp3', 'pool=a', 'rack', 'worker-7', 'Certificate', 'readiness gates'])
+    t.match(assumed.join(), word)
+  t.match(checked.join(), 'the rollout of 4 workloads')
+})
+
+t.test("a running cluster's objects", async (t) => {
+  const exported = (one, i) => ({ status: { replicas: 2 }, ...one, metadata: { ...one.metadata, uid: `u${i}`, resourceVersion: '7' } })
+  const owned = (kind, name) => ({ ownerReferences: [{ apiVersion: 'apps/v1', kind, name, uid: 'x', controller: true }] })
+  const control = node('control', 'b', { spec: { taints: [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] } })
+  control.metadata.labels['node-role.kubernetes.io/control-plane'] = ''
+  const items = [
+    ...[
+      control,
+      node('ip-10-0-0-1.ec2.internal', 'a'),
+      node('w2', 'a'),
+      node('w3', 'b'),
+      node('w4', 'b', { spec: { unschedulable: true } }),
+    ],
+    ...[workload('web', { replicas: 3, container: requests('1') }), autoscaler('web', 2, 3), budget('web')],
+    workload('web-1', { kind: 'ReplicaSet', app: 'web', metadata: owned('Deployment', 'web') }),
+    workload('db', { kind: 'StatefulSet', replicas: 2, pod: { nodeSelector: { [zone]: 'a' } }, metadata: owned('Database', 'db') }),
+    budget('db'),
+  ]
+  const result = await rehearse([{ apiVersion: 'v1', kind: 'List', items: items.map(exported) }])
+  t.same(
+    result.found.filter((one) => one !== 'zone-outage web'),
+    ['zone-outage db'],
+  )
+  t.same([result.nodes, result.zones, result.workloads.length], [5, 2, 2])
+  t.same(
+    result.timelines[0].pods.filter((pod) => ['control', 'w4'].includes(pod.node)),
+    [],
+  )
+})
+
+t.test('malformed objects are findings', async (t) => {
+  const pods = [
+    { containers: 'c' },
+    { volumes: [null, 3] },
+    { nodeSelector: { a: true } },
+    { affinity: 'x' },
+    { nodeName: 'No Name' },
+    { nodeName: 'UPPER' },
+    { priorityClassName: 4 },
+    { nodeSelector: 'abc' },
+    { nodeselector: {} },
+  ]
+  const bad = [
+    ...pods.map((pod, i) => workload(`w${i}`, { pod })),
+    object('apps/v1', 'Deployment', 'x1'),
+    object('apps/v1', 'Deployment', 'x2', { spec: { template: { metadata: 'x' } } }),
+    { ...budget('x3'), apiVersion: 'policy/v1beta1' },
+    object('extensions/v1beta1', 'Ingress', 'x4'),
+    object('batch/v1', 'CronJob', 'x5', { spec: [] }),
+    workload('x6', { metadata: { namespace: 'Not/Valid' } }),
+  ]
+  t.same(
+    (await rehearse(bad, { steps: ['validate'] })).found,
+    bad.map(({ metadata }) => `refused ${metadata.name}`),
+  )
+})
+
+t.test('input that cannot be used is refused', async (t) => {
+  const refused = (input, options, message) => t.rejects(rehearse(input, options), { code: /^Invalid(Manifest|Option)$/, message })
+  await refused('', {}, /no Kubernetes object/)
+  await refused([workload('w', { replicas: 1001 })], {}, /1001 pods, and the limit is 1000/)
+  await refused([node('a', 'a', { status: { allocatable: { cpu: 'four' } } })], {}, /app.yaml:1.*allocatable.cpu must be a quantity/)
+  await refused([node('a', 'not a zone')], {}, /Node "a".*not a zone/)
+  await refused([workload('w')], { steps: ['drain:node-9'] }, /available steps: drain:node-1/)
+  await refused([workload('w')], { seeds: 0 }, /seeds is 0/)
+})
+
+t.test('a check without evidence does not pass', async (t) => {
+  t.has(await rehearse([service('web'), workload('web', { replicas: 0 })]), {
+    outcome: 'inconclusive',
+    notChecked: ['no pod of the input ever ran'],
+  })
+  const accepted = [{ id: 'refused/default/deployment/w', reason: 'known' }]
+  const cut = await rehearse([workload('w')], { accepted, execute: async () => ({ ok: false, message: 'a limit' }) })
+  t.has(cut, { outcome: 'inconclusive', notChecked: ['seed 1 did not finish: a limit'], accepted: [{ status: 'untested' }] })
+})
+
+t.test('shrinking leaves one step', async (t) => {
+  t.match((await rehearse(fixture('tight-budget'), { shrink: true })).findings[0].replay.steps.join(), /^drain:node-\d$/)
+})
