@@ -144,6 +144,10 @@ export const kubeletMutants = {
     about: "a restarted kubelet forgets its pods' IP addresses",
     patches: [{ file: 'src/node/kubelet/actor.ts', find: 'createAddressPool($range, $reserved)', replace: '{ ...$0, take: () => {} }' }],
   },
+  'node-always-full': {
+    about: 'a kubelet rejects every pod for lack of room',
+    patches: [{ file: 'src/node/kubelet/admission.ts', find: 'others.length + 1', replace: 'Infinity' }],
+  },
 } satisfies MutantTable
 
 export const scenarioMutants = {
