@@ -69,18 +69,21 @@ export interface Invariant {
 /** Tracks how long each problem has lasted. The clock restarts when the last active fault ends. */
 export class Overdue {
   readonly #boundMs: number
-  readonly #since = new Map<string, { readonly sinceMs: number; readonly finding: Finding; reported: boolean }>()
+  readonly #since = new Map<string, { readonly sinceMs: number; readonly extraMs: number; readonly finding: Finding; reported: boolean }>()
 
   constructor(boundMs: number) {
     this.#boundMs = boundMs
   }
 
-  /** Sets the current problem of `key`, or clears it if `finding` is undefined. Updating a problem keeps its start time. */
-  mark(key: string, cluster: ClusterState, finding: Finding | undefined): void {
+  /**
+   * Sets the current problem of `key`, or clears it if `finding` is undefined. Updating a problem keeps its start time. `extraMs` extends
+   * its time limit.
+   */
+  mark(key: string, cluster: ClusterState, finding: Finding | undefined, extraMs = 0): void {
     const known = this.#since.get(key)
     if (!finding) this.#since.delete(key)
-    else if (known) this.#since.set(key, { ...known, finding })
-    else this.#since.set(key, { sinceMs: cluster.timeMs, finding, reported: false })
+    else if (known) this.#since.set(key, { ...known, extraMs, finding })
+    else this.#since.set(key, { sinceMs: cluster.timeMs, extraMs, finding, reported: false })
   }
 
   /** Clears the problem of `key`, so that the next mark starts a new clock. */
@@ -98,9 +101,9 @@ export class Overdue {
     const found: Finding[] = []
     for (const entry of this.#since.values()) {
       const waitedMs = cluster.timeMs - Math.max(entry.sinceMs, cluster.calmSinceMs)
-      if (entry.reported || waitedMs <= this.#boundMs) continue
+      if (entry.reported || waitedMs <= this.#boundMs + entry.extraMs) continue
       entry.reported = true
-      found.push({ ...entry.finding, message: `${entry.finding.message} (for ${waitedMs} ms with no active fault)` })
+      found.push({ ...entry.finding, message: `${entry.finding.message} (for ${Math.round(waitedMs)} ms with no active fault)` })
     }
     return found
   }

@@ -429,6 +429,13 @@ export const cases: Readonly<Record<string, Case>> = {
         (s) => deployment(s, 2, { observedGeneration: 1, replicas: 2, updatedReplicas: 2, availableReplicas: 1 }).pass(130_000),
         /wants 2, has 1 available \(for 130000 ms with no active fault\)/,
       ],
+      'a pod that comes and goes': [
+        (s) => {
+          for (let i = 0; i < 9; i++)
+            deployment(s, 2, { observedGeneration: 1, replicas: 2, updatedReplicas: 2, availableReplicas: i % 2 }).pass(20_000)
+        },
+        /wants 2, has . available/,
+      ],
       'an object that does not go': [(s) => s.pod('a', { ...terminating, finalizers: ['x'] }).pass(130_000), /deletion has not finished/],
     },
   },
