@@ -1,5 +1,5 @@
 /** Measures whether a user's invariant was evaluated. */
-import { type Obligation, unmeasured } from '../base/obligations.js'
+import type { Obligation } from '../base/obligations.js'
 import type { Finding, Invariant } from '../chaos/invariants/invariant.js'
 
 export interface CountedInvariant extends Invariant {
@@ -11,7 +11,6 @@ export interface CountedInvariant extends Invariant {
 export function countEvaluations(invariant: Invariant): CountedInvariant {
   const { name, description, source } = invariant
   let evaluations = 0
-  let pending = (): readonly Finding[] => []
   return {
     name,
     description,
@@ -24,7 +23,7 @@ export function countEvaluations(invariant: Invariant): CountedInvariant {
           if (method) evaluations++
           return method?.apply(checker, args)
         }
-      pending = () => checker.pending?.() ?? []
+      const pending = (): readonly Finding[] => checker.pending?.() ?? []
       return { observe: counted(checker.observe), tick: counted(checker.tick), finish: counted(checker.finish), pending }
     },
     obligations: () => [
@@ -33,7 +32,6 @@ export function countEvaluations(invariant: Invariant): CountedInvariant {
         met: `invariant "${name}" (evaluations: ${evaluations})`,
         unmet: `Invariant "${name}" was never evaluated. Its begin() must return an object with observe(), tick() or finish().`,
       },
-      ...pending().map(({ message }) => unmeasured(`Invariant "${name}" was still pending at the end: ${message}`)),
     ],
   }
 }

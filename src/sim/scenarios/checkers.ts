@@ -1,25 +1,24 @@
 /**
  * Runs a scenario's workload against the Kubernetes API under faults, and checks the result. The invariants are checked on every change in
- * the store, from the first revision. After the faults, the cluster must converge. A directed run must also end in the same state as the
- * reference run.
+ * the store, from the first revision. The first violation ends the run. After the faults, the cluster must converge and
+ * come to rest (ending.ts). A directed run must also end in the same state as the reference run.
  */
-import { sleep } from '../../base/clock.js'
-import { CodedError } from '../../base/errors.js'
+import { unmeasured } from '../../base/obligations.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
 import { groupKindOf } from '../../chaos/invariants/cluster-state.js'
 import type { Invariant } from '../../chaos/invariants/invariant.js'
 import { kubernetesInvariants } from '../../chaos/invariants/kubernetes/catalog.js'
 import { defaultMask, type EndStateMask, sameEndState } from '../../chaos/invariants/kubernetes/same-end-state.js'
 import { createMonitor, type Monitor } from '../../chaos/invariants/monitor.js'
-import type { ObjectEvent } from '../../chaos/invariants/observed.js'
-import type { Violation } from '../../chaos/invariants/violation.js'
+import type { Observed } from '../../chaos/invariants/observed.js'
 import { runPlan } from '../../chaos/nemesis.js'
 import type { Step } from '../../chaos/plan/plan.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../chaos/result.js'
 import type { WorkloadOptions } from '../../chaos/workload.js'
-import { barrier, describeBusy, everyTask } from '../../client/barrier.js'
 import type { ScenarioContext } from '../scenario-context.js'
+import { ChangeHistory } from './change-history.js'
+import { Ending } from './ending.js'
 import { observeObjects } from './observer.js'
 import { mustHold, mustPass, type ScenarioOptions } from './scenario.js'
 
@@ -42,9 +41,8 @@ export interface CheckedScenario {
   readonly hasUserCode?: boolean
 }
 
-/** A run waits for the timers that fire within this time of its last write to an unmasked kind, and observes a user's code as long. */
-const horizonMs = 3_000
-const idleWithinMs = 120_000
+/** How often the invariants learn the time when nothing changes. */
+const tickMs = 1_000
 
 /** Whether this is a directed run or its reference run. These have no faults but their plan's. */
 export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => reference !== undefined || onEnd !== undefined
@@ -53,39 +51,39 @@ export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => re
 export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
   const { clock } = sim.context
   const { reference, onEnd } = options
-  const { invariants = [], mask = {}, hasUserCode = false } = scenario
+  const { invariants = [], mask = {} } = scenario
   const whole: EndStateMask = {
     kinds: new Set([...defaultMask.kinds, ...(mask.kinds ?? [])]),
     paths: [...defaultMask.paths, ...(mask.paths ?? [])],
   }
-  const monitor = createMonitor({
-    invariants: [...kubernetesInvariants, ...invariants, ...(reference ? [sameEndState(reference, whole)] : [])],
-  })
-  let lastChangeAt = 0
+  const history = new ChangeHistory(mask)
+  const comparison = reference ? [sameEndState(reference, whole, (object) => history.scheduled.strip(object))] : []
+  const monitor = createMonitor({ invariants: [...kubernetesInvariants, ...invariants, ...comparison] })
+  let stop = (): void => {}
+  const violated = new Promise<void>((resolve) => (stop = resolve))
+  const untilViolation = async (phase: Promise<void>): Promise<void> => {
+    await Promise.race([phase, violated])
+    mustHold(monitor.violations)
+  }
+  const observe = (event: Observed): void => {
+    for (const violation of monitor.observe(event)) sim.violated(violation)
+    if (monitor.violations.length > 0) stop()
+  }
   let changes = 0
   observeObjects(sim, (event) => {
+    const { namespace, name } = event.object.metadata
     changes++
-    recordViolations(sim, monitor.observe(event))
-    if (isUnmasked(event, whole)) lastChangeAt = clock.monotonic()
+    history.observe(event, monitor.cluster.get(groupKindOf(event.object), namespace, name))
+    observe(event)
   })
-  const plan = options.plan ?? generatePlan(sim, options, scenario.faultsMs)
-  options.onPlan?.(plan)
-  const directed = isDirected(options)
-  options.explore?.()
-  const working = scenario.work(sim)
-  // A programming error in the workload ends the run at once. Other failures wait for the plan's verdict, which often explains them.
-  working.catch((error: unknown) => programmingErrorOf(error) && sim.context.crash(error))
-  const result = await runPlan(sim.faultTarget, plan, {
-    workload: directed ? false : scenario.workload,
-    mayIdle: scenario.hasOwnFault === true && !options.plan,
-    onEvent: (event) => recordViolations(sim, observeFault(monitor, event, clock.monotonic())),
-  })
-  options.onResult?.(result)
-  mustPass(result)
-  await working
-  await scenario.converged?.(sim)
-  if (hasUserCode || directed) await awaitIdle(sim, monitor, () => lastChangeAt, hasUserCode)
-  recordViolations(sim, monitor.finish())
+  const ticks = clock.every(tickMs, () => observe({ type: 'TIME', timeMs: clock.monotonic() }))
+  try {
+    await untilViolation(runWorkAndFaults(sim, options, scenario, observe))
+    await untilViolation(awaitEnd(new Ending(sim, monitor, history), monitor, options, scenario))
+  } finally {
+    ticks.cancel()
+  }
+  for (const violation of monitor.finish()) sim.violated(violation)
   mustHold(monitor.violations)
   options.onMeasured?.({
     measured: changes,
@@ -98,7 +96,53 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
       met: 'the final state, against the run without faults',
       unmet: 'The run without faults left no object to compare',
     })
-  onEnd?.(monitor.cluster.everything())
+  onEnd?.(monitor.cluster.everything().flatMap((object) => history.scheduled.strip(object) ?? []))
+}
+
+async function runWorkAndFaults(
+  sim: ScenarioContext,
+  options: ScenarioOptions,
+  scenario: CheckedScenario,
+  observe: (event: Observed) => void,
+): Promise<void> {
+  const plan = options.plan ?? generatePlan(sim, options, scenario.faultsMs)
+  options.onPlan?.(plan)
+  options.explore?.()
+  const working = scenario.work(sim)
+  // A programming error in the workload ends the run at once. Other failures wait for the plan's verdict, which often explains them.
+  working.catch((error: unknown) => programmingErrorOf(error) && sim.context.crash(error))
+  const active = new Set<string>()
+  const observeFault = (fault: FaultEdge | undefined): void => {
+    if (!fault) return
+    if (fault.phase === 'begin') active.add(fault.id)
+    else active.delete(fault.id)
+    observe({ type: 'FAULT', ...fault, timeMs: sim.context.clock.monotonic() })
+  }
+  const result = await runPlan(sim.faultTarget, plan, {
+    workload: isDirected(options) ? false : scenario.workload,
+    mayIdle: scenario.hasOwnFault === true && !options.plan,
+    onEvent: (event) => observeFault(faultEdgeOf(event)),
+  })
+  // The plan sends no more events, so a fault left open would suspend the time limits for ever.
+  for (const id of active) observeFault({ id, phase: 'end' })
+  options.onResult?.(result)
+  mustPass(result)
+  await working
+  await scenario.converged?.(sim)
+}
+
+async function awaitEnd(
+  ending: Ending,
+  monitor: Monitor,
+  options: ScenarioOptions,
+  { hasUserCode = false }: CheckedScenario,
+): Promise<void> {
+  if (hasUserCode || isDirected(options)) for (const open of await ending.awaitRest(hasUserCode)) options.onMeasured?.(open)
+  else await ending.awaitRules()
+  for (const { invariant, objects, message } of monitor.pending()) {
+    const about = objects?.length > 0 ? ` (${objects.join(', ')})` : ''
+    options.onMeasured?.(unmeasured(`Invariant "${invariant}" was still pending at the end: ${message}${about}`))
+  }
 }
 
 function generatePlan({ faultTarget }: ScenarioContext, { seed, draw = randomPlan }: ScenarioOptions, durationMs: number) {
@@ -117,52 +161,16 @@ export function withKill(options: ScenarioOptions, actor: string, atMs: number):
   }
 }
 
-function isUnmasked({ object }: ObjectEvent, { kinds }: EndStateMask): boolean {
-  return !kinds.has(groupKindOf(object))
+interface FaultEdge {
+  readonly id: string
+  readonly phase: 'begin' | 'end'
 }
 
-/** Waits until Troupe's actors have finished, and nothing more is due within the horizon. */
-async function awaitIdle(
-  { context, supervisor }: ScenarioContext,
-  monitor: Monitor,
-  lastChangeAt: () => number,
-  hasUserCode: boolean,
-): Promise<void> {
-  const { clock } = context
-  const deadline = clock.monotonic() + idleWithinMs
-  // own-progress.ts reports on a user's controllers.
-  const options = { kinds: everyTask, includes: (role: string) => role !== 'cluster', patienceMs: horizonMs }
-  for (;;) {
-    const { busy, timers } = await barrier({ context, clock, supervisor }, options)
-    const leftMs = lastChangeAt() + horizonMs - clock.monotonic()
-    const isDue = leftMs > 0 && (hasUserCode || timers.some(({ inMs }) => inMs <= leftMs))
-    if (busy.length === 0 && !isDue) return
-    if (clock.monotonic() > deadline) {
-      // Prefer a violation, which explains the endless writes better.
-      mustHold(monitor.violations)
-      const state = leftMs > 0 ? 'writing' : 'busy'
-      const who = busy.length > 0 ? ` (${describeBusy(busy)})` : ''
-      throw new CodedError(
-        'Violated',
-        `the cluster did not become idle: it is still ${state} ${idleWithinMs / 1000} s after the faults ended${who}`,
-      )
-    }
-    await sleep(clock, isDue ? Math.ceil(leftMs) : horizonMs)
-  }
-}
-
-/** Records violations in the trace at the time they are detected. */
-function recordViolations(sim: ScenarioContext, violations: readonly Violation[]): void {
-  for (const violation of violations) sim.violated(violation)
-}
-
-function observeFault(monitor: Monitor, event: ChaosEvent, timeMs: number): readonly Violation[] {
-  if (event.type === 'injected') return monitor.observe({ type: 'FAULT', id: event.id, phase: 'begin', timeMs })
-  if (event.type === 'healed') return monitor.observe({ type: 'FAULT', id: event.id, phase: 'end', timeMs })
+function faultEdgeOf(event: ChaosEvent): FaultEdge | undefined {
+  if (event.type === 'injected') return { id: event.id, phase: 'begin' }
+  if (event.type === 'healed') return { id: event.id, phase: 'end' }
   // A crash counts as a fault until the actor runs again.
-  if (event.type === 'actor' && event.event === 'ended')
-    return monitor.observe({ type: 'FAULT', id: `down/${event.actor}`, phase: 'begin', timeMs })
-  if (event.type === 'actor' && event.event === 'running')
-    return monitor.observe({ type: 'FAULT', id: `down/${event.actor}`, phase: 'end', timeMs })
-  return []
+  if (event.type === 'actor' && event.event === 'ended') return { id: `down/${event.actor}`, phase: 'begin' }
+  if (event.type === 'actor' && event.event === 'running') return { id: `down/${event.actor}`, phase: 'end' }
+  return undefined
 }

@@ -70,15 +70,24 @@ export const defaultMask: EndStateMask = {
   ],
 }
 
-/** Returns an invariant that compares the final state with `reference`, the final objects of the reference run. */
-export function sameEndState(reference: readonly KubeObject[], mask: EndStateMask = defaultMask): Invariant {
+/**
+ * Returns an invariant that compares the final state with `reference`, the final objects of the reference run. `partOf` selects what to
+ * compare of each of this run's objects.
+ */
+export function sameEndState(
+  reference: readonly KubeObject[],
+  mask: EndStateMask = defaultMask,
+  partOf = (object: KubeObject): KubeObject | undefined => object,
+): Invariant {
   return {
     name: 'SameEndState',
     description: 'A run with faults ends in the same state as the run without faults, ignoring values that differ in every run.',
     source: 'Sieve (OSDI 2022); Acto (SOSP 2023), differential oracle',
     begin: () => ({
-      finish: (cluster) =>
-        compareEndStates(reference, cluster.everything(), mask).map(({ object, message }) => ({ objects: [object], message })),
+      finish(cluster) {
+        const actual = cluster.everything().flatMap((object) => partOf(object) ?? [])
+        return compareEndStates(reference, actual, mask).map(({ object, message }) => ({ objects: [object], message }))
+      },
     }),
   }
 }
@@ -111,6 +120,11 @@ export function compareEndStates(
   })
 }
 
+/** Returns the object without these paths, and with placeholders for uids, versions and times. */
+export function maskObject(object: KubeObject, paths: readonly string[]): unknown {
+  return withoutGenerated(withoutPaths(object, paths.map(segments)))
+}
+
 function groupByName(objects: readonly KubeObject[], mask: EndStateMask): Map<string, unknown[]> {
   const byUid = new Map(objects.map((object) => [object.metadata.uid ?? '', object]))
   const found = new Map<string, unknown[]>()
@@ -118,7 +132,7 @@ function groupByName(objects: readonly KubeObject[], mask: EndStateMask): Map<st
     if (mask.kinds.has(groupKindOf(object))) continue
     const { namespace } = object.metadata
     const key = `${object.kind} ${namespace ? `${namespace}/` : ''}${maskGenerated(stableName(object, byUid))}`
-    const masked = withoutGenerated(withoutPaths(object, mask.paths.map(segments)))
+    const masked = maskObject(object, mask.paths)
     const known = found.get(key)
     if (known) known.push(masked)
     else found.set(key, [masked])

@@ -41,6 +41,7 @@ async function signingRequests(user: User): Promise<void> {
   const conditions = [{ type: 'Denied', status: 'True', lastUpdateTime: longAgo }]
   await user.patch(api.certificateSigningRequests, 'denied', { status: { conditions } }, { subresource: 'approval' })
   await user.expect(api.certificateSigningRequests, 'denied', 'is being deleted', ({ metadata }) => metadata.deletionTimestamp)
+  await user.release(api.certificateSigningRequests, 'denied')
 }
 
 async function trustBundle(user: User): Promise<void> {

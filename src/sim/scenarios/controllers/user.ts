@@ -65,6 +65,14 @@ export class User {
     )
   }
 
+  /** Removes the finalizers of an object that is being deleted. */
+  release(resource: ResourceType, key: Key): Promise<void> {
+    const { name, ...scope } = locate(resource, key)
+    return this.retry(`release ${resource.kind} ${key}`, () =>
+      this.sim.client.patch(resource, name, 'merge', { metadata: { finalizers: null } }, scope).catch(accept(isNotFound)),
+    )
+  }
+
   expect<T extends ApiObject>(resource: ResourceType<T>, key: Key, what: string, check: (object: T) => unknown = Boolean): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`${resource.kind} ${key} ${what}`, async () => check(await this.sim.client.get(resource, name, scope)))
