@@ -31,6 +31,9 @@ export const wrongSolutions = {
     'uses a call': ['two clients on a reliable network', ".cast('execute'", ".call('execute'"],
   },
   'exactly-once-log': {
+    'replies before it stores': ['server crashes', 'if (append) storage', "actor(from).cast('answer', entry); $&"],
+    'takes any answer': ['late and repeated messages', 'pending.get(answer.id)', '[...pending.values()].at(-1)'],
+    'checks only the last two entries': ['late and repeated messages', 'log.find', 'log.slice(-2).find'],
     'remembers five requests': ['late and repeated messages', '[...log, entry]', '[...log, entry].slice(-5)'],
   },
   'primary-backup': {
@@ -58,6 +61,12 @@ export const wrongSolutions = {
       '=== 1) pump()',
       "$&; else if (queue[0].message.request) actor(view.backup).cast('forward', queue.at(-1).message)",
     ],
+    'acknowledges a replaced primary': ['a replaced primary keeps running', 'message.view !== view.number', 'message.view > view.number'],
+    'applies before forwarding, and answers a repeat at once': [
+      'the primary fails',
+      'forward({ request },',
+      "if (request.id in data.results) return actor(from).cast('result', { id: request.id, text: apply(request) }); apply(request); $&",
+    ],
     'transfers only the text': ['all faults', 'forward({ data }', 'forward({ data: { ...data, results: {} } }'],
   },
   paxos: {
@@ -73,6 +82,30 @@ export const wrongSolutions = {
       },
       decide: (value, from) => actor(from).cast('decided', (round ??= value)),
       decided: (value) => finish(value),`,
+    ],
+  },
+  'paxos-windows': {
+    'votes without promising': ['interrupted ballots', 'state.promised = ballot', "if (kind === 'prepare') $&"],
+    'asks one acceptor at a time, and votes without promising': [
+      'interrupted ballots',
+      /(actor\(name\).*)\n.*([\s\S]*)(state.promised = ballot)/,
+      "{ $1; await sleep(30) } $2 if (kind === 'prepare') $3",
+    ],
+    'adopts the first accepted value': ['interrupted ballots', 'b.ballot - a.ballot', '0'],
+    'keeps the ballot of a repeated value': ['interrupted ballots', "kind === 'accept'", '$& && state.vote?.value !== value'],
+    'counts an old vote': ['interrupted ballots', 'one.ballot === ballot', "(kind === 'accept' || $&)"],
+    'counts an old promise': ['interrupted ballots', 'one.ballot === ballot', "(kind === 'prepare' || $&)"],
+    'stores only when it votes': ['interrupted ballots', 'context.storage.set', "if (kind === 'accept') $&"],
+    'reports its promise as the ballot of its vote': ['interrupted ballots', 'vote: state.vote', '$& && { ...state.vote, ballot }'],
+    'takes equal values of different ballots for chosen': [
+      'interrupted ballots',
+      'if (promises &&',
+      'if (votes[1]?.value === value) return value; $&',
+    ],
+    'accepts an old ballot with the same value': [
+      'interrupted ballots',
+      'ballot < state.promised',
+      "$& && !(kind === 'accept' && state.vote?.value === value)",
     ],
   },
   'paxos-rejections': {

@@ -65,7 +65,8 @@ const optional = ['delays', 'reorders', 'timers', 'scenario'] as const
 
 export async function systemOf(test: LabTest, load: LoadSolution): Promise<SystemDefinition> {
   const { faults, ...system } = test.system((await load()) as Solution)
-  return { ...defineSystem({ title: test.name, ...system, faults: { ...faults, optional } }), reload: () => systemOf(test, load) }
+  const budget = { ...faults, optional: [...optional, ...(faults?.optional ?? [])] }
+  return { ...defineSystem({ title: test.name, ...system, faults: budget }), reload: () => systemOf(test, load) }
 }
 
 /** A longer run retries until its deadline. Shrinking it takes long and removes little. */

@@ -3,14 +3,16 @@
  * almost never do that. So the proposers take turns here, and each is cut off soon after a majority has answered. At that point the
  * run also forks: the proposer finishes, and another asks a different majority for the chosen value.
  *
- * It reads only who sends to whom, and takes only steps that the model offers. Any failure is therefore a real run, whatever the design.
+ * It reads only who sends to whom and which requests look alike, and takes only steps that the model offers. Any failure is therefore a real run, whatever the design.
  */
 import { createRandom, type Random } from '../../base/random.js'
 import { scenarioName } from '../../user-actors/definition.js'
 import type { Choice } from '../../user-actors/model/choices.js'
+import { payloadOf } from '../../user-actors/model/message.js'
 import type { Model, Position } from '../../user-actors/model/model.js'
 import { complete } from '../../user-actors/model/runs.js'
 import type { Flight } from '../../user-actors/model/world.js'
+import { canonical } from '../../user-actors/values.js'
 
 export const proposers = ['p1', 'p2', 'p3']
 export const acceptors = ['a1', 'a2', 'a3']
@@ -19,13 +21,18 @@ export const hostileMs = 20_000
 
 /** The trials of one seed share a model, which remembers the actors' steps. */
 const trials = 8
+const trialsByPhase = 3
+const sendsMax = 30
 /** The number of forks in each turn. Few bugs show in the first ballot. */
 const forksByTurn = [1, 2, 3, 1]
 const broadcastsMax = 8
-const timersMax = 30
+const openingsMax = 6
+const timersMax = 300
 
-/** The chances that a trial draws at its start. */
+/** The chances that a trial draws at its start, and what it knows of the design. */
 interface Habits {
+  /** See probe(). */
+  readonly waits: boolean
   /** A delivered reply leaves a copy in flight. A request does so less often. */
   readonly copy: number
   /** An acceptor crashes in or after a step. */
@@ -34,11 +41,17 @@ interface Habits {
 
 const isBad = ({ verdict }: Position): boolean => verdict !== undefined && verdict.outcome !== 'passed'
 
+/** A request without its numbers, so that it is the same in every ballot. */
+const shapeOf = ({ message }: Flight): string => `${message.method} ${canonical(payloadOf(message)).replace(/[\d.]+/g, '')}`
+
 export async function runAgainstPaxos(model: Model, start: Position, seed: string): Promise<Position> {
   const random = createRandom(`adversary/${seed}`)
+  const { waits, broadcasts } = await new Trial(model, start, random.fork('probe'), { waits: false, copy: 0, crash: 0 }).probe('p1')
   let end = start
-  for (let i = 0; i < trials && !isBad(end); i++)
-    end = await new Trial(model, start, random, { copy: random.pick([0, 0, 0, 1]), crash: random.pick([0, 0, 0, 0, 0.3, 1]) }).run()
+  for (let i = 0; i < (broadcasts ? trials : trialsByPhase) && !isBad(end); i++) {
+    const trial = new Trial(model, start, random, { waits, copy: random.pick([0, 0, 0, 1]), crash: random.pick([0, 0, 0, 0, 0.3, 1]) })
+    end = await (broadcasts ? trial.run() : trial.runByPhase())
+  }
   return complete(model, end)
 }
 
@@ -49,6 +62,8 @@ class Trial {
   #position: Position
   /** For each actor, the serial number of the first message of its last step that sent any. */
   #latest = new Map<string, number>()
+  /** For each proposer, the shape of the request with which it opens a ballot. */
+  #openings = new Map<string, string>()
   #returned: readonly string[] = []
 
   constructor(model: Model, position: Position, random: Random, habits: Habits) {
@@ -85,9 +100,56 @@ class Trial {
     return this.#position
   }
 
+  /** The same plan for proposers that ask only some acceptors, or one at a time. It chooses which acceptors each phase reaches. */
+  async runByPhase(): Promise<Position> {
+    const random = this.#random
+    const rivals = random.shuffle(proposers).slice(1)
+    const some = (count: number): string[] => random.shuffle(acceptors).slice(0, count)
+    const keptBack: Flight[] = []
+    let reached: string[] = []
+    for (let turn = 0; turn < 3; turn++) {
+      const [proposer, other] = (turn % 2 ? rivals : rivals.toReversed()) as [string, string]
+      const promisers = turn === 1 && random.chance(0.7) ? acceptors.filter((name) => !reached.includes(name)) : some(2)
+      const decided = this.#fork()
+      await decided.#ballot(proposer, promisers, some(random.pick([1, 2, 2, 2])))
+      if (random.chance(0.5)) for (const request of keptBack) await decided.#deliver(request)
+      for (const absent of decided.#isDone(proposer) ? acceptors : []) {
+        const fork = decided.#fork()
+        await fork.#ballot(
+          other,
+          acceptors.filter((name) => name !== absent),
+          acceptors,
+        )
+        if (isBad(fork.#position)) return fork.#position
+      }
+      reached = some(random.pick([0, 1, 1]))
+      keptBack.push(...(await this.#ballot(proposer, promisers, reached, true)))
+    }
+    return this.#position
+  }
+
+  /** Runs a proposer until it returns or gives up a second phase. Returns the requests of that phase that were kept back. */
+  async #ballot(proposer: string, promisers: readonly string[], voters: readonly string[], holdsVotes = false): Promise<Flight[]> {
+    const keptBack: Flight[] = []
+    const oldRepliesInOpening = this.#random.chance(0.2)
+    for (let i = 0; i < sendsMax && !this.#isDone(proposer); i++) {
+      const before = this.#latest.get(proposer)
+      const isOpening = !this.#hasPassedOpening(proposer)
+      if (isOpening && keptBack.length > 0 && voters.length < 2) break
+      for (const request of this.#newest(proposer))
+        if ((isOpening ? promisers : voters).includes(request.message.to))
+          await (holdsVotes && !isOpening ? this.#deliver(request) : this.#exchange(request))
+        else if (!isOpening) keptBack.push(request)
+      if (isOpening ? oldRepliesInOpening : !holdsVotes) await this.#deliverSome(({ message }) => message.to === proposer, 1)
+      if (this.#latest.get(proposer) === before) await this.#wake(proposer)
+    }
+    return keptBack
+  }
+
   #fork(): Trial {
     const fork = new Trial(this.#model, this.#position, this.#random, this.#habits)
     fork.#latest = new Map(this.#latest)
+    fork.#openings = this.#openings
     fork.#returned = this.#returned
     return fork
   }
@@ -101,12 +163,15 @@ class Trial {
     const random = this.#random
     const oldReplies = random.pick([0, 0.5, 1, 1])
     let absent = random.pick(acceptors)
-    for (const request of random.shuffle(this.#newest(proposer))) {
-      await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
+    let old = 0
+    for (const [i, request] of random.shuffle(this.#newest(proposer)).entries()) {
+      old += await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
+      if (i + old >= 2) await this.#returnByTimer(proposer)
       if (this.#isDone(proposer)) break
       await this.#exchange(request)
       absent = request.message.to
     }
+    await this.#returnByTimer(proposer)
     if (!this.#isDone(proposer)) return this.#position
     if (random.chance(0.35)) for (const request of keptBack) await this.#exchange(request)
     const other = random.pick((random.chance(0.8) ? rivals : proposers).filter((name) => name !== proposer))
@@ -116,6 +181,27 @@ class Trial {
     }
     for (let i = 0; i < 3 && !this.#isDone(other); i++) await this.#askMajority(other, absent, random.pick([0, 1]), i > 0)
     return this.#position
+  }
+
+  /** Some proposers count their replies only when a timer fires. This lets time pass if the proposer then returns. */
+  async #returnByTimer(proposer: string): Promise<void> {
+    if (!this.#habits.waits || this.#isDone(proposer)) return
+    const fork = this.#fork()
+    await fork.#wake(proposer)
+    if (fork.#isDone(proposer)) [this.#position, this.#latest, this.#returned] = [fork.#position, fork.#latest, fork.#returned]
+  }
+
+  /** Whether a proposer asks all acceptors at once, and whether it still waits for a timer when they have answered. */
+  async probe(proposer: string): Promise<{ readonly broadcasts: boolean; readonly waits: boolean }> {
+    await this.#wake(proposer)
+    const broadcasts = this.#newest(proposer).length >= acceptors.length
+    for (let i = 0; i < broadcastsMax && !this.#isDone(proposer); i++)
+      for (const request of this.#newest(proposer)) await this.#exchange(request)
+    return { broadcasts, waits: !this.#isDone(proposer) }
+  }
+
+  #hasPassedOpening(proposer: string): boolean {
+    return this.#newest(proposer).some((request) => shapeOf(request) !== this.#openings.get(proposer))
   }
 
   /**
@@ -128,15 +214,18 @@ class Trial {
       const broadcast = this.#latest.get(proposer)
       const hasMovedOn = (): boolean => this.#latest.get(proposer) !== broadcast
       const requests = this.#random.shuffle(this.#newest(proposer))
-      let asked = 0
+      let [asked, old] = [0, 0]
       for (const request of requests.filter(({ message }) => message.to !== absent)) {
-        await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
-        if (hasMovedOn()) break
+        old += await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
+        // A proposer that waits would get the fresh replies too, which hide that it counts old ones.
+        if (hasMovedOn() || (this.#habits.waits && !resumes && asked + old >= 2)) break
         await this.#exchange(request)
         asked++
       }
-      if (!hasMovedOn()) await this.#wake(proposer)
-      else if (asked >= 2) return requests.find(({ message }) => message.to === absent)
+      const isPrompt = hasMovedOn()
+      if (!isPrompt) await this.#wake(proposer)
+      if (isPrompt ? asked >= 2 : this.#habits.waits && asked + old >= 2 && this.#hasPassedOpening(proposer))
+        return requests.find(({ message }) => message.to === absent)
     }
     return undefined
   }
@@ -153,8 +242,21 @@ class Trial {
   async #wake(proposer: string): Promise<void> {
     const before = this.#latest.get(proposer)
     await this.#deliverSome(({ message }) => message.from === scenarioName && message.to === proposer, 1)
-    for (let i = 0; i < timersMax && this.#latest.get(proposer) === before && !this.#isDone(proposer); i++)
-      await this.#take(({ type, at }) => type === 'timer' && at < hostileMs)
+    for (let i = 0; i < timersMax && this.#latest.get(proposer) === before && !this.#isDone(proposer); i++) await this.#fireTimer()
+    const [first] = this.#newest(proposer)
+    if (before === undefined && first) this.#openings.set(proposer, shapeOf(first))
+  }
+
+  /** Proposers retry while they wait for their turn. Their unanswered openings would pile up and make every step slow, so they are lost. */
+  async #fireTimer(): Promise<void> {
+    const timer = this.#position.choices.find(({ type, at }) => type === 'timer' && at < hostileMs)
+    if (!timer?.actor) return
+    await this.#take((choice) => choice === timer)
+    const { actor } = timer
+    const requests = this.#position.world.network.filter(({ message }) => message.from === actor)
+    if (requests.length <= openingsMax) return
+    for (const { serial } of requests.filter((one) => shapeOf(one) === this.#openings.get(actor)).slice(0, -openingsMax))
+      await this.#take(({ type, flight }) => type === 'drop' && flight?.serial === serial)
   }
 
   #newest(sender: string): Flight[] {
@@ -162,9 +264,11 @@ class Trial {
     return this.#position.world.network.filter(({ message, serial }) => message.from === sender && serial >= first)
   }
 
-  async #deliverSome(matches: (flight: Flight) => boolean, chance: number): Promise<void> {
+  /** Returns the number of messages. */
+  async #deliverSome(matches: (flight: Flight) => boolean, chance: number): Promise<number> {
     const flights = this.#position.world.network.filter((flight) => matches(flight) && this.#random.chance(chance))
     for (const flight of flights) await this.#deliver(flight)
+    return flights.length
   }
 
   async #deliver({ serial, late, message: { to } }: Flight): Promise<void> {

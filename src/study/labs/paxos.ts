@@ -97,7 +97,7 @@ export const paxos: Lab = {
     test(
       'interrupted ballots',
       { points: 20, seeds: 30, runner: runAgainstPaxos },
-      { duplicates: 100, reorders: 100, delays: 100, crashes: 30, longestMs: hostileMs },
+      { drops: 1_000, duplicates: 100, reorders: 1_000, delays: 1_000, crashes: 30, longestMs: hostileMs, optional: ['drops'] },
       together(3, 600_000),
     ),
   ],
