@@ -78,6 +78,8 @@ export interface SimulateOptions {
 export interface MonitoredRun {
   /** Ends the run as a failure. `actor` is the column of the violation in the trace. */
   fail(message: string, actor: string): void
+  /** Lets the run go on past the limit of virtual time. The limit of events still applies. */
+  liftTimeLimit(): void
   /** Records an actor's state in the trace. Absent without a trace. */
   readonly recordState: ((actor: string, json: string) => void) | undefined
 }
@@ -155,7 +157,9 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   })
   let over: { readonly ok: boolean; readonly message: string } | undefined
   let sim: ScenarioContext | undefined
+  let hasTimeLimit = true
   const afterEvent = options.monitor?.({
+    liftTimeLimit: () => void (hasTimeLimit = false),
     fail(message, actor) {
       if (!over) trace?.mark('violation', timeline.clock.monotonic(), actor, message)
       fail(message)
@@ -170,7 +174,11 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     (error) => fail(messageOf(error)),
   )
   if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over })
-  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, { virtualMs: virtualMsMax, events: eventsMax })
+  else {
+    const isDone = (): boolean => over !== undefined || options.signal?.aborted === true
+    await timeline.run(isDone, { virtualMs: virtualMsMax, events: eventsMax })
+    if (!hasTimeLimit && !isDone()) await timeline.run(isDone, { virtualMs: Number.POSITIVE_INFINITY, events: eventsMax - timeline.events })
+  }
   over ??= {
     ok: false,
     message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline)}`}`,

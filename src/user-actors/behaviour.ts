@@ -9,7 +9,8 @@ import type { Protocol } from '../kernel/protocol.js'
 import type { Enter } from '../sim/own-actor.js'
 import { atLeast, check, checkOptions, scenarioName } from './definition.js'
 import { pack, parseStored, unpack } from './packing.js'
-import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
+import type { ActorContext, Environment, Handler, StableStorage, WorkerDefinition } from './types.js'
+import { classesOf } from './values.js'
 
 /** The part of the kernel's Context that users' actors need. The model checker implements only this. */
 export interface WorkerContext extends Pick<Context, 'self' | 'clock' | 'random' | 'log' | 'signal' | 'spawn' | 'monitor' | 'finish'> {
@@ -158,7 +159,7 @@ export async function startWorker(
   const handlers = await enter(() => definition.actor(actorContext, structuredClone(definition.config) as never))
   checkUsage(() => checkHandlers(name, handlers))
   const [calls, casts] = [Object.create(null), Object.create(null)]
-  for (const [method, handler] of Object.entries(handlers)) {
+  for (const [method, handler] of handlersOf(handlers)) {
     // Not async: a handler that throws at once must crash the actor before it takes its next message.
     const handle = (message: never, { from }: Received): unknown => {
       try {
@@ -185,13 +186,21 @@ export async function startWorker(
   }
 }
 
+/** Every field of a plain object. An instance also has state, so only its functions count, with those that it inherits. No getter of it runs. */
+function handlersOf(handlers: object): [string, Handler][] {
+  const classes = classesOf(handlers)
+  if (classes.length === 0) return Object.entries(handlers)
+  const members = new Map([handlers, ...classes].reverse().flatMap((level) => Object.entries(Object.getOwnPropertyDescriptors(level))))
+  return [...members].flatMap(([name, { value }]) => (name !== 'constructor' && typeof value === 'function' ? [[name, value]] : []))
+}
+
 function checkHandlers(name: string, handlers: object): void {
   check(
     `The return value of actor "${name}"`,
     handlers,
     custom('an object of message handlers', (value) => typeof value === 'object' && value !== null),
   )
-  for (const [method, handler] of Object.entries(handlers)) check(`Handler "${method}" of actor "${name}"`, handler, callback)
+  for (const [method, handler] of handlersOf(handlers)) check(`Handler "${method}" of actor "${name}"`, handler, callback)
 }
 
 /** A message without a handler is a programming error. Only the scenario's call gets 'NoSuchMethod', because it may be checking for that. */

@@ -29,6 +29,7 @@ import { faultKinds } from './model/protocol.js'
 import { cloneData } from './packing.js'
 import type {
   Actor,
+  HandlerSource,
   SupervisorDefinition,
   SupervisorOptions,
   SystemDefinition,
@@ -72,11 +73,11 @@ export function checkSignal(signal: AbortSignal | undefined): void {
 }
 
 /** An actor as the child of a supervisor. */
-export function worker<Config = undefined>(actor: Actor<Config>, options: WorkerOptions<Config> = {}): WorkerDefinition {
+export function worker<Config = undefined>(actor: Actor<Config, HandlerSource>, options: WorkerOptions<Config> = {}): WorkerDefinition {
   check('worker(): the actor', actor, callback)
   checkOptions('worker()', options, { config: anything, restart: oneOf('permanent', 'transient', 'temporary') })
   try {
-    return { ...cloneData(options), type: 'worker', actor }
+    return { ...cloneData(options), type: 'worker', actor: actor as Actor<never> }
   } catch (error) {
     throw new CodedError('InvalidOption', `worker(): config must be plain data: ${messageOf(error)}`)
   }
@@ -169,6 +170,11 @@ function descendantsOf({ children }: SupervisorDefinition): [string, WorkerDefin
 export function workersOf({ root }: SystemOptions): ReadonlyMap<string, WorkerDefinition> {
   return new Map(descendantsOf(root).flatMap(([name, child]) => (child.type === 'worker' ? [[name, child]] : [])))
 }
+
+export const hasEventually = ({ eventually = {} }: SystemOptions): boolean => Object.keys(eventually).length > 0
+
+export const longestRestartDelayMs = ({ restartDelayMs = 0, children }: SupervisorDefinition): number =>
+  Math.max(restartDelayMs, ...Object.values(children).map((child) => (child.type === 'supervisor' ? longestRestartDelayMs(child) : 0)))
 
 export function presentationOf({ title, question }: SystemDefinition): TracePresentation {
   return { ...(title === undefined ? {} : { title }), ...(question === undefined ? {} : { question }) }

@@ -8,6 +8,7 @@ import { atLeast, check } from './definition.js'
 import type { Heal, Names, System } from './types.js'
 
 export interface FaultLog {
+  longestDelayMs: number
   /** The faults by number, from 1. */
   readonly injected: Map<number, { readonly description: string; hits: number }>
   readonly heals: Heal[]
@@ -63,6 +64,7 @@ export function createFaults(names: readonly string[], faults: FaultHost, log: F
     duplicate: unreliable('duplicate'),
     async delay(from, to, delayMs) {
       check('delay(): ms', delayMs, atLeast(0))
+      log.longestDelayMs = Math.max(log.longestDelayMs, delayMs)
       const fault = { layer: 'message', type: 'delay', peers: list(to), delayMs, jitterMs: 0, probability: 1 } as const
       return inject(`delay() from ${from} to ${to}`, [list(from), fault])
     },

@@ -1,9 +1,9 @@
 /** Reads an actor's state, evaluates a system's properties over the states of all actors, and measures what they saw. */
 import { messageOf } from '../base/errors.js'
 import type { Obligation } from '../base/obligations.js'
+import type { Broken, Unmet } from './convergence.js'
 import { FieldWatch } from './field-watch.js'
 import { parseStored } from './packing.js'
-import { settleMs } from './scenario.js'
 import type { Properties, States, SystemDefinition } from './types.js'
 import { canonical, define, isUnchanged, StateCopier, typeOf } from './values.js'
 
@@ -32,11 +32,6 @@ export function snapshotOf(stored: string | undefined, read?: () => object, prev
   return { text, values, isPartial: copier.isPartial, stored, exposed: copier.copy(exposed) }
 }
 
-export interface Broken {
-  readonly property: string
-  readonly message: string
-}
-
 interface Watched {
   readonly kind: (typeof kinds)[number]
   readonly name: string
@@ -51,7 +46,6 @@ const kinds = ['invariants', 'sometimes', 'eventually'] as const
 const headlines = {
   invariants: (name: string) => `Invariant "${name}" does not hold`,
   sometimes: (name: string) => `Cannot evaluate "${name}"`,
-  eventually: (name: string) => `"${name}" does not hold within ${settleMs / 1000} s after the faults end`,
 }
 
 /** Tracing a property's reads is slow, so after this many evaluations only a sample is traced. */
@@ -80,24 +74,27 @@ export class PropertyWatch {
   /** Evaluates `invariants` and `sometimes`. Call it for each new state. */
   broken(states: States): Broken | undefined {
     this.#fields.see(states)
-    return this.#firstBroken('invariants', states) ?? this.#firstBroken('sometimes', states)
+    for (const kind of ['invariants', 'sometimes'] as const) {
+      const { property, error } = this.#firstUnmet(kind, states) ?? {}
+      if (property !== undefined) return { property, message: `${headlines[kind](property)}${error === undefined ? '' : `: ${error}`}` }
+    }
+    return undefined
   }
 
-  unmetEventually(states: States): Broken | undefined {
-    return this.#firstBroken('eventually', states)
+  unmetEventually(states: States): Unmet | undefined {
+    return this.#firstUnmet('eventually', states)
   }
 
   obligations(): Obligation[] {
     return [...this.#properties.map(obligationOf), ...this.#fields.obligations()]
   }
 
-  #firstBroken(kind: Watched['kind'], states: States): Broken | undefined {
+  #firstUnmet(kind: Watched['kind'], states: States): Unmet | undefined {
     for (const one of this.#properties)
       try {
-        if (one.kind === kind && !this.#evaluate(one, states) && kind !== 'sometimes')
-          return { property: one.name, message: headlines[kind](one.name) }
+        if (one.kind === kind && !this.#evaluate(one, states) && kind !== 'sometimes') return { property: one.name }
       } catch (error) {
-        return { property: one.name, message: `${headlines[kind](one.name)}: ${messageOf(error)}` }
+        return { property: one.name, error: messageOf(error) }
       }
     return undefined
   }

@@ -12,7 +12,18 @@ import type { NoProtocol } from '../kernel/protocol.js'
 import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 import type { RejectionScope } from '../sim/own-actor.js'
 import { checkName, createEnvironment, type WorkerContext } from './behaviour.js'
-import { atLeast, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
+import type { ConvergenceWatch } from './convergence-watch.js'
+import {
+  atLeast,
+  check,
+  checkOptions,
+  type Launch,
+  longestRestartDelayMs,
+  role,
+  scenarioName,
+  supervisorSpec,
+  workersOf,
+} from './definition.js'
 import { awaitCrashReports, drain } from './drain.js'
 import { createFaults, type FaultLog, faultObligation } from './faults.js'
 import { createOperationLog } from './operations.js'
@@ -44,8 +55,8 @@ export interface ScenarioHost extends SystemHost {
   /** A running supervisor, below which the system's tree is started. */
   readonly supervisor: Supervisor
   readonly rejectionScope: RejectionScope
-  /** Describes an `eventually` property that does not hold now. Absent where the actors' state cannot be read. */
-  readonly unmet?: () => string | undefined
+  /** Absent without `eventually` properties, and where the actors' state cannot be read. */
+  readonly convergence?: ConvergenceWatch | undefined
   /** Called with the effect of each of the scenario's faults. */
   onMeasured(obligation: Obligation): void
   join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
@@ -54,8 +65,6 @@ export interface ScenarioHost extends SystemHost {
 /** Longer than the simulator takes to announce a start to the other actors, under any schedule. */
 const announceMs = 10
 const pollMsMax = 500
-/** How long after the faults end the `eventually` properties may take to hold. */
-export const settleMs = 10_000
 
 /** Resolves with the scenario's result. Its error also names the actors that crashed by themselves, which is often the cause. */
 export async function runScenario(definition: SystemDefinition, host: ScenarioHost): Promise<unknown> {
@@ -74,10 +83,10 @@ export async function runScenario(definition: SystemDefinition, host: ScenarioHo
     const value = await new Promise((resolve, reject) => {
       const fail = (cause: unknown) => reject(new Error(`Unhandled rejection in the scenario: ${messageOf(cause)}`, { cause }))
       const enter = host.rejectionScope(context.signal, fail)
-      enter(() => playScenario(definition, context, host, progress))
+      enter(() => playScenario(definition, host.convergence?.tracking(context) ?? context, host, progress))
         .then(async (returned) => {
           await drain(supervisor, context.clock)
-          if (definition.eventually && host.unmet) await settle(context.clock, progress.faults, host.unmet)
+          if (host.convergence) await settle(definition, context.clock, progress, host)
           return returned
         })
         .then(resolve, reject)
@@ -99,7 +108,11 @@ interface Progress {
   readonly waits: Set<{ readonly what: string }>
 }
 
-export const createProgress = (): Progress => ({ faults: { injected: new Map(), heals: [] }, kills: new Map(), waits: new Set() })
+export const createProgress = (): Progress => ({
+  faults: { injected: new Map(), heals: [], longestDelayMs: 0 },
+  kills: new Map(),
+  waits: new Set(),
+})
 
 /** Runs the user's scenario, and checks the operations that it recorded. */
 export async function playScenario(
@@ -115,13 +128,10 @@ export async function playScenario(
   return value
 }
 
-async function settle(clock: Clock, { heals }: FaultLog, unmet: () => string | undefined): Promise<void> {
-  await Promise.all(heals.map((heal) => heal()))
-  for (const deadline = clock.monotonic() + settleMs; ; await sleep(clock, 10)) {
-    const problem = unmet()
-    if (problem === undefined) return
-    if (clock.monotonic() >= deadline) throw new Error(problem)
-  }
+async function settle({ root }: SystemDefinition, clock: Clock, { faults }: Progress, host: ScenarioHost): Promise<void> {
+  await Promise.all(faults.heals.map((heal) => heal()))
+  const undecided = await host.convergence?.settle(clock, Math.max(faults.longestDelayMs, longestRestartDelayMs(root)))
+  if (undecided !== undefined) host.onUnchecked(undecided)
 }
 
 function reportUnfinished({ faults, kills, waits }: Progress, host: ScenarioHost): void {

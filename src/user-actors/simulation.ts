@@ -5,7 +5,8 @@ import { type Enter, type OwnActor, ownActorEntry, type RejectionScope, reportin
 import type { CheckedScenario } from '../sim/run.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { ambientUse, startWorker } from './behaviour.js'
-import { presentationOf, role, workersOf } from './definition.js'
+import { ConvergenceWatch } from './convergence-watch.js'
+import { hasEventually, presentationOf, role, workersOf } from './definition.js'
 import { checkerOf } from './model/checker.js'
 import { runScenario } from './scenario.js'
 import { StateWatch } from './state-watch.js'
@@ -33,16 +34,18 @@ function reportingEscapes(scope: RejectionScope, owner: string, onUnchecked?: (r
 function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
   const workers = workersOf(definition)
   const states = new StateWatch(definition)
+  const convergence = hasEventually(definition) ? new ConvergenceWatch(states) : undefined
   const ownActor = (name: string, scope: RejectionScope): OwnActor => {
     const init = async (context: Context) => {
       const inScope = scope(context.signal, context.crash)
       // One event of the simulator can handle several messages.
       const enter: Enter = (run) => {
+        convergence?.step()
         const result = inScope(run)
         states.check()
         return result
       }
-      return startWorker(context, workers, { ...states.portsOf(name, context.signal), enter })
+      return startWorker(convergence?.tracking(context) ?? context, workers, { ...states.portsOf(name, context.signal), enter })
     }
     return { name, startedByScenario: true, behaviour: { role, init } }
   }
@@ -69,7 +72,7 @@ function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: Rejectio
       }
       const launch = { entry: ownActorEntry, config: undefined }
       const scope = reportingEscapes(rejectionScope, 'The scenario', onUnchecked)
-      const reports = { recordFault, warn, onUnchecked, onMeasured: onGoal, onFault, unmet: () => states.unmet() }
+      const reports = { recordFault, warn, onUnchecked, onMeasured: onGoal, onFault, convergence }
       const value = await runScenario(
         { ...definition, scenario },
         { seed, skip, launch, supervisor, faults: faultTarget.faults, join, rejectionScope: scope, ...reports },

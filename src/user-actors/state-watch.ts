@@ -3,6 +3,7 @@ import { messageOf } from '../base/errors.js'
 import type { MonitoredRun } from '../sim/simulation.js'
 import { encodeValue, stateCharsMax } from '../trace/value.js'
 import type { WorkerPorts } from './behaviour.js'
+import type { Unmet } from './convergence.js'
 import { scenarioName, workersOf } from './definition.js'
 import { PropertyWatch, type Snapshot, snapshotOf } from './properties.js'
 import type { States, SystemDefinition } from './types.js'
@@ -16,6 +17,8 @@ interface Watched {
 
 export class StateWatch {
   readonly properties: PropertyWatch
+  /** How often an actor's state has changed. */
+  changes = 0
   readonly #actors: ReadonlyMap<string, Watched>
   #run: MonitoredRun | undefined
   #hasBegun = false
@@ -51,9 +54,13 @@ export class StateWatch {
     if (changed !== undefined) this.#checkInvariants(changed)
   }
 
-  unmet(): string | undefined {
+  liftTimeLimit(): void {
+    this.#run?.liftTimeLimit()
+  }
+
+  unmet(): Unmet | undefined {
     this.check()
-    return this.properties.unmetEventually(this.#states())?.message
+    return this.properties.unmetEventually(this.#states())
   }
 
   #checkInvariants(actor: string): void {
@@ -77,6 +84,7 @@ export class StateWatch {
       }
       if (actor.snapshot === snapshot) continue
       changed = name
+      this.changes++
       this.#run?.recordState?.(name, encodeValue(actor.snapshot.values, stateCharsMax))
     }
     return changed

@@ -4,14 +4,21 @@ import type { Logger } from '../base/log.js'
 import type { Random } from '../base/random.js'
 import type { ExpectedCrash } from '../sim/crash-watch.js'
 
-/** Message handlers by name. Each takes the message and the sender's name. Other messages are handled while one awaits. */
-type Handlers = Record<string, (message: never, from: string) => unknown>
+/** Takes the message and the sender's name. Other messages are handled while one awaits. */
+export type Handler = (message: never, from: string) => unknown
+
+/** Message handlers by name. */
+type Handlers = Record<string, Handler>
+
+/** What an actor may return: its handlers, or an instance whose methods are its handlers. */
+export type HandlerSource = Handlers | (object & { readonly then?: never })
 
 /** Runs at every start and restart of an actor. Its local variables are the state that a crash loses. */
-export type Actor<Config = undefined, H extends Handlers = Handlers> = (context: ActorContext, config: Config) => H | Promise<H>
+export type Actor<Config = undefined, H extends object = Handlers> = (context: ActorContext, config: Config) => H | Promise<H>
 
 type UntypedActor = Actor<never, Record<string, (message?: unknown) => unknown>>
-type HandlersOf<A extends Actor<never>> = Awaited<ReturnType<A>>
+type MethodsOf<T> = T extends Handlers ? T : { [K in keyof T as T[K] extends Handler ? K : never]: Extract<T[K], Handler> }
+type HandlersOf<A extends Actor<never, object>> = Extract<MethodsOf<Awaited<ReturnType<A>>>, Handlers>
 type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0] ? [message?: Parameters<F>[0]] : [message: Parameters<F>[0]]
 
 /** Refers to an actor by name, across restarts. Messages and replies are copied. They are JSON values, Sets, Maps, Dates, BigInts or bytes. */
@@ -28,7 +35,7 @@ export interface ActorRef<H extends Handlers> {
 /** What actors and scenarios use in place of Date, setTimeout and Math.random, so that a seed can replay them. */
 export interface Environment {
   /** `actor<typeof counter>('a')` checks messages and replies against that actor's handlers. */
-  actor<A extends Actor<never> = UntypedActor>(name: string): ActorRef<HandlersOf<A>>
+  actor<A extends Actor<never, object> = UntypedActor>(name: string): ActorRef<HandlersOf<A>>
   /** Milliseconds since 1970. */
   now(): number
   sleep(ms: number): Promise<void>
@@ -157,7 +164,7 @@ export interface SystemOptions {
   readonly expectedCrashes?: readonly ExpectedCrash[]
   /** Must hold after every event of a simulation. */
   readonly invariants?: Properties
-  /** Must all hold within 10 virtual seconds after the faults end. */
+  /** Must all come to hold after the faults end, and keep holding. The time limit follows the system's timers. */
   readonly eventually?: Properties
   /** Each must hold in some state of some run. Otherwise the search is inconclusive. */
   readonly sometimes?: Properties

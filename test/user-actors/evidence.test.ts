@@ -123,7 +123,7 @@ t.test('a timer that never fired is reported', async (t) => {
   t.match(await exhaust(far), { outcome: 'inconclusive', notChecked: [/isBroken.* was still pending/] })
   t.match(await exhaust(timed(({ after }, fail) => after(5000, fail).cancel())), { outcome: 'passed', notChecked: [/never fired/] })
   const expiring = timed(({ after }, fail) => after(60_000, fail), { invariants: {}, eventually: { whole: ({ a }) => !a.isBroken } })
-  t.has(await exhaust(expiring), { outcome: 'passed' }, 'a late timer does not undo `eventually`')
+  t.has(await exhaust(expiring), { outcome: 'failed' }, 'a late timer can undo `eventually`')
 })
 
 t.test('a short or cancelled timer is no evidence for a long one that the same code sets', async (t) => {

@@ -6,6 +6,7 @@
 
 import { checkSignal } from '../definition.js'
 import type { Choice } from './choices.js'
+import { Endings, isHolding } from './endings.js'
 import { idsTo, type Model, type Position } from './model.js'
 import type { Covered, Verdict } from './protocol.js'
 import { RunOn } from './run-on.js'
@@ -31,6 +32,8 @@ export interface Explored extends Covered {
 }
 
 const statesDefault = 200_000
+/** This many steps of Endings count as one state towards the limit. */
+const endingStepsPerState = 5
 const progressStates = 2_000
 
 /** A position without its past, which would keep every visited state in memory. */
@@ -65,7 +68,8 @@ class Search {
   readonly #texts = new Map<string, number>()
   readonly #covered = { states: 0, transitions: 0, skipped: 0, runs: 0, depth: 0 }
   readonly #runOn = new RunOn()
-  /** The ends of runs that still have timers. */
+  readonly #endings: Endings
+  /** The positions at rest that still have timers. */
   readonly #ends: Pick<Node, 'position' | 'choicePath'>[] = []
   #isRefused = false
   #next: Node[] = []
@@ -75,6 +79,7 @@ class Search {
   constructor(model: Model, options: ExploreOptions) {
     this.#model = model
     this.#options = options
+    this.#endings = new Endings(model)
   }
 
   async run(): Promise<Explored> {
@@ -86,7 +91,8 @@ class Search {
       const level = this.#next.reverse()
       this.#next = []
       for (let node = level.pop(); node && !this.#failed; node = level.pop()) {
-        if (covered.states >= states) return this.#result('states')
+        if (covered.states >= states || this.#endings.steps >= Math.max(states, statesDefault) * endingStepsPerState)
+          return this.#result('states')
         await this.#expand(node)
         if (this.#ends.length > 0) await this.#runEndsOn()
         if (this.#isRefused) return this.#result()
@@ -103,7 +109,10 @@ class Search {
 
   async #runEndsOn(): Promise<void> {
     for (const { position, choicePath } of this.#ends.splice(0)) {
-      const last = await this.#runOn.from(this.#model, position, this.#covered.transitions)
+      const end = position.verdict
+        ? position
+        : await (isHolding(position) ? this.#endings.finish(position) : this.#endings.lookAhead(position))
+      const last = await this.#runOn.from(this.#model, end, this.#covered.transitions)
       if (last.verdict?.outcome === 'failed') this.#failed ??= [...idsOf(choicePath), ...idsTo(last).slice(1)]
       if (last.verdict?.outcome === 'inconclusive') this.#inconclusive ??= last.verdict
     }
@@ -114,7 +123,7 @@ class Search {
     const [failed, inconclusive] = [this.#failed, this.#inconclusive ?? (hasCycle(this.#defaults) ? endless : undefined)]
     return {
       ...this.#covered,
-      leftTimers: this.#runOn.leftTimers,
+      leftTimers: this.#runOn.leftTimers || this.#endings.hasSampled,
       ...(limit && { limit }),
       ...(failed && { failed }),
       ...(inconclusive && { inconclusive }),
@@ -156,11 +165,11 @@ class Search {
     const still = known ? known.filter((id) => ids.includes(id)) : ids
     this.#visited.set(key, still)
     if (!known) this.#covered.states++
-    if (!known && verdict) this.#covered.runs++
+    const isEnd = verdict !== undefined || isHolding(reached)
+    if (!known && isEnd) this.#covered.runs++
     const position = { ...reached, previous: undefined, events: none, visible: none }
-    if (!known && position.beyond) this.#ends.push({ position, choicePath })
-    if (!verdict)
-      this.#next.push({ position, key, choicePath, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
+    if (!known && (position.beyond || (position.isAtRest && !verdict))) this.#ends.push({ position, choicePath })
+    if (!isEnd) this.#next.push({ position, key, choicePath, asleep: asleep.filter(({ id }) => still.includes(id)), ...(only && { only }) })
   }
 
   readonly #intern = (text: string): number => {

@@ -1,8 +1,8 @@
 /** A user's system as a transition system: the first state, the choices in each state, and the verdict of a state that ends a run. */
 
+import { afterRest, decideConvergence, type Rest, undecided } from '../convergence.js'
 import { scenarioName, supervisorSpec, workersOf } from '../definition.js'
-import { type Broken, snapshotOf } from '../properties.js'
-import { settleMs } from '../scenario.js'
+import { snapshotOf } from '../properties.js'
 import type { States, SystemDefinition } from '../types.js'
 import { type Choice, choicesOf, interrupted, type Limits, sidesOf } from './choices.js'
 import { Evidence, longestMsDefault } from './evidence.js'
@@ -10,7 +10,7 @@ import { type LocalOptions, Locals } from './local.js'
 import type { Effect } from './process.js'
 import { type Budget, faultKinds, type Verdict } from './protocol.js'
 import { type ModelEvent, type Rules, Transition } from './transition.js'
-import type { Slot, World } from './world.js'
+import { type Slot, timersOf, type World } from './world.js'
 
 /** A state, and the way that led to it. */
 export interface Position {
@@ -23,6 +23,8 @@ export interface Position {
   /** See Transition. */
   readonly visible: readonly Effect[]
   readonly isLocal: boolean
+  /** Whether the faults have ended, and nothing more happens until time passes. */
+  readonly isAtRest: boolean
   /** Empty if there is a verdict. */
   readonly choices: readonly Choice[]
   readonly verdict: Verdict | undefined
@@ -37,6 +39,10 @@ export interface ModelOptions extends LocalOptions {
 }
 
 export const stepsMax = 10_000
+/** `eventually` is decided at the first rest after this many steps, so that the run ends before `stepsMax`. */
+const lastRestSteps = 9_500
+/** How long properties that hold wait for timers that `faults.optional` excuses. */
+const optionalTimerSteps = 2_000
 
 export class Model {
   readonly definition: SystemDefinition
@@ -74,9 +80,7 @@ export class Model {
   }
 
   async take(from: Position, choice: Choice): Promise<Position> {
-    const { world } = from
-    const settles = !world.hasSettled && (choice === from.beyond || (choice.type === 'extend' && isQuiet(world) && !this.#unmet(world)))
-    const transition = new Transition(this.#rules, settles ? { ...world, hasSettled: true } : world)
+    const transition = new Transition(this.#rules, from.world)
     await transition.apply(choice)
     return this.#positionOf(transition, from, choice)
   }
@@ -91,11 +95,25 @@ export class Model {
     const steps = previous ? previous.steps + 1 : 0
     const choices = choicesOf(world, this.#limits)
     for (const { cost } of choices) if (cost && cost !== 'partitions') this.evidence.possible.add(cost)
-    const verdict = world.refused
-      ? inconclusive(world.refused)
-      : (world.failure ?? this.#violation(world, previous?.world) ?? this.#ending(world, choices, steps))
-    const beyond = verdict?.outcome === 'passed' ? choices[0] : undefined
-    return { world, previous, choice, steps, events, visible, isLocal, choices: verdict ? [] : choices, verdict, beyond }
+    const [next] = choices
+    const isAtRest = world.calmAt !== undefined && (!next || (next.type === 'timer' && next.at > world.now && isQuiet(world)))
+    const broken = world.refused ? inconclusive(world.refused) : (world.failure ?? this.#violation(world, previous?.world))
+    const rested = isAtRest && !broken ? this.#rest(world, steps) : { world, verdict: broken }
+    const verdict = rested.verdict ?? stalled(world, next, steps)
+    const beyond = verdict?.outcome === 'passed' ? next : undefined
+    return {
+      world: rested.world,
+      previous,
+      choice,
+      steps,
+      events,
+      visible,
+      isLocal,
+      isAtRest,
+      choices: verdict ? [] : choices,
+      verdict,
+      beyond,
+    }
   }
 
   #violation(world: World, before: World | undefined): Verdict | undefined {
@@ -105,26 +123,29 @@ export class Model {
     return broken && { outcome: 'failed', ...broken }
   }
 
-  #unmet(world: World): Broken | undefined {
-    return world.hasSettled ? undefined : this.evidence.properties.unmetEventually(statesOf(world))
+  #rest(world: World, steps: number): Pick<Position, 'world' | 'verdict'> {
+    const unchecked = world.unchecked.length > 0 ? inconclusive(world.unchecked.join('; ')) : undefined
+    if (!world.convergence) return { world, verdict: unchecked ?? passed }
+    const rest: Rest = { unmet: this.evidence.properties.unmetEventually(statesOf(world)), timers: timersOf(world), steps }
+    const convergence = afterRest(world.convergence, rest, world.now)
+    const isLast = steps >= lastRestSteps
+    const isExcused =
+      !rest.unmet && convergence.lapses === 0 && steps >= optionalTimerSteps && this.definition.faults?.optional?.includes('timers')
+    const decision = isExcused ? 'held' : decideConvergence(convergence, rest, isLast)
+    const observed = { ...world, convergence }
+    if (decision) return { world: observed, verdict: unchecked ?? (decision === 'held' ? passed : { outcome: 'failed', ...decision }) }
+    return { world: observed, verdict: isLast ? inconclusive(undecided(convergence, rest, world.now)) : undefined }
   }
+}
 
-  #ending(world: World, [next]: readonly Choice[], steps: number): Verdict | undefined {
-    const { calmAt, now, unchecked } = world
-    if (calmAt === undefined && (!next || next.cost))
-      return unchecked.length > 0
-        ? inconclusive(unchecked.join('; '))
-        : { outcome: 'failed', property: scenarioName, message: 'The scenario is still waiting, and no message or timer is left' }
-    if (calmAt !== undefined && (!next || (next.type === 'timer' && next.at > now && isQuiet(world)))) {
-      const unmet = this.#unmet(world)
-      const isLast = !next || next.at > calmAt + settleMs
-      if ((!unmet || isLast) && unchecked.length > 0) return inconclusive(unchecked.join('; '))
-      if (!unmet) return { outcome: 'passed', property: '', message: '' }
-      if (isLast) return { outcome: 'failed', ...unmet }
-    }
-    if (steps < stepsMax) return undefined
-    return inconclusive(`The run did not end within ${stepsMax} steps, at ${now} ms. A loop of messages needs a sleep to let time pass.`)
-  }
+/** The verdict of a run that cannot go on. */
+function stalled({ calmAt, now, unchecked }: World, next: Choice | undefined, steps: number): Verdict | undefined {
+  if (calmAt === undefined && (!next || next.cost))
+    return unchecked.length > 0
+      ? inconclusive(unchecked.join('; '))
+      : { outcome: 'failed', property: scenarioName, message: 'The scenario is still waiting, and no message or timer is left' }
+  if (steps < stepsMax) return undefined
+  return inconclusive(`The run did not end within ${stepsMax} steps, at ${now} ms. A loop of messages needs a sleep to let time pass.`)
 }
 
 /** Runs `use` with a model of the system, and closes the model. */
@@ -137,6 +158,7 @@ export async function withModel<T>(definition: SystemDefinition, options: ModelO
   }
 }
 
+const passed: Verdict = { outcome: 'passed', property: '', message: '' }
 const inconclusive = (message: string): Verdict => ({ outcome: 'inconclusive', property: '', message })
 
 const isQuiet = ({ network, slots }: World): boolean => network.length === 0 && slots.every(({ restart }) => !restart)
@@ -163,7 +185,7 @@ function firstWorld(names: readonly string[], budget: Budget, locals: Locals): W
     restarts: [],
     returned: undefined,
     fired: [],
-    hasSettled: false,
+    convergence: undefined,
     refused: undefined,
     calmAt: undefined,
     failure: undefined,

@@ -34,7 +34,10 @@ export const isRequest = (position: Position): boolean => position.choice?.fligh
 export async function paceOf({ definition, options: { turn, signal, rejectionScope } }: Model): Promise<Pace> {
   const measure = async (model: Model): Promise<Pace> => {
     const end = await complete(model, await model.start())
-    const path = pathTo(end)
+    const whole = pathTo(end)
+    // The rest of the run only observes that `eventually` keeps holding.
+    const held = whole.findIndex(({ world }) => world.convergence?.heldSince !== undefined)
+    const path = held < 0 ? whole : whole.slice(0, held + 1)
     return {
       steps: path.length,
       changes: path.filter(isChange).length,

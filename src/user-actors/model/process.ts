@@ -245,7 +245,7 @@ export class Process {
     return {
       self: { role, name, incarnation },
       clock: this.#clock(`of sleep() in ${name}`),
-      clockFor: (run) => this.#clock(`\`${run}\``),
+      clockFor: (run) => this.#clock(siteOf(run)),
       random: counting(createRandom(`${this.#host.seed}/${name}/${incarnation}`), () => this.#draws++),
       log: createLogger(name, () => 0, log),
       signal,
@@ -320,6 +320,9 @@ export class Process {
     }
   }
 }
+
+/** All bound methods have the same source, so their names tell them apart. */
+const siteOf = (run: () => unknown): string => `\`${run.name.startsWith('bound ') ? run.name : run}\``
 
 /** Calls `onDraw` for each use, because the generator's position is part of the actor's state. */
 function counting(random: Random, onDraw: () => void): Random {

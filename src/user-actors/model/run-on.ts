@@ -3,11 +3,12 @@
  * or for the tenth missed heartbeat. This part of a run has the default order and no faults.
  */
 import { outOfScope } from '../../base/obligations.js'
+import { settleMs } from '../convergence.js'
 import { checkSignal } from '../definition.js'
-import { settleMs } from '../scenario.js'
 import type { Choice } from './choices.js'
 import { type Model, type Position, stepsMax } from './model.js'
-import type { Slot } from './world.js'
+import { complete } from './runs.js'
+import { timersOf } from './world.js'
 
 /** Slow timers get this many steps, however much time that takes. */
 const stepsMin = 100
@@ -15,8 +16,6 @@ const stepsMin = 100
 const allowance = { first: 30_000, share: 0.25 }
 
 export const timersLeft = outOfScope('Timers that keep repeating after the faults end: they ran for a limited time, in one order')
-
-const timersOf = ({ world }: Position): Slot['timers'] => world.slots.flatMap(({ timers }) => timers)
 
 export class RunOn {
   /** Whether some run still had a timer when it was stopped. */
@@ -35,7 +34,7 @@ export class RunOn {
   async from(model: Model, end: Position, searched: number): Promise<Position> {
     if (!end.beyond) return end
     const isAffordable = this.#spent < this.#allowance + searched * allowance.share
-    const until = Math.max(end.world.now + settleMs, ...timersOf(end).map(({ due }) => due))
+    const until = Math.max(end.world.now + settleMs, ...timersOf(end.world).map(({ due }) => due))
     const isEnough = ({ steps, world }: Position): boolean =>
       (!isAffordable || (world.now > until && steps >= end.steps + stepsMin)) &&
       (this.#hasGivenUp || !world.slots.some(({ timers }) => timers.some(({ site }) => model.evidence.awaits(site))))
@@ -47,9 +46,10 @@ export class RunOn {
     }
     if (position.steps >= stepsMax - 1) {
       this.#hasGivenUp = true
-      const awaited = new Set(timersOf(end))
-      for (const timer of timersOf(position)) if (awaited.has(timer)) model.evidence.timer(timer.site, 'abandoned', timer.ms)
+      const awaited = new Set(timersOf(end.world))
+      for (const timer of timersOf(position.world)) if (awaited.has(timer)) model.evidence.timer(timer.site, 'abandoned', timer.ms)
     }
+    if (position.world.convergence?.lapses !== end.world.convergence?.lapses) position = await complete(model, position)
     this.leftTimers ||= position.beyond !== undefined || !position.verdict
     return position.verdict && position.verdict.outcome !== 'passed' ? position : end
   }

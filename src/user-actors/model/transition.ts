@@ -6,6 +6,8 @@ import { createRandom } from '../../base/random.js'
 import type { ExitReason } from '../../kernel/host.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { createCrashWatch } from '../../sim/crash-watch.js'
+import { afterTimer, startConvergence } from '../convergence.js'
+import { hasEventually } from '../definition.js'
 import { snapshotOf } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
 import { type Choice, isBetweenActors, isCut, isPaused } from './choices.js'
@@ -108,6 +110,7 @@ export class Transition {
         world.partition = undefined
         return
       case 'end':
+        if (hasEventually(this.#rules.definition)) world.convergence = startConvergence(at)
         return void Object.assign(world, { calmAt: at, budget: noBudget, rules: [] })
       case 'extend':
         return this.#extend()
@@ -197,6 +200,7 @@ export class Transition {
     const { id, site, ms } = timer as Slot['timers'][number]
     this.#update(name, { timers })
     this.#rules.evidence.timer(site, 'fired', ms)
+    this.#world.convergence &&= afterTimer(this.#world.convergence, ms)
     if (!hasFired(this.#world, name, site)) this.#world.fired = [...this.#world.fired, { name, site }]
     this.events.push({ type: 'note', actor: name, detail: 'timer fires' })
     await this.#run(name, { type: 'timer', id }, cut)
@@ -207,6 +211,8 @@ export class Transition {
     const { local, snapshot } = this.#slot(name)
     const { effects, to } = await this.#rules.locals.step(local as NonNullable<Slot['local']>, input, this.#world.now)
     this.#update(name, { local: to, snapshot: to.snapshot ?? snapshot })
+    if (this.#world.convergence && to.snapshot?.text !== snapshot.text)
+      this.#world.convergence = { ...this.#world.convergence, changedAt: this.#world.now }
     this.visible = effects.filter(isVisible)
     this.isLocal = effects.every(({ type }) => localEffects.has(type))
     for (const effect of cut ? this.visible.slice(0, cut) : effects) this.#perform(name, effect)

@@ -1,6 +1,7 @@
 /** A global state of the model: the actors' local states, the messages in flight, the timers and the faults. It is never changed. */
 import type { FaultSpec } from '../../kernel/faults.js'
 import type { Crash } from '../../sim/crash-watch.js'
+import type { Convergence } from '../convergence.js'
 import type { Snapshot } from '../properties.js'
 import type { Local } from './local.js'
 import type { Message } from './message.js'
@@ -64,8 +65,8 @@ export interface World {
   readonly returned: { readonly faultsEndAt: number; readonly value: unknown } | undefined
   /** The sites of the timers that each actor has fired. A timer that is set there again may repeat for ever. */
   readonly fired: readonly { readonly name: string; readonly site: string }[]
-  /** The run could have passed already, and goes on for its timers. `eventually` is not checked again. */
-  readonly hasSettled: boolean
+  /** Set once the faults have ended, if the system has `eventually` properties. */
+  readonly convergence: Convergence | undefined
   /** What the code did that the model cannot control. */
   readonly refused: string | undefined
   /** When the faults ended. */
@@ -77,6 +78,8 @@ export interface World {
   /** The faults that the scenario asked for. */
   readonly asked: readonly string[]
 }
+
+export const timersOf = ({ slots }: World): Slot['timers'] => slots.flatMap(({ timers }) => timers)
 
 export const hasFired = ({ fired }: World, name: string, site: string): boolean =>
   fired.some((one) => one.name === name && one.site === site)
@@ -107,7 +110,7 @@ export function keyOf(world: World, intern: (text: string) => number): string {
     returned?.faultsEndAt,
     calmAt,
     unchecked,
-    world.hasSettled,
+    timersOf(world).length > 0 && world.convergence,
     fired,
   ]
   // join() makes one flat string, which takes far less memory than a chain of concatenations.
