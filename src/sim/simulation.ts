@@ -66,6 +66,8 @@ export interface SimulateOptions extends TreeOptions {
 export interface MonitoredRun {
   /** Ends the run as a failure. `actor` is the column of the violation in the trace. */
   fail(message: string, actor: string): void
+  /** Lets the run go on past the limit of virtual time. The limit of events still applies. */
+  liftTimeLimit(): void
   /** Records an actor's state in the trace. Absent without a trace. */
   readonly recordState: ((actor: string, json: string) => void) | undefined
 }
@@ -142,7 +144,9 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   })
   let over: { readonly ok: boolean; readonly message: string } | undefined
   let sim: ScenarioContext | undefined
+  let hasTimeLimit = true
   const afterEvent = options.monitor?.({
+    liftTimeLimit: () => void (hasTimeLimit = false),
     fail(message, actor) {
       if (!over) trace?.mark('violation', timeline.clock.monotonic(), actor, message)
       fail(message)
@@ -157,7 +161,11 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     (error) => fail(messageOf(error)),
   )
   if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over })
-  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, limits)
+  else {
+    const isDone = (): boolean => over !== undefined || options.signal?.aborted === true
+    await timeline.run(isDone, limits)
+    if (!hasTimeLimit && !isDone()) await timeline.run(isDone, { virtualMs: Number.POSITIVE_INFINITY, events: limits.events - timeline.events })
+  }
   over ??= {
     ok: false,
     message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline, limits)}`}`,
