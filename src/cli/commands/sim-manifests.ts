@@ -50,7 +50,13 @@ export async function simManifests(flags: ManifestFlags): Promise<number> {
 }
 
 async function read(path: unknown, signal?: AbortSignal): Promise<Manifest[]> {
-  if (path !== '-') return readPath(String(path), signal)
+  if (path === '-') return readStandardInput(signal)
+  const manifests = await readPath(String(path), signal)
+  if (manifests.length === 0) process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
+  return manifests
+}
+
+async function readStandardInput(signal: AbortSignal | undefined): Promise<Manifest[]> {
   const { stdin } = process
   const origin = 'standard input'
   if (stdin.isTTY)

@@ -13,6 +13,7 @@ const blocked = `${deployment}---\n${budget}`
 const files = {
   chart,
   "my app's.yaml": blocked,
+  'empty.yaml': '',
   'web.yaml': deployment,
   'accepted.yaml': `- {id: ${id}, reason: Known}`,
   'bad.yaml': '- {id: drain, reason: Known}',
@@ -35,6 +36,7 @@ t.test('wrong command lines', async (t) => {
     ['--chart chart --chart chart', 2, 'only once'],
     ['--manifests - --upgrade-to -', 2, 'only once'],
     ["--manifests web.yaml --steps ''", 2, 'step'],
+    ['--manifests empty.yaml', 8, 'Warning: "empty.yaml" has no Kubernetes object'],
     ['--manifests web.yaml -', 8, 'standard input: it has no Kubernetes object'],
     ["--manifests '\x1b[2J'", 8, '"\ufffd[2J": there is no such file'],
     ['--manifests web.yaml --accepted bad.yaml', 8, 'entry 1: id'],

@@ -3,6 +3,7 @@ import type { Explanation } from '../../../api/causes/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../../api/causes/format.js'
 import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { producerOf } from '../../../base/version.js'
+import { count } from '../../../chaos/report/parts.js'
 import type { ManifestFinding, ManifestResult, SourceLocation, StoryLine } from '../types.js'
 
 export interface ManifestReportOptions {
@@ -90,5 +91,4 @@ function folded(lines: string[], most: number, last: number = most >> 1): string
 
 const labelled = (label: string, lines: readonly string[]): string[] =>
   lines.map((line, i) => `  ${(i === 0 ? label : '').padEnd(labelWidth)}${line}`)
-const count = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? '' : 's'}`
 const oneLine = (text: string): string => printable(text.replace(/[\t\r\n]+/g, ' '))
