@@ -33,7 +33,7 @@ t.test('shows every part of a result', async (t) => {
   t.equal(html.match(/class="finding failing"/g).length, 1)
   t.equal(figuresOf(html).length, 3, 'a note without workloads has no chart')
   t.notMatch(html, /undefined|NaN|Infinity|Not shown|<script|href=|src=/)
-  t.match(manifestReportHtml(result), 'seed 1, steps: drain')
+  t.match(manifestReportHtml(result, { replayHint: 'pipe them' }), /seed 1, steps: drain.*pipe them/)
   const empty = { seed: '1', phases: [], nodes: [], pods: [] }
   t.match(manifestReportHtml({ ...result, outcome: 'inconclusive', timelines: [empty] }), /Inconclusive: container images.*none to draw/s)
 })
@@ -69,7 +69,7 @@ t.test("users' text stays text", async (t) => {
   const marked = JSON.parse(JSON.stringify(result), (key, value) =>
     typeof value === 'string' && !['state', 'outcome'].includes(key) ? `'"<u>${value}` : value,
   )
-  for (const options of [{}, { replayOf: () => '<u>' }]) {
+  for (const options of [{}, { replayOf: () => '<u>', replayHint: '<u>' }]) {
     const html = manifestReportHtml(marked, options)
     t.equal(figuresOf(html).length, 3)
     t.notMatch(html, /<u\b|'"/)

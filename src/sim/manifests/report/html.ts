@@ -3,30 +3,26 @@ import { formatExplanation } from '../../../api/causes/format.js'
 import { producerOf } from '../../../base/version.js'
 import { listSection, page } from '../../../chaos/report/page.js'
 import { count, some, table, text } from '../../../chaos/report/parts.js'
-import type { ManifestFinding, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+import type { ManifestFinding, ManifestResult, StoryLine } from '../types.js'
 import { podChart } from './chart.js'
 import { manifestStyle } from './style.js'
+import { isOpen, type ManifestReportOptions, placeOf } from './text.js'
 import { clockTime } from './time-axis.js'
-
-interface ReportOptions {
-  /** Returns the command that repeats a finding's run. Without it, the report shows the seed and the steps. */
-  readonly replayOf?: ((finding: ManifestFinding) => string) | undefined
-}
 
 /** These bound the size of the page. `entries` is for each section, and `chartCharacters` for the charts of all findings and notes. */
 const limits = { entries: 200, storyLines: 30, characters: 1_000, whyCharacters: 6_000, chartCharacters: 3_000_000 }
 /** Further findings are collapsed. */
 const findingsOpen = 3
 
-export function manifestReportHtml(result: ManifestResult, { replayOf }: ReportOptions = {}): string {
+export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
   const { outcome, findings, timelines, seeds } = result
-  const failing = findings.filter(({ accepted }) => accepted === undefined)
-  const accepted = findings.filter((finding) => finding.accepted !== undefined)
+  const failing = findings.filter(isOpen)
+  const accepted = findings.filter((finding) => !isOpen(finding))
   const chartOf = budgetedCharts(result)
   const section = (title: string, all: readonly ManifestFinding[], lead = ''): string => {
     const entries = all.slice(0, limits.entries).map((finding, i) => {
       const attributes = all === failing ? `class="finding failing"${i < findingsOpen ? ' open' : ''}` : 'class="finding"'
-      return `<details ${attributes}>${summaryOf(finding)}${factsOf(finding, replayOf)}${chartOf(finding)}</details>`
+      return `<details ${attributes}>${summaryOf(finding)}${factsOf(finding, options)}${chartOf(finding)}</details>`
     })
     return all.length > 0 ? `<section><h2>${title}</h2>${lead && remark(lead)}${entries.join('\n')}${overflow(all)}</section>` : ''
   }
@@ -34,7 +30,7 @@ export function manifestReportHtml(result: ManifestResult, { replayOf }: ReportO
     producerOf(result),
     'simulated, virtual time',
     count(result.workloads.length, 'workload'),
-    `${count(result.nodes, 'node')} in ${count(result.zones, 'zone')}`,
+    count(result.nodes, 'node') + (result.zones > 0 ? ` in ${count(result.zones, 'zone')}` : ''),
     seedList(seeds),
   ]
   return page(
@@ -72,12 +68,7 @@ function summaryOf({ message, rule, location }: ManifestFinding): string {
   return `<summary><b>${clipped(message)}</b><span>${clipped(`${placeOf(location)} · ${rule}`)}</span></summary>`
 }
 
-function placeOf({ file, line, renderedBy }: SourceLocation): string {
-  if (line === undefined) return file
-  return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
-}
-
-function factsOf(finding: ManifestFinding, replayOf: ReportOptions['replayOf']): string {
+function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string {
   const { object, field, why, replay } = finding
   const explanation = why && formatExplanation(why).trim()
   const steps = replay.steps ? `, steps: ${replay.steps.join(', ') || 'none'}` : ''
@@ -90,7 +81,9 @@ function factsOf(finding: ManifestFinding, replayOf: ReportOptions['replayOf']):
     Remedy: clipped(finding.remedy),
     'Seen with': finding.seeds.length > 0 && clipped(seedList(finding.seeds)),
     // The command and the ID are for copying, so they are never cut.
-    Replay: replayOf ? `<pre>${text(replayOf(finding))}</pre>` : text(`seed ${replay.seed}${steps}`),
+    Replay:
+      (replayOf ? `<pre>${text(replayOf(finding))}</pre>` : text(`seed ${replay.seed}${steps}`)) +
+      (replayHint ? remark(`(${replayHint})`) : ''),
     ID: `<code>${text(finding.id)}</code>`,
   }
   const rows = Object.entries(facts).map(([name, html]) => (html ? `<dt>${name}</dt><dd>${html}</dd>` : ''))

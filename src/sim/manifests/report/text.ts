@@ -63,7 +63,7 @@ export function summary({ findings, notes, workloads, nodes, zones, seeds }: Man
 }
 
 /** An editor would open `file:line` at the wrong place if the line counts in a program's output. */
-function placeOf({ file, line, renderedBy }: SourceLocation): string {
+export function placeOf({ file, line, renderedBy }: SourceLocation): string {
   if (line === undefined) return file
   return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
 }
