@@ -91,3 +91,35 @@ spec:
 `,
   },
 ]
+
+/** For the check of manifests. Each has one mistake, which its suggestion repairs. */
+export const checkExamples: readonly [Example, ...Example[]] = [
+  {
+    title: 'A drain that never ends',
+    suggestion: 'The budget allows no pod to be evicted. Check it, then set minAvailable to 2 and check again.',
+    yaml: `apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: web
+spec:
+  minAvailable: 3
+  selector:
+    matchLabels: {app: web}
+---
+${deployment('web', 3)}`,
+  },
+  {
+    title: 'A rollout that never ends',
+    suggestion: 'Each of the three nodes takes one pod, so a fourth has no place. Check it, then set maxUnavailable to 1 and check again.',
+    yaml: `${deployment('web', 3)}      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - topologyKey: kubernetes.io/hostname
+            labelSelector:
+              matchLabels: {app: web}
+  strategy:
+    rollingUpdate:
+      maxUnavailable: 0
+`,
+  },
+]

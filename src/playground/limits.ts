@@ -3,6 +3,8 @@ export const limits = {
   seedCharacters: 64,
   /** The YAML of one apply. */
   yamlCharacters: 16_000,
+  /** The YAML of a check of manifests, which no link holds. */
+  checkCharacters: 2_000_000,
   actions: 200,
   /** The encoded actions in a link. */
   linkCharacters: 64_000,

@@ -1,10 +1,20 @@
-/** The Web Worker that runs the simulated cluster. It receives commands and posts states (playground/player.ts). */
+/**
+ * The Web Worker that runs the simulated cluster. An instance receives either the cluster page's commands (playground/player.ts) or one
+ * check of manifests (playground/manifest-check.ts), and posts their states.
+ */
+import { messageOf } from '../../base/errors.js'
+import { type CheckRequest, type CheckState, checkYaml } from '../../playground/manifest-check.js'
 import { type Command, Player, type PlayerState } from '../../playground/player.js'
 
 // Each message is a task of its own, so all promise callbacks run before it. A timer would add milliseconds to every event.
 const { port1, port2 } = new MessageChannel()
 const waiting: (() => void)[] = []
 port1.onmessage = () => waiting.shift()?.()
+
+function turn(run: () => void): void {
+  waiting.push(run)
+  port2.postMessage(0)
+}
 
 // A state is posted only when the page has drawn the one before, so that a slow page skips states and does not fall behind.
 let unsent: PlayerState | undefined
@@ -18,10 +28,7 @@ function flush(): void {
 }
 
 const player = new Player({
-  turn(run) {
-    waiting.push(run)
-    port2.postMessage(0)
-  },
+  turn,
   now: () => performance.now(),
   wait: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   publish(state) {
@@ -30,8 +37,16 @@ const player = new Player({
   },
 })
 
-addEventListener('message', ({ data }: MessageEvent<Command | 'drawn'>) => {
-  if (data !== 'drawn') return void player.send(data).catch(reportError)
+function check({ yaml }: CheckRequest): Promise<void> {
+  const post = (state: CheckState): void => postMessage(state)
+  return checkYaml(yaml, { turn }, (message) => post({ status: 'running', message })).then(
+    (report) => post({ status: 'done', ...report }),
+    (error) => post({ status: 'error', message: messageOf(error) }),
+  )
+}
+
+addEventListener('message', ({ data }: MessageEvent<Command | CheckRequest | 'drawn'>) => {
+  if (data !== 'drawn') return void (data.type === 'check' ? check(data) : player.send(data)).catch(reportError)
   isPageReady = true
   flush()
 })

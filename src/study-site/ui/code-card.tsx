@@ -1,6 +1,7 @@
 /** The lesson's code, the student's edit of it, and the Check button with its result. */
 import { useState } from 'preact/hooks'
 import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
+import { download } from './download.js'
 import { Editor } from './editor.js'
 import { Grade } from './grade.js'
 import { outcomes } from './outcomes.js'
@@ -77,12 +78,6 @@ function CheckOutcome({ session }: Props) {
   )
 }
 
-function download(name: string, code: string): void {
-  const href = URL.createObjectURL(new Blob([code], { type: 'text/javascript' }))
-  Object.assign(document.createElement('a'), { href, download: `${name}.mjs` }).click()
-  URL.revokeObjectURL(href)
-}
-
 function Footer({ session }: Props) {
   const { version } = session.state.value
   const [isDiscarding, setDiscarding] = useState(false)
@@ -102,7 +97,7 @@ function Footer({ session }: Props) {
           Discard
         </button>
       )}
-      <button type="button" class="quiet" onClick={() => download(session.lesson.name, session.code)}>
+      <button type="button" class="quiet" onClick={() => download(`${session.lesson.name}.mjs`, session.code, 'text/javascript')}>
         Download
       </button>
       {isDiscarding && (

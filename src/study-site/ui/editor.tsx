@@ -12,6 +12,8 @@ interface Props {
   label: string
   language: 'javascript' | 'text'
   readOnly?: boolean
+  /** Each new object selects its line, which counts from 1. */
+  selected?: { readonly line: number } | undefined
   onChange(value: string): void
   /** Ctrl+Enter, or Cmd+Enter. */
   onSubmit?(): void
@@ -64,7 +66,7 @@ const access = new Compartment()
 
 /** Tab indents. Esc and then Tab leaves the editor. */
 export function Editor(props: Props) {
-  const { value, label, language, readOnly = false } = props
+  const { value, label, language, selected, readOnly = false } = props
   const host = useRef<HTMLDivElement>(null)
   const view = useRef<EditorView | undefined>(undefined)
   const latest = useRef(props)
@@ -91,6 +93,13 @@ export function Editor(props: Props) {
     else if (view.current.state.doc.toString() !== value) view.current.setState(stateOf(value))
   }, [value])
   useLayoutEffect(() => view.current?.dispatch({ effects: access.reconfigure(EditorState.readOnly.of(readOnly)) }), [readOnly])
+  useLayoutEffect(() => {
+    if (!selected || !view.current) return
+    const { doc } = view.current.state
+    const { from, to } = doc.line(Math.min(selected.line, doc.lines))
+    view.current.dispatch({ selection: { anchor: from, head: to }, effects: EditorView.scrollIntoView(from, { y: 'center' }) })
+    view.current.focus()
+  }, [selected])
   useLayoutEffect(() => {
     // Typing must not trigger the page's single-key shortcuts.
     host.current?.addEventListener('keydown', (event) => event.stopPropagation())

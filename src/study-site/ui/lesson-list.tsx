@@ -27,6 +27,10 @@ export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
         <strong>A whole Kubernetes cluster</strong>
         <p>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</p>
       </a>
+      <a class="card tile wide" href={href('check')}>
+        <strong>What will go wrong with your manifests?</strong>
+        <p>Paste YAML, and learn whether a rollout stalls, a drain blocks or a lost zone takes your service down.</p>
+      </a>
       <footer class="muted small">
         Everything runs in this browser. <a href="licenses.txt">Licences</a>
       </footer>

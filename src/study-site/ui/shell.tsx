@@ -1,4 +1,4 @@
-/** The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them, and #/cluster. */
+/** The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them, #/cluster and #/check. */
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { messageOf } from '../../base/errors.js'
 import { Empty } from '../../dashboard/ui/components/basics.js'
@@ -6,6 +6,7 @@ import { href, setParams, useRoute } from '../../dashboard/ui/lib/router.js'
 import { useStore } from '../../dashboard/ui/lib/store.js'
 import { theme, toggleTheme } from '../../dashboard/ui/lib/theme.js'
 import { pagesOf, type Site, siteFile } from '../protocol.js'
+import { CheckPage } from './check.js'
 import { LessonPage } from './lesson.js'
 import { LessonList } from './lesson-list.js'
 import { fetchFile, loadWorkerScript } from './sandbox.js'
@@ -20,11 +21,14 @@ export function Shell() {
           <img src="icon.svg" alt="" width="22" height="22" /> Troupe study
         </h1>
         <nav class="tabs" aria-label="Pages">
-          <a href={href('')} aria-current={view !== 'cluster'}>
+          <a href={href('')} aria-current={view !== 'cluster' && view !== 'check'}>
             Lessons and labs
           </a>
           <a href={href('cluster')} aria-current={view === 'cluster'}>
             Kubernetes cluster
+          </a>
+          <a href={href('check')} aria-current={view === 'check'}>
+            Check manifests
           </a>
         </nav>
         <button type="button" class="quiet" aria-label={themeLabel} title={themeLabel} onClick={toggleTheme}>
@@ -42,6 +46,7 @@ function Page({ view }: { view: string }) {
   const [error, reset] = useErrorBoundary((thrown) => reportError(thrown))
   useEffect(reset, [useRoute()])
   if (error) return <Empty title="This page failed">{messageOf(error)}</Empty>
+  if (view === 'check') return <CheckPage />
   return view === 'cluster' ? <Cluster /> : <Lessons />
 }
 
