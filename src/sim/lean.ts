@@ -51,7 +51,7 @@ function prune(tree: SupervisorSpec): SupervisorSpec {
     child.type === 'supervisor'
       ? [prune(child)]
       : isNeeded(child.start)
-        ? [{ ...child, ...(child.start.name === collectorActor && { onDemand: 'dormant' }) }]
+        ? [{ ...child, ...(child.start.name === collectorActor && { onDemand: 'dormant' as const }) }]
         : [],
   )
   return { ...tree, children }

@@ -35,6 +35,7 @@ const benchmarks = [
   'model',
   'hunt',
   'histories',
+  'manifests',
   'dashboard',
   'study-site',
   'images',

@@ -1,7 +1,7 @@
 /** A user's scenario has zones, node stops and metrics. */
 import t from 'tap'
 import { deployments, pods, resourceType, simulate } from '../../src/entry/sim.js'
-import { autoscaler, requests, workload } from './manifests/rehearse.js'
+import { autoscaler, requests, workload } from './manifests/objects.js'
 
 const namespace = 'default'
 const apply = (sim, type, object) => sim.until('it is applied', () => sim.client.apply(type, object, { namespace, fieldManager: 'me' }))

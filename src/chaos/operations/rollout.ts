@@ -77,19 +77,10 @@ export function awaitRollout(run: OperationRun, target: Located, onPods?: (activ
     const { object, members } = await read(run.client, target, options)
     onPods?.(activeUids(members))
     const leaving = members.find((pod) => !isActive(pod))
-    const obstacle = unconverged(object) ?? outdated(object) ?? (leaving && `pod ${leaving.metadata.name} is terminating`)
+    const obstacle = unconverged(object) ?? (leaving && `pod ${leaving.metadata.name} is terminating`)
     const unready = members.find((pod) => isActive(pod) && !isReady(pod))
     return obstacle && `${describeObject(object)}: ${obstacle}${unready ? `; ${describeProblem(unready)}` : ''}`
   })
-}
-
-/** A StatefulSet or DaemonSet can have all its pods ready in the middle of a rollout. */
-export function outdated(object: KubeObject): string | undefined {
-  const [set, daemons] = [ofKind('apps/StatefulSet', object), ofKind('apps/DaemonSet', object)]
-  const [wanted = 0, updated = 0] = set
-    ? [(set.spec?.replicas ?? 1) - (set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0), set.status?.updatedReplicas]
-    : [daemons?.status?.desiredNumberScheduled, daemons?.status?.updatedNumberScheduled]
-  return updated < wanted && !whyNoRollout(object) ? `wants ${wanted}, has ${updated} updated` : undefined
 }
 
 const activeUids = (members: readonly Pod[]): Set<string> => new Set(members.filter(isActive).map(({ metadata }) => metadata.uid ?? ''))

@@ -121,7 +121,8 @@ export class Rehearsal {
     await Promise.all([this.stopAutoscaling(), supervisor.stopChild(nodeMonitorActor)])
     for (const workload of workloads) {
       if (this.shortfallOf(workload)) await this.settle()
-      if (!this.shortfallOf(workload)) await work(workload)
+      if (this.shortfallOf(workload)) this.ledger.skipped.add(`a step of ${describeObject(workload)}: another workload had taken its room`)
+      else await work(workload)
     }
     await Promise.all([wasAutoscaling && supervisor.restart(autoscalerActor), supervisor.restart(nodeMonitorActor)])
     this.#isAutoscaling = wasAutoscaling

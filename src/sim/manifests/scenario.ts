@@ -6,6 +6,7 @@ import { nodes } from '../../client/resources.js'
 import { kubeletLabelsOf } from '../../cluster/config/node-config.js'
 import type { SimNode } from '../nodes.js'
 import type { Scenario } from '../scenarios/scenario.js'
+import { watchClaims } from './checks/claims.js'
 import { LoopWatch } from './checks/loops.js'
 import { isBatch } from './objects.js'
 import { drain } from './phases/drain.js'
@@ -38,7 +39,7 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
     async run(sim, { seed, onRehearsal }) {
       const run = new Rehearsal(sim, spec)
       onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
-      run.watchers.add(new LoopWatch(run))
+      run.watchers.add(new LoopWatch(run)).add(watchClaims(run))
       await run.startObserving()
       await prepareNodes(run)
       await install(run)

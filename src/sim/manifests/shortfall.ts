@@ -6,7 +6,6 @@ import { type ClusterState, uidOf } from '../../chaos/invariants/cluster-state.j
 import { ofKind } from '../../chaos/invariants/kinds.js'
 import { unconverged } from '../../chaos/invariants/kubernetes/convergence.js'
 import { containersOf } from '../../chaos/invariants/pod-health.js'
-import { outdated } from '../../chaos/operations/rollout.js'
 import { isBatch, isKind, replicasOf } from './objects.js'
 import type { TrackedPod } from './pod-tracker.js'
 
@@ -30,7 +29,7 @@ export function shortfallOf(workload: KubeObject, pods: readonly TrackedPod[], c
   if (isKind(workload, 'ReplicationController') && ready !== replicasOf(workload))
     return `wants ${replicasOf(workload)}, has ${ready} ready`
   const unsettled = pods.find(({ state }) => state !== 'ready' && state !== 'finished')
-  return unconverged(workload) ?? outdated(workload) ?? (unsettled && `has a pod that is ${unsettled.state}`)
+  return unconverged(workload) ?? (unsettled && `has a pod that is ${unsettled.state}`)
 }
 
 const isMeantToRun = ({ spec }: Job): boolean =>

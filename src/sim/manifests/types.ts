@@ -29,6 +29,7 @@ export type ManifestRule =
   | 'preemption'
   | 'waits-for-node'
   | 'selects-nothing'
+  | 'shared-claim'
   | 'bare-pod'
 
 export interface ManifestObject {

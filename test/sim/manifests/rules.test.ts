@@ -1,6 +1,7 @@
 /** Other forms of each kind of failure, beside similar workloads that are fine. */
 import t from 'tap'
-import { affinity, autoscaler, budget, node, object, rehearse, requests, service, spread, workload, zone } from './rehearse.js'
+import { affinity, autoscaler, budget, node, object, requests, service, spread, workload, zone } from './objects.js'
+import { rehearse } from './rehearse.js'
 
 t.test('rollouts', async (t) => {
   const metadata = { namespace: 'small' }
@@ -53,6 +54,25 @@ t.test('one blocked drain does not hide another, or cause an outage', async (t) 
     ['none', 'one', 'twice', 'zonal'].map((name) => `drain-blocked ${name}`),
   )
   t.ok(noted.includes('bare-pod bare'))
+})
+
+t.test('a pass that rests on a quick start or a shared volume has a note', async (t) => {
+  const claim = (name) =>
+    object('v1', 'PersistentVolumeClaim', name, { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } })
+  const mounts = (claimName) => ({
+    volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }],
+    ...affinity('podAntiAffinity', claimName),
+  })
+  const { found, noted } = await rehearse(
+    [
+      ...[workload('quick', { replicas: 2 }), service('quick'), workload('safe', { replicas: 2 }), service('safe'), budget('safe')],
+      ...[claim('surge'), workload('surge', { pod: mounts('surge') })],
+      ...[claim('recreate'), workload('recreate', { pod: mounts('recreate'), strategy: { type: 'Recreate' } })],
+    ],
+    { steps: ['restart', 'drain'] },
+  )
+  t.same(found, [])
+  t.same(noted, ['drain-outage quick', 'shared-claim surge', 'single-replica recreate', 'single-replica surge'])
 })
 
 t.test('losing a node or a zone', async (t) => {

@@ -1,6 +1,7 @@
 /** What the input does not say is assumed, and is never a finding. What cannot be checked never passes. */
 import t from 'tap'
-import { affinity, autoscaler, budget, fixture, node, object, rehearse, requests, service, spread, workload, zone } from './rehearse.js'
+import { affinity, autoscaler, budget, node, object, requests, service, spread, workload, zone } from './objects.js'
+import { fixture, rehearse } from './rehearse.js'
 
 t.test('things that are made elsewhere', async (t) => {
   const claim = (name, spec) => ({

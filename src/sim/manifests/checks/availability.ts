@@ -40,7 +40,7 @@ const occasions: Readonly<Record<Disruption, string>> = {
   zone: 'when one zone stops',
 }
 
-const remedies: Readonly<Record<Disruption, string>> = {
+export const remedies: Readonly<Record<Disruption, string>> = {
   rollout: 'Use the strategy RollingUpdate, with a maxUnavailable that leaves enough pods.',
   drain: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
   node: 'Let the pods use several nodes, and spread them over kubernetes.io/hostname.',

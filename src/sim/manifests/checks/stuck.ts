@@ -150,6 +150,9 @@ export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: K
   }
 }
 
+export const tooLarge = (workload: string): string =>
+  `${workload} needs more room than the assumed nodes have. Add your Node objects to the input`
+
 type StuckRule = 'never-ready' | 'rollout-stuck' | 'no-recovery'
 
 export async function reportStuck(run: Rehearsal, workload: KubeObject, rule: StuckRule): Promise<void> {
@@ -166,8 +169,7 @@ export async function reportStuck(run: Rehearsal, workload: KubeObject, rule: St
     isNote: isGuess,
     message: `${what}, because ${because}${because === unknown.because ? `: it ${run.shortfallOf(workload)}` : ''}.`,
   })
-  if (isGuess && !run.ledger.isOld)
-    run.ledger.doubts.add(`${name} needs more room than the assumed nodes have. Add your Node objects to the input`)
+  if (isGuess && !run.ledger.isOld) run.ledger.doubts.add(tooLarge(name))
 }
 
 /** Later steps leave these workloads out. */

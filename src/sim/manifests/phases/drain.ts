@@ -6,10 +6,11 @@ import { describeObject } from '../../../chaos/invariants/cluster-state.js'
 import { isActive } from '../../../chaos/invariants/kubernetes/pods.js'
 import { evictionRetryMs, staysOnDrainedNode } from '../../../chaos/operations/drain.js'
 import { count } from '../../../chaos/report/parts.js'
-import { AvailabilityWatch } from '../checks/availability.js'
-import { budgetKind, selectorOf, workloadsOf } from '../checks/groups.js'
-import { diagnose } from '../checks/stuck.js'
+import { AvailabilityWatch, remedies } from '../checks/availability.js'
+import { budgetKind, type Group, groupsOf, selectorOf, workloadsOf } from '../checks/groups.js'
+import { diagnose, tooLarge } from '../checks/stuck.js'
 import type { Problem } from '../ledger.js'
+import { isKind } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import { type Rehearsal, Stalled } from '../rehearsal.js'
 import { runPhase } from './phase.js'
@@ -24,11 +25,24 @@ export async function drain(run: Rehearsal): Promise<void> {
   if (nodes.length === 0) return
   ledger.assumed.add(`A drained node is uncordoned at once, and the next drain starts ${pauseMs / 1_000} s later`)
   await run.stopAutoscaling()
+  const groups = groupsOf(run)
   const watch = new AvailabilityWatch(run, 'drain')
   await runPhase(run, { step: 'drain', occasion: 'when a node is drained' }, async () => {
     for (const node of nodes) await drainNode(run, node, watch).then(() => run.sleep(pauseMs))
   })
   await watch.finish(() => (spec.nodes.length === 1 ? 'The cluster has only one node.' : undefined))
+  noteUnprotected(run, groups)
+}
+
+/** The real time that a pod needs to start is unknown. */
+function noteUnprotected({ ledger }: Rehearsal, groups: readonly Group[]): void {
+  const budgeted = groups.filter(({ object }) => isKind(object, budgetKind)).flatMap(({ members }) => members)
+  for (const { object, members } of groups.filter((one) => one.object.kind === 'Service' && one.members.length > 1)) {
+    const { owner } = members[0] as TrackedPod
+    if (!members.every((pod) => pod.state === 'gone' && pod.owner.metadata.uid === owner.metadata.uid && !budgeted.includes(pod))) continue
+    const message = `${describeObject(object)} has no disruption budget, and outlasts the drains only if its pods start within seconds.`
+    ledger.add({ rule: 'drain-outage', isNote: true, object: owner, field: ['spec', 'replicas'], message, remedy: remedies.drain })
+  }
 }
 
 async function drainNode(run: Rehearsal, node: string, watch: AvailabilityWatch): Promise<void> {
@@ -120,5 +134,6 @@ async function explain(
       remedy: 'Use maxUnavailable: 1, or run more replicas than minAvailable.',
     }
   const { because, remedy, isGuess } = await diagnose(run, waiting.owner)
+  if (isGuess) run.ledger.doubts.add(tooLarge(waiting.workload))
   return { field, isNote: isGuess, message: `${name} waits for an evicted pod's replacement, and ${because}`, remedy }
 }
