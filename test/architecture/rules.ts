@@ -159,6 +159,12 @@ export const loads: readonly Separation[] = [
     /^src\/(raft|jobs|store|apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs))))/,
   ),
   never(
+    'manifest-command-loads-no-component',
+    'its runs are on the job pool, and loading the simulator here too would delay them',
+    /^src\/cli\/commands\/sim-manifests[.]ts$/,
+    /^src\/((raft|store|apiserver|controllers|scheduler|node)\/|sim\/(run|simulation)[.]ts$)/,
+  ),
+  never(
     'behaviours-reach-no-driver',
     'every behaviour can run under the simulator',
     /^src\/(?!kernel\/).+\/(actor|controller)[.]ts$/,
