@@ -14,6 +14,7 @@ const limits = { entries: 200, storyLines: 30, characters: 1_000, whyCharacters:
 /** Further findings are collapsed. */
 const findingsOpen = 3
 
+/** Formats the result of checkManifests() as an HTML page. */
 export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
