@@ -17,11 +17,12 @@ import { pace } from '../framework/pace.js'
 import { goSelector, matcherOf } from '../framework/selector.js'
 import { computeStatus, expectationOf, failedStatus, needsScale, staleDisruptionMs } from './budget.js'
 import { disruptionDefinition } from './definition.js'
-import { scalesOf } from './scales.js'
+import { type CachedOwner, scalesOf, watchOwners } from './scales.js'
 
 interface Caches {
   readonly budgets: Informer<PodDisruptionBudget>
   readonly pods: Informer<Pod>
+  readonly owners: CachedOwner
 }
 
 /** Delay before retrying a budget whose status could not be computed. */
@@ -36,6 +37,7 @@ export const disruptionController: Controller = {
   workers: 1,
   start(kit) {
     const caches: Caches = {
+      owners: watchOwners(kit),
       budgets: kit.watch(podDisruptionBudgets, { indexes: namespaceIndexes }),
       pods: kit.watch(podsResource, {
         indexes: namespaceIndexes,
@@ -84,7 +86,7 @@ async function syncBudget(kit: ControllerKit, caches: Caches, budget: PodDisrupt
   if (pods.length === 0) kit.events.event(budget, 'Normal', 'NoPods', 'No matching pods found')
   let total = pods.length
   if (needsScale(budget)) {
-    const scales = await scalesOf(kit.client, pods).catch((error: unknown) => {
+    const scales = await scalesOf(kit.client, caches.owners, pods).catch((error: unknown) => {
       const message = `Failed to calculate the number of expected pods: ${messageOf(error)}`
       kit.events.event(budget, 'Warning', 'CalculateExpectedPodCountFailed', message)
       throw error

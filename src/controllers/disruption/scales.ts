@@ -4,8 +4,9 @@ import type { Pod } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { CodedError } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
-import { type ApiObject, deployments, replicaSets, resourceType } from '../../client/resources.js'
+import { type ApiObject, deployments, type ResourceType, replicaSets, resourceType, statefulSets } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
+import type { ControllerKit } from '../framework/controller.js'
 import { controllerOf } from '../framework/ownership.js'
 import { resourceOfKind } from '../framework/scale-target.js'
 
@@ -16,8 +17,32 @@ export interface Scales {
   readonly unmanaged: readonly string[]
 }
 
+type Scalable = ApiObject & { spec?: { readonly replicas?: number | undefined } | undefined; status?: unknown }
+
+/** Finds a built-in controller without a request. */
+export type CachedOwner = (reference: OwnerReference, namespace: string) => Scalable | undefined
+
+export function watchOwners(kit: ControllerKit): CachedOwner {
+  const trim = (owner: Scalable): void => {
+    owner.spec = { replicas: owner.spec?.replicas }
+    delete owner.status
+  }
+  const types: readonly ResourceType[] = [deployments, replicaSets, statefulSets]
+  const informers = new Map(types.map((type) => [type.kind, kit.watch(type as ResourceType<Scalable>, { trim })]))
+  return ({ kind, name, uid }, namespace) => {
+    const found = informers.get(kind)?.cache.get(`${namespace}/${name}`)
+    return found?.metadata.uid === uid ? found : undefined
+  }
+}
+
+function cachedScale(cached: CachedOwner, reference: OwnerReference, namespace: string): Scalable | undefined {
+  const found = cached(reference, namespace)
+  const owner = found && reference.kind === replicaSets.kind ? controllerOf(found) : undefined
+  return owner?.kind === deployments.kind ? cached(owner, namespace) : found
+}
+
 /** Throws CodedError if a controller does not exist or has no scale subresource. */
-export async function scalesOf(client: Client, pods: readonly Pod[]): Promise<Scales> {
+export async function scalesOf(client: Client, cached: CachedOwner, pods: readonly Pod[]): Promise<Scales> {
   const references = new Map<string, { reference: OwnerReference; pod: Pod }>()
   for (const pod of pods) {
     const reference = controllerOf(pod)
@@ -25,7 +50,8 @@ export async function scalesOf(client: Client, pods: readonly Pod[]): Promise<Sc
   }
   const scales = new Map<string, number>()
   for (const { reference, pod } of references.values()) {
-    const scale = await scaleOf(client, reference, pod.metadata.namespace ?? '')
+    const { namespace = '' } = pod.metadata
+    const scale = cachedScale(cached, reference, namespace) ?? (await scaleOf(client, reference, namespace))
     if (!scale) throw new CodedError('NoController', `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`)
     scales.set(scale.metadata.uid ?? '', scale.spec?.replicas ?? 0)
   }
