@@ -60,7 +60,7 @@ function prune(tree: SupervisorSpec): SupervisorSpec {
 function settingsOf({ entry, config }: StartSpec): object {
   switch (entry) {
     case 'store-replica':
-      return { syncs: false, quiesceMs: 2 * shortMsMax, progressMs: 2 * shortMsMax }
+      return { syncs: false, quiesceMs: 2 * shortMsMax, progressMs: 2 * shortMsMax, catchUpEntries: 0 }
     case 'apiserver':
       return {
         providesVolumes: false,

@@ -151,7 +151,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...['store:disk', 'apiserver:ports', 'http:listener', 'node:simulated'],
     ],
     parts: {
-      runs: ['run', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
+      runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
       scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'scenarios/scenario', 'scenarios/catalog'],
       tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
       manifests: ['manifests/check', 'manifests/types', 'manifests/finding-id', 'manifests/report/'],

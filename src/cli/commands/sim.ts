@@ -15,6 +15,7 @@ import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
 import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
+import { seedAt } from '../../sim/seeds.js'
 import { isNotable, pointsLeft, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
@@ -160,10 +161,8 @@ export async function planOf(text: string | undefined): Promise<Plan | undefined
 
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {
   const { seed, scenario, scenarioFile, strategy, schedule, mutant, target, coverage, skipFaults } = options
-  // A numeric seed is incremented. Any other seed gets the suffix /1, /2 and so on.
-  const own = /^\d+$/.test(seed) ? String(BigInt(seed) + BigInt(number)) : number === 0 ? seed : `${seed}/${number}`
   return {
-    seed: own,
+    seed: seedAt(seed, number),
     scenario,
     scenarioFile,
     strategy,

@@ -11,6 +11,7 @@ import type { ObjectEvent } from '../../chaos/invariants/observed.js'
 import { LoadMeter } from '../../chaos/load.js'
 import { operate } from '../../chaos/operations/operate.js'
 import { OperationRun } from '../../chaos/operations/operation-run.js'
+import { createStoreClient } from '../../store/client.js'
 import { autoscalerPeriodMs, collectorActor, observerActor } from '../lean.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from '../scenarios/observer.js'
@@ -35,6 +36,7 @@ export interface Watcher {
 export class Stalled extends Error {}
 
 const autoscalerReactionMs = autoscalerPeriodMs + 5_000
+const keptRevisions = 2_000
 const nodeMonitorActor = 'node-lifecycle-controller'
 const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
 
@@ -80,7 +82,15 @@ export class Rehearsal {
     return this.sim.join(observerActor, {
       role: 'cluster',
       init: (context) => {
-        observeObjects({ ...this.sim, context }, (event) => this.#observe(event))
+        const store = createStoreClient(context, this.sim.replicas)
+        let compacted = 0
+        observeObjects({ ...this.sim, context }, (event) => {
+          this.#observe(event)
+          // A lean API server does not compact the store.
+          if (Number(event.object.metadata.resourceVersion) < compacted + 2 * keptRevisions) return
+          compacted += keptRevisions
+          context.spawn('compaction', async () => void (await store.compact(compacted)))
+        })
         return {}
       },
     })

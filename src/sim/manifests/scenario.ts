@@ -50,7 +50,10 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
         .map(describeObject))
         if (!run.pods.all.some(({ workload }) => workload === name)) run.ledger.skipped.add(`${name}: it has no pods`)
       const [onOneNode, inOneZone] = [concentrated(run, 'node'), concentrated(run, 'zone')]
+      // It reads every change of a pod, and only a stopped node needs a further controller.
+      await sim.supervisor.stopChild('activator')
       for (const phase of [reapply, restart, scale, drain]) await phase(run)
+      await sim.supervisor.activate('taint-eviction-controller')
       await lose(run, 'node', onOneNode)
       await lose(run, 'zone', inOneZone)
       await validate(run)

@@ -136,9 +136,10 @@ export class AvailabilityWatch implements Watcher {
     }
   }
 
-  #brokenBudget({ object, needed }: Watched, { lowest }: Dip, workload: KubeObject): Problem | undefined {
+  #brokenBudget({ object, needed, members }: Watched, { lowest }: Dip, workload: KubeObject): Problem | undefined {
     const disruption = this.#disruption
-    if (this.#run.ledger.has(`${disruption}-outage`, workload)) return undefined
+    // A budget does not count on surviving a failure, but the loss of a majority may be that of a quorum.
+    if (this.#run.ledger.has(`${disruption}-outage`, workload) || (this.#isLoss && 2 * lowest > members.length)) return undefined
     return {
       rule: 'budget-broken',
       object: workload,
