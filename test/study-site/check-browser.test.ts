@@ -1,5 +1,6 @@
-/** The manifest check of an exported site in Chromium, compared with the same check on Node. */
+/** The manifest check of an exported site in Chromium, compared with `troupe sim --manifests`. */
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { checkExamples } from '../../src/playground/examples.js'
@@ -7,11 +8,13 @@ import { limits } from '../../src/playground/limits.js'
 import { checkYaml } from '../../src/playground/manifest-check.js'
 import { withoutChromium } from '../support/dashboard.js'
 import { openSite } from '../support/study-site.js'
-
-const onNode = (yaml: string) => checkYaml(yaml, { turn: nextTurn }, () => {})
+import { troupe } from '../support/troupe.js'
 
 t.test('refuses too long a text', (t) =>
-  t.rejects(onNode('#'.repeat(limits.checkCharacters + 1)), { code: 'InvalidManifest', message: /more than/ }),
+  t.rejects(
+    checkYaml('#'.repeat(limits.checkCharacters + 1), { turn: nextTurn }, () => {}),
+    { code: 'InvalidManifest', message: /more than/ },
+  ),
 )
 
 t.test('the check page', { skip: withoutChromium }, async (t) => {
@@ -54,11 +57,16 @@ t.test('the check page', { skip: withoutChromium }, async (t) => {
     const finding = report.locator('.failing')
     t.match(await finding.textContent(), /manifests\.yaml:6.*drain-blocked.*spec\.minAvailable/s)
     t.ok(await finding.locator('rect.cordoned').first().isVisible())
+    t.equal(await finding.locator('rect.terminating').count(), 0, 'the blocked pod stays')
     await button('Line 6').click()
     t.equal(await page.evaluate('getSelection().toString().trim()'), 'minAvailable: 3')
     await screenshot('check-drain')
     const [saved] = await Promise.all([page.waitForEvent('download'), button('Download').click()])
-    t.equal(readFileSync(await saved.path(), 'utf8'), (await onNode(drain.yaml)).html, 'Node gives the same report')
+    const dir = t.testdir({ 'manifests.yaml': drain.yaml })
+    const [input, output] = [join(dir, 'manifests.yaml'), join(dir, 'report.html')]
+    await troupe(['sim', '--manifests', input, '--report', output], {})
+    const expected = readFileSync(output, 'utf8').replaceAll(input, 'manifests.yaml')
+    t.equal(readFileSync(await saved.path(), 'utf8'), expected, 'the command writes the same report')
   })
 
   await t.test('marks an outdated result, and follows the theme', async (t) => {

@@ -53,6 +53,13 @@ t.test('a finding has the chart of its own run and workloads', async (t) => {
   t.match(rowsOf(podChart({ ...run, pods: [lost] })).absent, 'class="starting"')
 })
 
+t.test("a finding's chart ends with its story", async (t) => {
+  const chart = podChart(run, madeUpFinding(run, { story: [{ atMs: run.nodes[0].states[1].atMs, text: 'The drain is blocked.' }] }))
+  t.match(chart, /class="cordoned".*Not shown: the run after the story/s)
+  const [evictedLater] = /<title>app0-pod-6 .*?<\/g>/s.exec(rowsOf(chart)['node-1'])
+  t.notMatch(evictedLater, 'terminating')
+})
+
 t.test('the axis keeps a burst visible between idle minutes', async (t) => {
   const x = compressedAxis([0, 600_000], [300_000, 300_005], 100)
   t.same([x(-1), x(600_001)], [0, 100])
@@ -84,7 +91,7 @@ t.test('a large result has a bounded page, which says what it leaves out', async
   const figures = figuresOf(html)
   t.ok(html.length < 2_000_000, `${html.length} characters`)
   t.equal(figures.length, 101)
-  t.match(figures[0], /Not shown: 144 earlier phases; 38 nodes with \w+ of these pods/)
+  t.match(figures[0], /Not shown: the start of the run; 38 nodes with \w+ of these pods/)
   t.match(rowsOf(figures[0])['node-1'], 'class="stopped"')
   t.match(figures[100], /too many pods to draw each.*the titles of \d+ narrow phases/)
   t.equal(Object.keys(rowsOf(figures[100])).length, 51)

@@ -7,7 +7,7 @@ import { box, label, letterWidth, plotWidth, rounded, shortened, withTooltip } f
 import { clockTime, compressedAxis, type TimeAxis } from './time-axis.js'
 
 /** States that outlast the axis reach into this width, so that the last change is visible too. */
-const tailWidth = 18
+const tailWidth = 30
 const nameLetters = 26
 const slantedLetters = 36
 /** Above either number, pods are counted instead of drawn one by one. */
@@ -24,7 +24,8 @@ export function podChart(run: PodTimeline, focus?: Focus): string {
   const story = focus?.story ?? []
   const ends = (period: { fromMs: number; toMs: number }): number[] => [period.fromMs, period.toMs]
   const changes = [...periods.flatMap(ends), ...story.map(({ atMs }) => atMs)]
-  const axis = compressedAxis([fromMs, toMs, ...excerpt.phases.map((phase) => phase.fromMs)], changes, plotWidth - tailWidth)
+  const starts = [...excerpt.phases.map((phase) => phase.fromMs), story[0]?.atMs ?? 0].filter((ms) => ms > fromMs)
+  const axis = compressedAxis([fromMs, toMs, ...starts], changes, plotWidth - tailWidth)
   const x: TimeAxis = (ms) => (ms > toMs ? plotWidth : axis(ms))
 
   const pods = drawPods(excerpt, x, podPeriods.length, focus ? barLimits.finding : barLimits.overview)

@@ -30,7 +30,7 @@ export interface Excerpt {
   /** By zone and name. */
   readonly nodes: readonly NodeRow[]
   readonly unscheduled: readonly Stay[]
-  /** Such as '3 later phases'. */
+  /** Such as 'the start of the run'. */
   readonly omitted: readonly string[]
 }
 
@@ -38,11 +38,13 @@ export interface Excerpt {
 export type Focus = Pick<ManifestFinding, 'workloads' | 'story'>
 
 const nodesShown = { overview: 60, finding: 12 }
-const phasesOfFinding = 8
+/** How much of the past a finding's chart shows, in changes of its pods and of nodes. */
+const changesBeforeStory = 60
 
 export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
-  const momentMs = focus?.story.at(-1)?.atMs
-  const window = windowOf(run, momentMs)
+  const workloads = new Set(focus?.workloads)
+  const pods = run.pods.filter(({ workload }) => !focus || workloads.has(workload))
+  const window = windowOf(run, pods, focus?.story ?? [])
   const periodsOf = <State>(states: readonly { atMs: number; state: State }[], except: State): Period<State>[] =>
     states
       .map(({ atMs, state }, i) => ({ state, fromMs: atMs, toMs: states[i + 1]?.atMs ?? Number.POSITIVE_INFINITY }))
@@ -51,9 +53,7 @@ export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
     run.nodes.map(({ name, zone, states }) => [name, { name, zone, outages: periodsOf(states, 'ready'), stays: [] }]),
   )
   const unscheduled: Stay[] = []
-  const workloads = new Set(focus?.workloads)
-  for (const { name, workload, node, states } of run.pods) {
-    if (focus && !workloads.has(workload)) continue
+  for (const { name, workload, node, states } of pods) {
     const periods = periodsOf(states, 'gone')
     const isBound = ({ state }: Period): boolean => node !== '' && state !== 'pending'
     if (!periods.every(isBound)) unscheduled.push({ name, workload, periods: periods.filter((one) => !isBound(one)) })
@@ -62,7 +62,7 @@ export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
     if (!rows.has(node)) rows.set(node, { name: node, zone: 'not in the cluster', outages: [], stays: [] })
     rows.get(node)?.stays.push({ name, workload, periods: periods.filter(isBound) })
   }
-  const ranked = byRelevance([...rows.values()], momentMs ?? window.toMs)
+  const ranked = byRelevance([...rows.values()], window.toMs)
   const rest = ranked.splice(focus ? nodesShown.finding : nodesShown.overview)
   const hiddenPods = rest.reduce((sum, { stays }) => sum + stays.length, 0)
   const omitted = [
@@ -75,25 +75,22 @@ export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
 /** Puts node-2 before node-10. */
 const sortKey = ({ zone, name }: NodeRow): string => `${zone}\n${name}`.replace(/\d+/g, (digits) => digits.padStart(12, '0'))
 
-/** The whole run, or else the phases that lead to the moment. */
-function windowOf({ phases, pods, nodes }: PodTimeline, momentMs: number | undefined): Omit<Excerpt, 'nodes' | 'unscheduled'> {
-  const end =
-    momentMs === undefined
-      ? phases.length
-      : Math.max(
-          0,
-          phases.findLastIndex(({ fromMs }) => fromMs < momentMs),
-        ) + 1
-  const start = momentMs === undefined ? 0 : Math.max(0, end - phasesOfFinding)
-  const shown = phases.slice(start, end)
-  const later = phases.length - end
-  const lastChangeMs = later > 0 ? 0 : [...pods, ...nodes].reduce((ms, { states }) => Math.max(ms, states.at(-1)?.atMs ?? 0), 0)
-  const fromMs = shown[0]?.fromMs ?? 0
+/** A story's chart ends with the story. The rehearsal then forces its way past what was stuck, which would look like a recovery. */
+function windowOf(
+  { phases, nodes }: PodTimeline,
+  pods: PodTimeline['pods'],
+  story: Focus['story'],
+): Omit<Excerpt, 'nodes' | 'unscheduled'> {
+  const changes = [...pods, ...nodes].flatMap(({ states }) => states.map(({ atMs }) => atMs))
+  const [startMs, endMs] = [phases[0]?.fromMs ?? 0, changes.reduce((a, b) => Math.max(a, b), phases.at(-1)?.toMs ?? 0)]
+  const earlier = changes.filter((ms) => ms < (story[0]?.atMs ?? 0)).sort((a, b) => b - a)
+  const fromMs = Math.max(startMs, earlier[changesBeforeStory] ?? 0)
+  const toMs = Math.max(fromMs + 1, story.at(-1)?.atMs ?? endMs)
   return {
     fromMs,
-    toMs: Math.max(fromMs + 1, shown.at(-1)?.toMs ?? 0, momentMs ?? 0, lastChangeMs),
-    phases: shown,
-    omitted: [...(start > 0 ? [count(start, 'earlier phase')] : []), ...(later > 0 ? [count(later, 'later phase')] : [])],
+    toMs,
+    phases: phases.filter((phase) => phase.fromMs < toMs && phase.toMs > fromMs),
+    omitted: [...(fromMs > startMs ? ['the start of the run'] : []), ...(toMs < endMs ? ['the run after the story'] : [])],
   }
 }
 
