@@ -22,6 +22,7 @@ t.test('the check page', { skip: withoutChromium }, async (t) => {
   await page.setViewportSize({ width: 1440, height: 1000 })
   // An emulated scheme would override the one that the frame gets from the page.
   await page.emulateMedia({ colorScheme: null })
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   const [drain, rollout] = checkExamples
   const button = (name) => page.getByRole('button', { name, exact: true })
   const open = (name) => page.getByRole('navigation').getByRole('link', { name }).click()
@@ -30,7 +31,8 @@ t.test('the check page', { skip: withoutChromium }, async (t) => {
   const verdict = () => report.locator('.verdict').textContent()
   const check = async (yaml) => {
     await editor.press('ControlOrMeta+a')
-    await page.keyboard.insertText(yaml)
+    await page.evaluate((text) => navigator.clipboard.writeText(text), yaml)
+    await editor.press('ControlOrMeta+v')
     await button('Check').click()
   }
 

@@ -75,7 +75,7 @@ export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
 /** Puts node-2 before node-10. */
 const sortKey = ({ zone, name }: NodeRow): string => `${zone}\n${name}`.replace(/\d+/g, (digits) => digits.padStart(12, '0'))
 
-/** A story's chart ends with the story. The rehearsal then forces its way past what was stuck, which would look like a recovery. */
+/** It ends before the first change after the story. The rehearsal forces its way past what is stuck, which would look like a recovery. */
 function windowOf(
   { phases, nodes }: PodTimeline,
   pods: PodTimeline['pods'],
@@ -85,7 +85,10 @@ function windowOf(
   const [startMs, endMs] = [phases[0]?.fromMs ?? 0, changes.reduce((a, b) => Math.max(a, b), phases.at(-1)?.toMs ?? 0)]
   const earlier = changes.filter((ms) => ms < (story[0]?.atMs ?? 0)).sort((a, b) => b - a)
   const fromMs = Math.max(startMs, earlier[changesBeforeStory] ?? 0)
-  const toMs = Math.max(fromMs + 1, story.at(-1)?.atMs ?? endMs)
+  const lastMs = story.at(-1)?.atMs ?? endMs
+  const phaseEndMs = phases.find((phase) => phase.toMs >= lastMs)?.toMs ?? endMs
+  const unchangedToMs = changes.reduce((least, ms) => (ms > lastMs ? Math.min(least, ms - 1) : least), phaseEndMs)
+  const toMs = Math.max(fromMs + 1, lastMs, unchangedToMs)
   return {
     fromMs,
     toMs,

@@ -77,7 +77,7 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
     Object: clipped(`${object.kind} ${object.namespace && `${object.namespace}/`}${object.name}`),
     Field: field && `<code>${clipped(field)}</code>`,
     Story: storyList(finding.story),
-    Why: explanation && `<pre>${clipped(explanation, limits.whyCharacters)}</pre>`,
+    Why: explanation && indentedBlock(cut(explanation, limits.whyCharacters)),
     Remedy: clipped(finding.remedy),
     'Seen with': finding.seeds.length > 0 && clipped(seedList(finding.seeds)),
     // The command and the ID are for copying, so they are never cut.
@@ -88,6 +88,12 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
   }
   const rows = Object.entries(facts).map(([name, html]) => (html ? `<dt>${name}</dt><dd>${html}</dd>` : ''))
   return `<dl>${rows.join('')}</dl>`
+}
+
+/** A line that wraps keeps its indentation. */
+function indentedBlock(block: string): string {
+  const lines = block.split('\n').map((line) => `<span style="--indent:${line.search(/\S|$/) + 1}ch">${text(line)}\n</span>`)
+  return `<pre>${lines.join('')}</pre>`
 }
 
 /** A long story keeps its start and its end. */

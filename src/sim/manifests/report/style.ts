@@ -6,6 +6,7 @@ main{overflow-wrap:anywhere}
 .finding>summary{color:var(--ink)}.finding>summary b{font-weight:600}.finding>summary span{display:block;color:var(--soft);font-size:13px}
 dl{display:grid;grid-template-columns:max-content minmax(0,1fr);gap:6px 16px;margin:12px 0;font-size:14px}dt{color:var(--soft)}dd{margin:0}
 dd pre{margin:0;padding:8px 10px;white-space:pre-wrap}dd ol{margin:0;padding-left:26px}dd li.meta{list-style:none}
+pre span{display:block;padding-left:var(--indent);text-indent:calc(-1*var(--indent))}
 dd li span{margin-right:6px;color:var(--soft);font-variant-numeric:tabular-nums}
 @media(max-width:520px){dl{display:block}dt{margin-top:8px}}
 figure{margin:12px 0 0}figure svg{min-width:640px}figcaption{color:var(--soft);font-size:13px}
