@@ -191,8 +191,10 @@ export class Installer {
         const { exitCode } = state?.terminated ?? lastState?.terminated ?? {}
         if (exitCode === 0 || (ready && exitCode === undefined)) continue
         const read = (previous: boolean) => cluster.client.logs(pod, { container: name, previous, tailLines: logLines }).catch(() => '')
-        const log =
-          (await read(exitCode !== undefined && !state?.terminated)) || (await read(false)) || operator.output.slice(-logLines).join('\n')
+        let log = await read(exitCode !== undefined && !state?.terminated)
+        // The container may have restarted since its status was seen, and again between two reads.
+        for (const previous of [false, true, false, true]) log ||= await read(previous)
+        log ||= operator.output.slice(-logLines).join('\n')
         lines.push(`Container "${name}" of ${nameOf(pod)} ${exitCode === undefined ? 'is not ready' : `exited with code ${exitCode}`}`)
         lines.push(...(log.match(/.+/g) ?? []).map((line) => `  ${line}`))
       }
