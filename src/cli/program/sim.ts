@@ -13,11 +13,7 @@ export function addSim(program: Command, run: Run): void {
     .command('sim')
     .description('Run a deterministic simulation of a cluster in virtual time, or check your manifests in one')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
-    .option(
-      '--seeds <n>',
-      'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 4, or 2 above 100 pods)',
-      integer,
-    )
+    .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 2 or 4)', integer)
     .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race, tour or controllers (default: crashes)')
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option(

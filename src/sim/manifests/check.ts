@@ -1,5 +1,6 @@
 /** Checks manifests: rehearses them under several seeds, and merges and shortens what the runs found. */
 
+import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
 import { isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { createLimiter } from '../../base/limiter.js'
@@ -9,6 +10,7 @@ import type { RunResult, RunSpec } from '../run.js'
 import { seedAt } from '../seeds.js'
 import { findingId } from './finding-id.js'
 import { type Prepared, prepare } from './input/prepare.js'
+import { isWorkload, itemsOf, podSpecOf } from './objects.js'
 import type { RehearsalReport } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
@@ -35,7 +37,7 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
   checkOptions(check)
   const prepared = prepare(check.manifests, check.upgradeTo, check)
   const { spec, pods } = prepared
-  const usualSeeds = pods > smallPodsMax ? 2 : 4
+  const usualSeeds = pods <= smallPodsMax && prepared.after.some(({ object }) => dependsOnTies(object)) ? 4 : 2
   const { seed = '1', seeds = usualSeeds, shrink = false, accepted = [], onProgress } = check
   const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
   const attempt = cachedAttempts(check, prepared)
@@ -50,6 +52,7 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     }),
   )
   const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
+  if (all.some(({ sighting }) => !sighting.isNote)) onProgress?.('Shortening the stories')
   const witnesses = [...grouped(all, ({ sighting }) => findingId(sighting))].map(([id, same]) => {
     const first = same.find(({ sighting }) => !sighting.isNote) ?? (same[0] as Witness)
     if (first.sighting.isNote || accepted.some((entry) => entry.id === id)) return first
@@ -62,6 +65,12 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     accepted,
     isDefaultSearch: seed === '1' && seeds >= usualSeeds,
   })
+}
+
+/** Whether the scheduler's random choice among equal nodes can decide a finding. */
+function dependsOnTies(object: KubeObject): boolean {
+  const constraints = isWorkload(object) ? itemsOf(podSpecOf(object).topologySpreadConstraints) : []
+  return object.kind === 'PriorityClass' || constraints.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
 }
 
 function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, steps }: ManifestCheckOptions): void {

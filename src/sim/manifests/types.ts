@@ -126,7 +126,7 @@ export interface ManifestCheckOptions {
   readonly kubernetesVersion?: string | undefined
   /** The first seed. Default '1'. */
   readonly seed?: string | undefined
-  /** The number of seeds. Default 4, or 2 above 100 pods. */
+  /** The number of seeds. Default 2, or 4 for up to 100 pods with a PriorityClass or a DoNotSchedule spread constraint. */
   readonly seeds?: number | undefined
   /** The steps to run after the installation, such as `drain` or `restart:default/deployment/web`. Default: all. */
   readonly steps?: readonly string[] | undefined

@@ -3,6 +3,7 @@ import { matchesRequiredNodeAffinity } from '../../../api/meta/node-selector.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { Quantity } from '../../../api/meta/quantity.js'
 import type { Node, NodeSelectorRequirement, Pod, PodSpec } from '../../../api/types/core-v1.js'
+import { describeObject } from '../../../chaos/invariants/cluster-state.js'
 import { zoneLabel } from '../../../chaos/nodes/select.js'
 import { zoneAt } from '../../nodes.js'
 import { containersIn, isKind, isWorkload, itemsOf, podSpecOf, valueAt } from '../objects.js'
@@ -161,6 +162,8 @@ function capacityFor(
   const capacity = new Map(usualCapacity)
   for (const workload of workloads)
     for (const [name, amount] of requestsOf(podSpecOf(workload))) {
+      if (amount > (usualCapacity.get(name) ?? 0))
+        assumed.add('A node can meet these unusual requests', `${name} of ${describeObject(workload)}`)
       const known = capacity.get(name) ?? 0
       capacity.set(
         name,

@@ -102,7 +102,10 @@ async function unblock(run: Rehearsal, node: string, held: readonly TrackedPod[]
     })
   }
   if (blocking.size === 0) throw new Stalled()
-  for (const budget of blocking) await run.installer.delete(budget)
+  for (const budget of blocking) {
+    run.ledger.assumed.add('After they had blocked a drain, these were deleted so that it could go on', describeObject(budget))
+    await run.installer.delete(budget)
+  }
 }
 
 async function explain(
