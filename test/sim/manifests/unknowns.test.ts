@@ -143,6 +143,9 @@ t.test('a check without evidence does not pass', async (t) => {
     outcome: 'inconclusive',
     notChecked: ['no pod of the input ever ran'],
   })
+  const four = workload('w', { replicas: 4, pod: affinity('podAntiAffinity', 'w') })
+  t.match(await rehearse([four], { steps: ['install'] }), { outcome: 'inconclusive', notChecked: [/Add your Node objects/] })
+  t.same((await rehearse([four, node('a', 'a')], { steps: ['install'] })).found, ['never-ready w'])
   const accepted = [{ id: 'refused/default/deployment/w', reason: 'known' }]
   const cut = await rehearse([workload('w')], { accepted, execute: async () => ({ ok: false, message: 'a limit' }) })
   t.has(cut, { outcome: 'inconclusive', notChecked: ['seed 1 did not finish: a limit'], accepted: [{ status: 'untested' }] })

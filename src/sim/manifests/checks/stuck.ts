@@ -3,7 +3,7 @@ import type { Blocker, Explanation } from '../../../api/causes/explanation.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject, uidOf } from '../../../chaos/invariants/cluster-state.js'
 import type { Problem } from '../ledger.js'
-import { isBatch, podSpecOf, podSpecPath } from '../objects.js'
+import { isBatch, podSpecOf, podSpecPath, replicasOf } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import type { FieldPath } from '../types.js'
 
@@ -123,10 +123,18 @@ const unknown: Cause = {
 
 const reasonsIn = (blockers: readonly Blocker[] = []): string[] => blockers.flatMap((one) => [one.reason, ...reasonsIn(one.blockers)])
 
+function isOnePerNode(workload: KubeObject, reasons: readonly string[]): boolean {
+  const terms = podSpecOf(workload).affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
+  return (
+    reasons.includes('HostPort') ||
+    (reasons.includes('AntiAffinity') && terms.every(({ topologyKey }) => topologyKey === 'kubernetes.io/hostname'))
+  )
+}
+
 export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'remedy'> {
   readonly why: Explanation | undefined
   readonly because: string
-  /** The size of nodes that the input does not describe is the cause. */
+  /** The size or number of nodes that the input does not describe is the cause. */
   readonly isGuess: boolean
   /** More nodes would not help. */
   readonly isRefused: boolean
@@ -145,13 +153,13 @@ export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: K
     field: [...podSpecPath(workload), ...field],
     because: cause.because,
     remedy: surges ? `${noSurge} Or ${cause.remedy.replace(/^./, (first) => first.toLowerCase())}` : cause.remedy,
-    isGuess: cause === capacity && !spec.hasOwnNodes,
+    isGuess: !spec.hasOwnNodes && (cause === capacity || (isOnePerNode(workload, reasons) && replicasOf(workload) > spec.nodes.length)),
     isRefused: reasons.includes('Refused'),
   }
 }
 
 export const tooLarge = (workload: string): string =>
-  `${workload} needs more room than the assumed nodes have. Add your Node objects to the input`
+  `${workload} needs more or larger nodes than were assumed. Add your Node objects to the input`
 
 type StuckRule = 'never-ready' | 'rollout-stuck' | 'no-recovery'
 
