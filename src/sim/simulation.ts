@@ -164,7 +164,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   else {
     const isDone = (): boolean => over !== undefined || options.signal?.aborted === true
     await timeline.run(isDone, limits)
-    if (!hasTimeLimit && !isDone()) await timeline.run(isDone, { virtualMs: Number.POSITIVE_INFINITY, events: limits.events - timeline.events })
+    if (!hasTimeLimit && !isDone())
+      await timeline.run(isDone, { virtualMs: Number.POSITIVE_INFINITY, events: limits.events - timeline.events })
   }
   over ??= {
     ok: false,

@@ -13,8 +13,8 @@ export interface ManifestReportOptions {
   readonly replayHint?: string | undefined
 }
 
-/** With these limits, a finding takes at most 24 lines. */
-const linesMax = { story: 10, blockers: 7, chain: 4 }
+/** With these limits, a finding takes at most 25 lines. */
+const linesMax = { story: 10, blockers: 8, chain: 4 }
 const labelWidth = 'Remedy: '.length
 
 /** Formats the result of checkManifests() as text. */
