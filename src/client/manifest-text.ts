@@ -17,6 +17,8 @@ export interface SourceLocation {
 /** One object of the input. */
 export interface Manifest {
   readonly object: KubeObject
+  /** Set if Helm rendered it: 'chart' with the cluster's API versions, and 'output' perhaps without. */
+  readonly helm?: 'chart' | 'output'
   /** Where the field is written, or else its nearest parent. */
   locate(field: FieldPath): SourceLocation
 }
@@ -32,10 +34,12 @@ export interface TextOptions {
 export function parseManifestText(text: string, file: string, { origin = `"${file}"`, isSaved = false }: TextOptions = {}): Manifest[] {
   const content = text.replace(/^\ufeff/, '')
   const documents = documentsOf(content, origin)
+  const isHelms = /^# Source: \S+\/templates\//m.test(content)
   let templates: readonly (string | undefined)[] | undefined
   return documents.flatMap(({ value, lineOf }, i) =>
     objectsOf(value, `document ${i + 1} of ${origin}`).map(({ object, path }) => ({
       object,
+      ...(isHelms && { helm: 'output' as const }),
       locate(field: FieldPath): SourceLocation {
         templates ??= isSaved ? [] : templatesOf(content, documents)
         const [template, line] = [templates[i], lineOf([...path, ...field])]

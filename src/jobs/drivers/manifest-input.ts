@@ -110,6 +110,7 @@ async function render(chart: string, options: ManifestInputOptions, others: read
   if (manifests.length === 0) throw new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
   return manifests.map(({ object, locate }) => ({
     object,
+    helm: 'chart',
     locate(field) {
       const location = locate(field)
       // Helm starts a template's path with the chart's name, which need not be its folder.

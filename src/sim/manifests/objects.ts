@@ -68,9 +68,8 @@ export const scales = (autoscaler: KubeObject, { kind, metadata }: KubeObject): 
 /** Helm and Argo CD create a hook again for each release. */
 export const isHook = (object: KubeObject): boolean => ['helm.sh/hook', 'argocd.argoproj.io/hook'].some((key) => annotationOf(object, key))
 
-/** A Job or Pod that does not stay once it has succeeded. */
+/** A workload that does not stay once it has succeeded. */
 export const isTemporary = (object: KubeObject): boolean =>
-  isKind(object, 'batch/Job', 'Pod') &&
-  (annotationOf(object, 'helm.sh/hook-delete-policy').includes('hook-succeeded') ||
-    annotationOf(object, 'argocd.argoproj.io/hook-delete-policy').includes('HookSucceeded') ||
-    numberAt(object, 'spec', 'ttlSecondsAfterFinished') !== undefined)
+  annotationOf(object, 'helm.sh/hook-delete-policy').includes('hook-succeeded') ||
+  annotationOf(object, 'argocd.argoproj.io/hook-delete-policy').includes('HookSucceeded') ||
+  numberAt(object, 'spec', 'ttlSecondsAfterFinished') !== undefined

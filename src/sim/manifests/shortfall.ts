@@ -5,13 +5,16 @@ import type { Job } from '../../api/types/batch-v1.js'
 import { type ClusterState, uidOf } from '../../chaos/invariants/cluster-state.js'
 import { ofKind } from '../../chaos/invariants/kinds.js'
 import { unconverged } from '../../chaos/invariants/kubernetes/convergence.js'
-import { containersOf } from '../../chaos/invariants/pod-health.js'
 import { isBatch, isKind, replicasOf } from './objects.js'
 import type { TrackedPod } from './pod-tracker.js'
 
-/** The stop of a node ends containers with the reason Unknown. */
-export const isCrashing = ({ pod }: TrackedPod): boolean =>
-  containersOf(pod).some(({ lastState }) => lastState?.terminated && lastState.terminated.reason !== 'Unknown')
+/** The stop of a node ends containers with the reason Unknown, and its init containers run again afterwards. */
+export function isCrashing({ pod: { status } }: TrackedPod): boolean {
+  const failedInit = status?.initContainerStatuses?.filter(({ lastState }) => lastState?.terminated?.exitCode) ?? []
+  return [...failedInit, ...(status?.containerStatuses ?? [])].some(
+    ({ lastState }) => lastState?.terminated && lastState.terminated.reason !== 'Unknown',
+  )
+}
 
 /** Continues a sentence that begins with "it". Undefined if the workload has converged. */
 export function shortfallOf(workload: KubeObject, pods: readonly TrackedPod[], cluster: ClusterState): string | undefined {

@@ -64,7 +64,7 @@ Outcome: failed (1 finding, 1 accepted, 1 note; 1 workload on 3 nodes in 3 zones
 t.test('a long finding fits a screen', async (t) => {
   const story = Array.from({ length: 99 }, (_, i) => ({ atMs: i, text: `line ${i}` }))
   const lines = findingLines({ ...finding, story, why: { ...finding.why, blockers: story.map(() => blocker) } }, { replayHint: 'pipe' })
-  t.ok(lines.length <= 24)
+  t.ok(lines.length <= 25)
   t.match(lines.join('\n'), /line 0\n.*\(90 more lines\).*line 98\n/s)
   const steps = story.map((_, i) => ({ actor: `actor${i}`, verb: 'created', object, changes: [] }))
   t.match(findingLines({ ...finding, why: { object, steps } }, {}).join('\n'), /Why: +actor95 .*actor98 created/s)

@@ -69,7 +69,7 @@ t.test('a pass that rests on a quick start or a shared volume has a note', async
       ...[claim('surge'), workload('surge', { pod: mounts('surge') })],
       ...[claim('recreate'), workload('recreate', { pod: mounts('recreate'), strategy: { type: 'Recreate' } })],
     ],
-    { steps: ['restart', 'drain'] },
+    { steps: ['restart', 'scale', 'drain'] },
   )
   t.same(found, [])
   t.same(noted, ['drain-outage quick', 'shared-claim surge', 'single-replica recreate', 'single-replica surge'])

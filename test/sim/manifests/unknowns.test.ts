@@ -101,6 +101,31 @@ t.test("a running cluster's objects", async (t) => {
   )
 })
 
+t.test('healthy workloads that restart with their node, or were rendered without a cluster', async (t) => {
+  const objects = [
+    workload('agent', {
+      kind: 'DaemonSet',
+      pod: {
+        initContainers: [
+          { name: 'once', image: 'x' },
+          { name: 'sidecar', image: 'x', restartPolicy: 'Always' },
+        ],
+      },
+    }),
+    workload('web', { replicas: 2, container: { readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 30 } } }),
+    service('web'),
+    { ...budget('web'), apiVersion: 'policy/v1beta1' },
+    object('extensions/v1beta1', 'Ingress', 'web'),
+  ]
+  const output = objects.map((one) => `---\n# Source: app/templates/all.yaml\n${JSON.stringify(one)}\n`).join('')
+  const { found, assumed } = await rehearse(output, { steps: ['drain', 'stop-node', 'validate'] })
+  t.same(found, [])
+  t.match(assumed.join(), /removed API version.*PodDisruptionBudget default.web, Ingress/)
+  t.same((await rehearse(output, { upgradeTo: output.replace(/.*"agent".*/, ''), steps: ['upgrade'] })).workloads, [
+    'Deployment default/web',
+  ])
+})
+
 t.test('malformed objects are findings', async (t) => {
   const pods = [
     { containers: 'c' },

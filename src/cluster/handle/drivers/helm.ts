@@ -1,7 +1,9 @@
 /** Renders a chart with the user's own `helm`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { apiVersionOf } from '../../../api/meta/object.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { kubernetesVersions, minorOf } from '../../../base/kubernetes-version.js'
 import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
 import type { Unstructured } from '../kinds.js'
 
@@ -23,6 +25,14 @@ interface HelmRelease {
   readonly signal?: AbortSignal | undefined
 }
 
+/** Without a cluster, Helm knows no kinds, so a chart that tests for `policy/v1/PodDisruptionBudget` would fall back to a removed version. */
+async function builtInApis(kubeVersion: string): Promise<string> {
+  const { builtinRegistry } = await import('../../../api/registry.js')
+  const kubernetesVersion = kubernetesVersions.find((one) => minorOf(one) === minorOf(kubeVersion))
+  const kinds = builtinRegistry({ kubernetesVersion }).kinds()
+  return [...new Set(kinds.flatMap((one) => [apiVersionOf(one), `${apiVersionOf(one)}/${one.kind}`]))].join()
+}
+
 /** The output of `helm template`. Throws 'InvalidManifest', or 'FileUnusable' without helm. */
 export async function helmTemplate(release: HelmRelease): Promise<string> {
   const { chart, namespace, kubeVersion, values = [], set = [], timeoutMs: timeout, wording, signal } = release
@@ -33,7 +43,7 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
     )
   const args = [
     ...['template', '--include-crds', '--skip-tests', `--namespace=${namespace}`, `--kube-version=${kubeVersion}`],
-    ...apis.map((api) => `--api-versions=${api}`),
+    ...[await builtInApis(kubeVersion), ...apis].map((api) => `--api-versions=${api}`),
     ...values.map((file) => `--values=${file}`),
     ...set.map((pair) => `--set=${pair}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),

@@ -98,7 +98,7 @@ function rejectOverlays(folder: string, kustomizations: readonly string[]): void
 
 export async function readText(text: string, file: string, options: TextOptions): Promise<Manifest[]> {
   const { parseManifestText } = await import('../../../client/manifest-text.js')
-  return parseManifestText(text, file, options).map(({ object, locate }) => ({ object: withApiNames(object), locate }))
+  return parseManifestText(text, file, options).map((one) => ({ ...one, object: withApiNames(one.object) }))
 }
 
 /** In an indented template literal, `---` would not separate documents. */

@@ -1,13 +1,17 @@
 /** Notes pods that work only because the assumed volumes can be mounted on several nodes. */
+import type { KubeObject } from '../../../api/meta/object.js'
 import type { PersistentVolumeClaim } from '../../../api/types/core-v1.js'
-import { podSpecPath } from '../objects.js'
+import { podSpecPath, replicasOf } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal, Watcher } from '../rehearsal.js'
 
 const claimsOf = ({ pod }: TrackedPod): string[] =>
   pod.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
 
-export function watchClaims({ cluster, pods, ledger }: Rehearsal): Watcher {
+export function watchClaims(run: Rehearsal): Watcher {
+  const { cluster, pods, ledger } = run
+  const isScaledByHand = (owner: KubeObject): boolean =>
+    replicasOf(owner) > replicasOf(run.manifestOf(owner)) && run.autoscalers(owner).length === 0
   return {
     onPod(tracked) {
       const {
@@ -25,7 +29,7 @@ export function watchClaims({ cluster, pods, ledger }: Rehearsal): Watcher {
           other.pod.metadata.namespace === namespace &&
           nodeOf(other) !== nodeOf(tracked) &&
           claimsOf(other).includes(name)
-        if (modes?.join() !== 'ReadWriteOnce' || !pods.present().some(isElsewhere)) continue
+        if (modes?.join() !== 'ReadWriteOnce' || isScaledByHand(owner) || !pods.present().some(isElsewhere)) continue
         ledger.add({
           rule: 'shared-claim',
           isNote: true,

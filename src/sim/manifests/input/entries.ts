@@ -42,7 +42,9 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
   const owners = manifests.map(({ object }) => object).filter(isWorkload)
   for (const [i, manifest] of manifests.entries()) {
     if (isExported(manifest.object) && isMadeByCluster(manifest.object, owners)) continue
-    const object = copyOf(manifest.object, namespace, `${event}${i}`)
+    const copy = copyOf(manifest.object, namespace, `${event}${i}`)
+    const object = manifest.helm === 'output' ? inServedVersion(copy, assumed) : copy
+    if (!object) continue
     const hook = annotationOf(object, 'helm.sh/hook')
     if (hook && !hook.includes(event)) {
       if (isWorkload(object)) assumed.add(`These Helm hooks do not run at an ${event}`, describeObject(object))
@@ -52,6 +54,30 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
     entries.set(identityOf(object), { object, manifest })
   }
   return [...entries.values()]
+}
+
+/** The removed versions that charts fall back to, each with its successor if that has the same fields. */
+const fallbacks: Readonly<Record<string, string>> = {
+  'policy/v1beta1 PodDisruptionBudget': 'policy/v1',
+  'batch/v1beta1 CronJob': 'batch/v1',
+  'autoscaling/v2beta2 HorizontalPodAutoscaler': 'autoscaling/v2',
+  'apiregistration.k8s.io/v1beta1 APIService': 'apiregistration.k8s.io/v1',
+  'scheduling.k8s.io/v1beta1 PriorityClass': 'scheduling.k8s.io/v1',
+  'storage.k8s.io/v1beta1 CSIDriver': 'storage.k8s.io/v1',
+  'autoscaling/v2beta1 HorizontalPodAutoscaler': '',
+  'extensions/v1beta1 Ingress': '',
+  'networking.k8s.io/v1beta1 Ingress': '',
+  'policy/v1beta1 PodSecurityPolicy': '',
+}
+
+function inServedVersion(object: KubeObject, assumed: Assumptions): KubeObject | undefined {
+  const apiVersion = fallbacks[`${object.apiVersion} ${object.kind}`]
+  if (apiVersion === undefined) return object
+  assumed.add(
+    'These have a removed API version only because helm template had no cluster to ask, which --chart can verify',
+    describeObject(object),
+  )
+  return apiVersion ? { ...object, apiVersion } : undefined
 }
 
 /** The new cluster creates these itself, or their work is over. */

@@ -39,7 +39,7 @@ export interface Prepared {
 
 const objectsOf = (entries: readonly Entry[]): KubeObject[] => entries.map(({ object }) => object)
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
-const isFromHelm = ({ manifest }: Entry): boolean => manifest.locate([]).renderedBy === 'helm'
+const isFromHelm = ({ manifest }: Entry): boolean => manifest.helm !== undefined
 
 /** Throws 'InvalidManifest'. */
 export function prepare(
