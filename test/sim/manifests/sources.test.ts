@@ -59,6 +59,13 @@ t.test('a chart and its upgrade', needs('helm'), async (t) => {
   await t.rejects(readInput([], { chart: dir, values: [join(dir, 'absent.yaml')] }), { code: 'InvalidManifest', message: /absent.yaml/ })
 })
 
+t.test('a chart sees the kinds that the cluster serves', needs('helm'), async (t) => {
+  const has = (version) => `{{ .Capabilities.APIVersions.Has "policy/${version}/PodDisruptionBudget" }}`
+  const templates = { 'a.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "${has('v1')}-${has('v1beta1')}"}` }
+  const { manifests } = await readInput([], { chart: t.testdir({ ...chart, templates }) })
+  t.has(manifests, [{ helm: 'chart', object: { metadata: { name: 'true-false' } } }])
+})
+
 t.test('misplaced charts and their options', async (t) => {
   const dir = t.testdir({ chart })
   await t.rejects(readInput(join(dir, 'chart'), {}), { code: 'InvalidOption', message: /Use the chart option/ })
