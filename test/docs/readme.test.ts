@@ -23,7 +23,12 @@ function patternOf(shown) {
 
 t.test('each use prints what the README shows', async (t) => {
   const { block, sh } = docExamples(t, 'README.md')
-  for (const [use, exitCode] of Object.entries({ 'Checking manifests': 1, 'Chaos testing': 0, 'Studying concurrency': 1, 'A cluster in a test': 0 }))
+  for (const [use, exitCode] of Object.entries({
+    'Checking manifests': 1,
+    'Chaos testing': 0,
+    'Studying concurrency': 1,
+    'A cluster in a test': 0,
+  }))
     t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')), use)
   t.match((await sh('cat report.html')).stdout, 'kill-the-leader')
 })

@@ -2,7 +2,7 @@
 import { count } from '../../../chaos/report/parts.js'
 import type { ManifestFinding, NodeState, PodState, PodTimeline } from '../types.js'
 
-export interface Period<State = PodState> {
+interface Period<State = PodState> {
   readonly state: State
   readonly fromMs: number
   /** Infinite for the last state. */
