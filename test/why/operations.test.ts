@@ -5,6 +5,7 @@ import {
   clusterRoles,
   daemonSets,
   deployments,
+  deviceClasses,
   horizontalPodAutoscalers,
   namespaces,
   nodes,
@@ -228,6 +229,13 @@ const tests = {
       if (resource === statefulSets) t.match(JSON.stringify(await given.hand.why(`svc/${name}`)), text)
       await given.remove(resource, name)
     }
+  },
+
+  async 'a node need not advertise a resource that a DeviceClass supplies'(t, given) {
+    await add(given, pods, podOf('gpu', { resources: { limits: { 'example.com/gpu': '1' } } }))
+    await check(t, given, 'pod/gpu', `${pending} Node:TooSmall`)
+    await add(given, deviceClasses, { metadata: { name: 'gpu' }, spec: { extendedResourceName: 'example.com/gpu' } })
+    await check(t, given, 'pod/gpu', pending)
   },
 
   async preemption(t, given) {

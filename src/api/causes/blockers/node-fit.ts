@@ -54,13 +54,15 @@ export const heldBy = ({ pod }: PodInfo, reason: string, message: string, closed
   closed,
 })
 
-export function capacityObstacles(pod: PodInfo, node: NodeView): Obstacle[] {
+/** `mayLack` names the resources that a node need not advertise. */
+export function capacityObstacles(pod: PodInfo, node: NodeView, mayLack: (resource: string) => boolean): Obstacle[] {
   const ports = pod.hostPorts.flatMap((wanted) =>
     [...node.pods.values()]
       .filter(({ hostPorts }) => hostPorts.some((used) => portsCollide(wanted, used)))
       .map((other) => heldBy(other, 'HostPort', `holds hostPort ${wanted.port}/${wanted.protocol} on ${node.name}`, [node])),
   )
-  return [...ports, ...[...pod.requests.keys(), 'pods'].flatMap((resource) => shortage(pod, node, resource))]
+  const resources = [...pod.requests.keys(), 'pods'].filter((resource) => node.allocatable.get(resource) || !mayLack(resource))
+  return [...ports, ...resources.flatMap((resource) => shortage(pod, node, resource))]
 }
 
 /** Names as many pods as would have to leave. Those that are leaving come first, then the pod's likely predecessors, then the largest. */

@@ -4,6 +4,7 @@ import type { NodeView } from '../../scheduling/node-info.js'
 import { type PodInfo, podInfoOf } from '../../scheduling/pod-info.js'
 import { isInZones, reaches, zonesOf } from '../../scheduling/volume-topology.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../types/core-v1.js'
+import type { DeviceClass } from '../../types/resource-v1.js'
 import { claimNames } from '../../volumes/claim-users.js'
 import { affinityObstacles } from './affinity.js'
 import { core, type Finding, type Inquiry, listed, named } from './inquiry.js'
@@ -23,12 +24,13 @@ export async function placementOf(inquiry: Inquiry, pending: Pod): Promise<Place
   if (!layout) return { blockers: selection(pending), outlook: 'unknown' }
   const selected = layout.nodes.filter(({ node }) => matchesRequiredNodeAffinity(pending, node))
   const open = selected.filter(({ node }) => closure(pending, node).length === 0)
+  const fromDevices = await deviceResources(inquiry, pod)
   const openSet = new Set(open)
   const obstacles = [
     ...(await volumeObstacles(inquiry, pod, layout.nodes)),
     ...(await affinityObstacles(inquiry, pod, layout)),
     ...spreadObstacles(pod, layout, open),
-    ...open.flatMap((node) => capacityObstacles(pod, node)),
+    ...open.flatMap((node) => capacityObstacles(pod, node, (resource) => fromDevices.includes(resource))),
   ].filter(({ closed }) => closed.some((node) => openSet.has(node)))
   const found: Finding[] = []
   for (const { finding, holder } of obstacles)
@@ -40,6 +42,13 @@ export async function placementOf(inquiry: Inquiry, pending: Pod): Promise<Place
     blockers: eachReasonFirst(found),
     outlook: closeAll(lasting, open) ? 'blocked' : closeAll(obstacles, open) ? 'clearing' : 'unknown',
   }
+}
+
+/** The extended resources that a DeviceClass supplies. */
+async function deviceResources(inquiry: Inquiry, { requests }: PodInfo): Promise<string[]> {
+  if (![...requests.keys()].some((resource) => resource.includes('/'))) return []
+  const classes = (await inquiry.list<DeviceClass>({ group: 'resource.k8s.io', kind: 'DeviceClass' }, '')) ?? []
+  return classes.flatMap(({ metadata, spec }) => [`deviceclass.resource.kubernetes.io/${metadata.name}`, spec.extendedResourceName ?? ''])
 }
 
 /** Only a few blockers are shown, and many of one kind must not hide another kind. */

@@ -109,5 +109,10 @@ async function misfits(inquiry: Inquiry, pod: Pod): Promise<Finding[]> {
   const view = layout?.nodes.find((one) => one.name === name)
   if (!view) return layout ? [missing(nodeNamed(name))] : []
   const admitted = [...view.pods.values()].filter((one) => isAdmitted(one.pod) && isActive(one.pod))
-  return [...unselected(pod, view.node), ...capacityObstacles(info, new NodeInfo(view.node, admitted)).map(({ finding }) => finding)]
+  // A kubelet ignores an extended resource that its node does not advertise.
+  const isExtended = (resource: string): boolean => resource.includes('/')
+  return [
+    ...unselected(pod, view.node),
+    ...capacityObstacles(info, new NodeInfo(view.node, admitted), isExtended).map(({ finding }) => finding),
+  ]
 }
