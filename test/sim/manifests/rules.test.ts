@@ -1,6 +1,6 @@
 /** Other forms of each kind of failure, beside similar workloads that are fine. */
 import t from 'tap'
-import { affinity, autoscaler, budget, node, object, requests, service, spread, workload, zone } from './objects.js'
+import { affinity, autoscaler, budget, host, node, object, requests, service, spread, workload, zone } from './objects.js'
 import { rehearse } from './rehearse.js'
 
 t.test('rollouts', async (t) => {
@@ -133,6 +133,37 @@ t.test('scaling', async (t) => {
   )
   t.same(found, ['replicas-conflict full', 'scale-skew uneven', 'scale-stuck capped'])
   t.ok(noted.includes('scale-stuck fixed') && noted.includes('autoscaler-inactive capped'))
+})
+
+t.test('a skew from a rollout does not hide one from scaling, and constraints can conflict only at a larger size', async (t) => {
+  const constraints = (app, ...keys) => ({ topologySpreadConstraints: keys.flatMap((key) => spread(app, key).topologySpreadConstraints) })
+  const both = workload('both', { replicas: 2, pod: spread('both') })
+  delete both.spec.template.spec.topologySpreadConstraints[0].matchLabelKeys
+  const nodes = [node('a1', 'a'), node('a2', 'a'), node('b1', 'b')]
+  const { found } = await rehearse([...nodes, both, workload('conflict', { replicas: 3, pod: constraints('conflict', zone, host) })], {
+    steps: ['restart', 'scale'],
+  })
+  t.same(found, ['rollout-skew both', 'scale-skew both', 'scale-stuck conflict'])
+})
+
+t.test('volumes of the input tie pods to their zone', async (t) => {
+  const common = { storageClassName: 'disk', accessModes: ['ReadWriteOnce'] }
+  const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: 'In', values: ['zone-a'] }] }] } }
+  const volume = (name) =>
+    object('v1', 'PersistentVolume', name, {
+      spec: { ...common, nodeAffinity, capacity: { storage: '1Gi' }, csi: { driver: 'disks.example.com', volumeHandle: name } },
+    })
+  const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: { ...common, resources: { requests: { storage: '1Gi' } } } }]
+  const db = workload('db', {
+    kind: 'StatefulSet',
+    replicas: 2,
+    volumeClaimTemplates,
+    container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+  })
+  const { found, noted } = await rehearse([volume('a'), volume('b'), db, service('db', { ports: [{ port: 80, targetPort: 'typo' }] })], {
+    steps: ['stop-zone'],
+  })
+  t.same([found, noted], [['zone-outage db'], ['selects-nothing db']])
 })
 
 t.test('an upgrade', async (t) => {

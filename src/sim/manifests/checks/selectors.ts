@@ -1,13 +1,16 @@
 /** Checks that the autoscalers, Services and budgets of a release have found their pods. */
 import { findCondition } from '../../../api/meta/conditions.js'
+import type { KubeObject } from '../../../api/meta/object.js'
+import type { Service } from '../../../api/types/core-v1.js'
 import { describeObject } from '../../../chaos/invariants/cluster-state.js'
-import { containersIn, podMetadataOf, scales } from '../objects.js'
+import { containersIn, podMetadataOf, podSpecOf, scales } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
 import type { Autoscaler, Rehearsal } from '../rehearsal.js'
 import { budgetKind, hasSelector, selectorOf } from './groups.js'
 
 export async function checkSelectors(run: Rehearsal): Promise<void> {
   for (const autoscaler of run.autoscalers()) await checkAutoscaler(run, autoscaler)
+  for (const service of run.cluster.all<KubeObject & Service>('Service').filter(hasSelector)) checkPorts(run, service)
   const templates = [...run.applied.values()].map(
     (one) => ({ pod: { metadata: { ...one.metadata, labels: podMetadataOf(one).labels } } }) as TrackedPod,
   )
@@ -16,6 +19,20 @@ export async function checkSelectors(run: Rehearsal): Promise<void> {
     const remedy = 'Correct the selector, unless another program creates or labels its pods.'
     const message = `${describeObject(object)} selects no pod of the input.`
     run.ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'selector'], message, remedy })
+  }
+}
+
+function checkPorts({ pods, ledger }: Rehearsal, object: KubeObject & Service): void {
+  const containers = pods
+    .present()
+    .filter(selectorOf(object))
+    .flatMap(({ pod }) => containersIn(podSpecOf(pod)))
+  const names = containers.flatMap(({ ports = [] }) => ports.map(({ name }) => name))
+  for (const [i, { port, targetPort }] of (object.spec?.ports ?? []).entries()) {
+    if (containers.length === 0 || typeof targetPort !== 'string' || names.includes(targetPort)) continue
+    const message = `Port ${port} of ${describeObject(object)} has no endpoints, because none of its pods has a port named ${targetPort}.`
+    const remedy = 'Correct the name, unless an injected container has that port.'
+    ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'ports', i, 'targetPort'], message, remedy })
   }
 }
 

@@ -136,8 +136,8 @@ export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'remedy'> 
   readonly because: string
   /** The size or number of nodes that the input does not describe is the cause. */
   readonly isGuess: boolean
-  /** More nodes would not help. */
-  readonly isRefused: boolean
+  /** Those of the blockers. */
+  readonly reasons: readonly string[]
 }
 
 export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: KubeObject, isRollout = false): Promise<Diagnosis> {
@@ -154,7 +154,7 @@ export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: K
     because: cause.because,
     remedy: surges ? `${noSurge} Or ${cause.remedy.replace(/^./, (first) => first.toLowerCase())}` : cause.remedy,
     isGuess: !spec.hasOwnNodes && (cause === capacity || (isOnePerNode(workload, reasons) && replicasOf(workload) > spec.nodes.length)),
-    isRefused: reasons.includes('Refused'),
+    reasons,
   }
 }
 
@@ -165,7 +165,7 @@ type StuckRule = 'never-ready' | 'rollout-stuck' | 'no-recovery'
 
 export async function reportStuck(run: Rehearsal, workload: KubeObject, rule: StuckRule): Promise<void> {
   const name = describeObject(workload)
-  const { because, isGuess, isRefused: _, ...problem } = await diagnose(run, workload, rule === 'rollout-stuck')
+  const { because, isGuess, reasons: _, ...problem } = await diagnose(run, workload, rule === 'rollout-stuck')
   const what = {
     'never-ready': `${name} never ${isBatch(workload) ? 'completes' : 'becomes ready'}`,
     'rollout-stuck': `The rollout of ${name} never finishes`,

@@ -42,7 +42,7 @@ export function* storageStandIns(objects: readonly KubeObject[], assumed: Assump
     if (volume && !name) spec.storageClassName ??= String(valueAt(volume, 'spec', 'storageClassName') ?? '')
     if (volume) continue
     delete spec.volumeName
-    if (name) yield { ...storageClass({ name }), ...(hasVolumes(name) && { volumeBindingMode: 'WaitForFirstConsumer' }) }
+    if (name) yield storageClass({ name })
     if (hasVolumes(name)) continue
     delete spec.selector
     if (!name) delete spec.storageClassName

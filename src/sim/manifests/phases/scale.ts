@@ -22,7 +22,6 @@ export async function scale(run: Rehearsal): Promise<void> {
     await Promise.all(targets.filter(isAutoscaled).map((one) => autoscale(run, one)))
     await run.stopAutoscaling()
     const others = targets.filter((one) => !isAutoscaled(one))
-    if (others.some(mustSpread)) await run.sleep(30_000 + 2 * run.spec.longestWaitMs)
     await run.inTurn(others, (one) => scaleByHand(run, one))
   })
 }
@@ -80,12 +79,16 @@ async function scaleByHand(run: Rehearsal, workload: KubeObject): Promise<void> 
     run.ledger.act(`${name} is scaled from ${numberAt(run.live(workload), 'spec', 'replicas')} to ${replicas} replicas`, workload)
     return run.operate(step, { type: 'scale', ...workloadRef(workload), replicas }, name)
   }
+  // A skew that a rollout has left would hide one from scaling.
+  if (skewOf(run, workload)) await resize(0).then(() => resize(start))
   const isEven = mustSpread(workload) && !skewOf(run, workload)
+  if (isEven) await run.sleep(30_000 + 2 * run.spec.longestWaitMs)
   const domains = domainsOf(run, workload)
   const peak = mustSpread(workload) ? Math.min(start + addedMax, Math.ceil((start + 2) / domains) * domains) : start + 1
   const hasGrown = await resize(peak)
   if (!hasGrown) await reportStall(run, workload, peak, false)
   if (!(await resize(start)) || !isEven || (await checkSkew(run, workload, 'scale-skew', !hasGrown)) || start < 4) return
+  await run.sleep(peakMs)
   await resize(Math.ceil(start / 2))
   await checkSkew(run, workload, 'scale-skew', true)
   await resize(start)
@@ -100,11 +103,13 @@ function domainsOf({ spec }: Rehearsal, workload: KubeObject): number {
 
 async function reportStall(run: Rehearsal, workload: KubeObject, replicas: number, isAutoscaled: boolean): Promise<void> {
   if (run.broken.has(describeObject(workload))) return
-  const { because, isGuess: _, isRefused, ...problem } = await diagnose(run, workload)
+  const { because, isGuess: _, reasons, ...problem } = await diagnose(run, workload)
+  // Constraints that conflict are a mistake at any size.
+  const isWanted = isAutoscaled || reasons.includes('SpreadConflict')
   run.ledger.add({
     ...problem,
     rule: 'scale-stuck',
-    isNote: !isAutoscaled || !(run.spec.hasOwnNodes || isRefused),
+    isNote: !isWanted || !(run.spec.hasOwnNodes || reasons.includes('Refused')),
     message: `${describeObject(workload)} cannot grow to ${replicas} replicas${isAutoscaled ? ' as its autoscaler allows' : ''}, because ${because}.`,
   })
 }
