@@ -39,6 +39,8 @@ export const defaultMask: EndStateMask = {
     'metadata.annotations.deployment.kubernetes.io/revision',
     'metadata.annotations.endpoints.kubernetes.io/last-change-trigger-time',
     'spec.nodeName',
+    // A pod gets it from its node.
+    'metadata.labels.topology.kubernetes.io/zone',
     'spec.clusterIP',
     'spec.clusterIPs',
     'spec.ports.*.nodePort',
