@@ -29,6 +29,9 @@ t.test('zones', async (t) => {
     }
     const refusal = (fields: object) => resolve(fields).catch(({ message }) => message)
     await sim.until('the nodes', async () => (await client.list(nodes)).items.length === 3)
+    t.equal(await select({ zones: 'zone-b' }), 'node-2')
+    for (const i of [1, 2, 3])
+      await client.patch(nodes, `node-${i}`, 'merge', { metadata: { labels: { 'topology.kubernetes.io/zone': null } } })
     t.match(await refusal({ zones: 'a' }), /set the node label topology.kubernetes.io\/zone/)
     for (const [i, zone] of ['a', 'b', 'a'].entries())
       await client.patch(nodes, `node-${i + 1}`, 'merge', { metadata: { labels: { 'topology.kubernetes.io/zone': zone } } })
