@@ -6,6 +6,7 @@
  * const { failed } = await directed({ controllers: { copier: { watches: configMaps, reconcile } }, run })
  * ```
  */
+
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
@@ -27,6 +28,7 @@ import { directedPoints, executeRun, type RunResult, type RunSpec } from '../sim
 import type { ScenarioContext } from '../sim/scenario-context.js'
 import { scenarioOf } from '../sim/scenarios/catalog.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
+import { seedAt } from '../sim/seeds.js'
 import { groupRuns, isNotable, pointsLeft, Tally } from '../sim/tally.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
@@ -138,11 +140,9 @@ export async function sweep(scenario: AnyScenario, given: ManyOptions & { readon
   const { seeds, ...options } = given
   check('sweep(): seeds', seeds, positiveInteger)
   const { seed = '1' } = options
-  const first = Number(seed)
-  const of = (n: number): string => (Number.isSafeInteger(first) ? String(first + n) : n === 0 ? seed : `${seed}/${n}`)
   return many(
     await resolve(scenario),
-    Array.from({ length: seeds }, (_, n) => ({ seed: of(n) })),
+    Array.from({ length: seeds }, (_, n) => ({ seed: seedAt(String(seed), n) })),
     options,
   )
 }

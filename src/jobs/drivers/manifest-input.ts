@@ -9,6 +9,7 @@ import { helmTemplate } from '../../cluster/handle/drivers/helm.js'
 import { partsOf, pathOf, readPart, readText } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import type { Manifest, ManifestCheckOptions } from '../../sim/manifests/types.js'
+import { probedVersions } from './chart-probes.js'
 
 export interface ManifestInputOptions extends ManifestCheckOptions {
   /** A Helm chart to check with the source: a folder, an archive or a reference. It needs `helm` on the PATH. */
@@ -108,9 +109,10 @@ async function render(chart: string, options: ManifestInputOptions, others: read
   })
   const manifests = await readText(output, chart, { origin: `the output of the chart "${chart}"` })
   if (manifests.length === 0) throw new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
+  const probed = await probedVersions(chart)
   return manifests.map(({ object, locate }) => ({
     object,
-    helm: 'chart',
+    helm: probed.has(object.apiVersion) ? 'output' : 'chart',
     locate(field) {
       const location = locate(field)
       // Helm starts a template's path with the chart's name, which need not be its folder.

@@ -24,6 +24,7 @@ export type ManifestRule =
   | 'zone-outage'
   | 'single-replica'
   | 'budget-broken'
+  | 'install-skew'
   | 'rollout-skew'
   | 'scale-skew'
   | 'preemption'

@@ -164,6 +164,11 @@ t.test('volumes of the input tie pods to their zone', async (t) => {
     steps: ['stop-zone'],
   })
   t.same([found, noted], [['zone-outage db'], ['selects-nothing db']])
+  const local = object('storage.k8s.io/v1', 'StorageClass', 'disk', {
+    provisioner: 'kubernetes.io/no-provisioner',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  })
+  t.same((await rehearse([local, volume('a'), volume('b'), db, service('db')], { steps: ['stop-zone'] })).found, found)
 })
 
 t.test('an upgrade', async (t) => {
@@ -203,4 +208,15 @@ t.test('an upgrade', async (t) => {
     { field: 'spec.selector', location: { file: 'next.yaml' } },
   )
   t.ok(noted.includes('never-ready mended'))
+})
+
+t.test('a skew that another workload causes from the start is noted', async (t) => {
+  const pinned = workload('pinned', { app: 'web', replicas: 4, pod: { nodeSelector: { [zone]: 'zone-a' } } })
+  const web = workload('web', { replicas: 2, pod: spread('web') })
+  delete web.spec.template.spec.topologySpreadConstraints[0].matchLabelKeys
+  const { noted } = await rehearse([pinned, web, workload('even', { replicas: 3, pod: spread('even') })], { steps: ['validate'] })
+  t.same(
+    noted.filter((one) => one.includes('skew')),
+    ['install-skew web'],
+  )
 })

@@ -66,6 +66,16 @@ t.test('a chart sees the kinds that the cluster serves', needs('helm'), async (t
   t.has(manifests, [{ helm: 'chart', object: { metadata: { name: 'true-false' } } }])
 })
 
+t.test('a removed version that only Helm reports is not held against a chart', needs('helm'), async (t) => {
+  const templates = {
+    'a.yaml':
+      '{{ if .Capabilities.APIVersions.Has "batch/v1beta1" }}\n{ apiVersion: batch/v1beta1, kind: CronJob, metadata: { name: a } }\n{{ end }}',
+    'b.yaml': '{ apiVersion: policy/v1beta1, kind: PodDisruptionBudget, metadata: { name: b } }',
+  }
+  const { manifests } = await readInput([], { chart: t.testdir({ ...chart, templates }) })
+  t.same(manifests.map(({ object, helm }) => `${object.kind} ${helm}`).sort(), ['CronJob output', 'PodDisruptionBudget chart'])
+})
+
 t.test('misplaced charts and their options', async (t) => {
   const dir = t.testdir({ chart })
   await t.rejects(readInput(join(dir, 'chart'), {}), { code: 'InvalidOption', message: /Use the chart option/ })

@@ -55,7 +55,9 @@ export function skewOf({ pods, cluster }: Rehearsal, workload: KubeObject): Skew
   return undefined
 }
 
+const occasions = { 'install-skew': 'the installation', 'rollout-skew': 'a rollout', 'scale-skew': 'scaling down' }
 const remedies = {
+  'install-skew': "Make the constraint's labelSelector match only this workload's pods.",
   'rollout-skew': 'Add matchLabelKeys: [pod-template-hash] to the constraint, so that the old pods do not count.',
   'scale-skew':
     'A ReplicaSet ignores the constraint when it removes pods. Remove one at a time from zones with the same number of nodes, raise maxSkew, or run the descheduler.',
@@ -70,8 +72,11 @@ export async function checkSkew(run: Rehearsal, workload: KubeObject, rule: keyo
     object: workload,
     isNote,
     field: [...podSpecPath(workload), 'topologySpreadConstraints', skew.index],
-    message: `After ${rule === 'rollout-skew' ? 'a rollout' : 'scaling down'}, ${describeObject(workload)} has ${skew.description}.`,
-    remedy: workload.kind === 'Deployment' ? remedies[rule] : 'Nothing moves running pods. Raise maxSkew, or run the descheduler.',
+    message: `After ${occasions[rule]}, ${describeObject(workload)} has ${skew.description}.`,
+    remedy:
+      workload.kind === 'Deployment' || rule === 'install-skew'
+        ? remedies[rule]
+        : 'Nothing moves running pods. Raise maxSkew, or run the descheduler.',
     why: await run.ledger.why(workload),
     fromMs: run.ledger.now(),
   })

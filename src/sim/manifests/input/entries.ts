@@ -73,10 +73,7 @@ const fallbacks: Readonly<Record<string, string>> = {
 function inServedVersion(object: KubeObject, assumed: Assumptions): KubeObject | undefined {
   const apiVersion = fallbacks[`${object.apiVersion} ${object.kind}`]
   if (apiVersion === undefined) return object
-  assumed.add(
-    'These have a removed API version only because helm template had no cluster to ask, which --chart can verify',
-    describeObject(object),
-  )
+  assumed.add('These have a removed API version only because helm template had no cluster to ask', describeObject(object))
   return apiVersion ? { ...object, apiVersion } : undefined
 }
 

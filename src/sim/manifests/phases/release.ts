@@ -34,7 +34,10 @@ export async function install(run: Rehearsal): Promise<void> {
     ledger.act('The manifests are applied')
     await applyAll(run, spec.release.active, 'install')
   })
-  for (const one of run.workloads()) if (replicasOf(one) < replicasOf(run.manifestOf(one))) await checkSkew(run, one, 'scale-skew')
+  for (const one of run.workloads()) {
+    const hasShrunk = replicasOf(one) < replicasOf(run.manifestOf(one))
+    await checkSkew(run, one, hasShrunk ? 'scale-skew' : 'install-skew', !hasShrunk)
+  }
   await removeTemporary(run)
   if (!ledger.isOld) await checkSelectors(run)
   ledger.isOld = false
