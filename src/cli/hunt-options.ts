@@ -26,6 +26,7 @@ type SameName =
   | 'shard'
   | 'project'
   | 'accepted'
+  | 'failOn'
   | 'allowPartial'
 type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
 
@@ -42,7 +43,7 @@ export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial
   readonly report?: string
   readonly junit?: string
   readonly name?: string
-  readonly nodes: number
+  readonly nodes?: number
   readonly runtime?: RuntimePreference
   readonly json?: boolean
   readonly quiet?: boolean
@@ -75,6 +76,11 @@ export function optionsOf(flags: HuntFlags, command: readonly string[], name: st
     timeoutMs: timeout,
     resetTimeoutMs: resetTimeout,
     installTimeoutMs: installTimeout,
-    cluster: { name, nodes, ...(runtime && { runtime }), ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }) },
+    cluster: {
+      name,
+      ...(nodes !== undefined && { nodes }),
+      ...(runtime && { runtime }),
+      ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
+    },
   } as HuntOptions
 }

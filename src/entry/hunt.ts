@@ -1,4 +1,5 @@
 /** troupe/hunt: finds bugs in an unmodified operator by injecting faults. See docs/guides/hunt.md. */
+
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { readDocument } from '../client/drivers/user-file.js'
@@ -9,14 +10,15 @@ import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
 import { readSample, type Sample } from '../hunt/explore/sample.js'
 import { sampleWorkload } from '../hunt/explore/sample-workload.js'
-import { resolveSettings, type Settings, settingsOfJob } from '../hunt/options.js'
+import { TooFewNodes } from '../hunt/node-count.js'
+import { resolveSettings, type Settings, settingsOfJob, simulatesPods } from '../hunt/options.js'
 import type { Files } from '../hunt/ports.js'
 import { readAccepted } from '../hunt/search/accepted.js'
 import { Job } from '../hunt/search/job.js'
 import { closeTestbed, JobPool } from '../hunt/search/job-pool.js'
 import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
-import { Search } from '../hunt/search/search.js'
+import { Search, type SearchOptions } from '../hunt/search/search.js'
 import { SecretValues } from '../hunt/secrets.js'
 import type { Testbed } from '../hunt/testbed.js'
 import type { HuntOptions, HuntResult } from '../hunt/types.js'
@@ -32,6 +34,7 @@ export type {
   Difference,
   Failure,
   Finding,
+  Harm,
   HuntFault,
   HuntOptions,
   HuntPlan,
@@ -65,14 +68,31 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const given = resolveSettings(options)
   const accepted = await readAccepted(given.accepted, readDocument)
   const { settings, notes: choices } = await withProject(given, files)
-  const { signal, resume } = settings
+  const { resume } = settings
   const inputs = await readInputs(settings)
   const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
   const fingerprint = fingerprintOf(given, [workloadFile, inputs.sample])
-  const earlier = resume === undefined ? undefined : await readEarlier(resume, fingerprint, readJson)
+  // The command of 0.2.0 always passed a number of nodes.
+  const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, [workloadFile, inputs.sample])
+  const earlier = resume === undefined ? undefined : await readEarlier(resume, [fingerprint, released], readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const clock = createSystemClock()
-  const began = clock.monotonic()
+  const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
+  const first = { settings, clock, began: clock.monotonic(), fingerprint, only: inputs.only, earlier, accepted, choices, mayAddNodes }
+  for (let search: SearchOptions = first; ; )
+    try {
+      return await runSearch(search, inputs)
+    } catch (error) {
+      if (!(error instanceof TooFewNodes)) throw error
+      const { nodes, message: notice } = error
+      settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description: `Starting ${nodes} nodes`, notice })
+      search = { ...first, settings: { ...settings, cluster: { ...settings.cluster, nodes } }, choices: [...choices, notice] }
+    }
+}
+
+async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntResult> {
+  const { settings, clock, earlier } = options
+  const { signal } = settings
   const secrets = new SecretValues()
   let manifests: ReturnType<typeof readManifests> | undefined
   const pool = new JobPool({
@@ -86,7 +106,7 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
     },
     createJob: (testbed, baseline) => new Job(testbed, baseline, inputs.sample),
   })
-  const search = new Search(pool, { settings, clock, began, fingerprint, only: inputs.only, earlier, accepted, choices })
+  const search = new Search(pool, options)
   try {
     return await search.run()
   } catch (error) {

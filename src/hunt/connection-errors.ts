@@ -1,9 +1,11 @@
 /** Recognises an operator that tries to talk to its application, which simulated pods do not run. */
+
 import type { Unstructured } from '../cluster/handle/kinds.js'
+import { runsInPods } from './operator/options.js'
 import type { Testbed } from './testbed.js'
 
 const unreachable =
-  /\bdial (tcp|udp)|no such host|connection refused|(failed to|could not|cannot|unable to) connect|ECONNREFUSED|ENOTFOUND|UnknownHost/i
+  /\bdial (tcp|udp)|no such host|connection refused|(failed to|could not|cannot|unable to) connect|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ENETUNREACH|UnknownHost|Name or service not known|name resolution|network is unreachable/i
 
 function addressesOf({ kind, metadata, spec, status }: Unstructured): (string | undefined)[] {
   if (kind === 'Pod') return [status?.podIP]
@@ -16,6 +18,25 @@ export function connectionErrorsOf({ cluster, operator, observer }: Testbed): st
   const errors = cluster.runtime.name === 'sim' ? operator.output.filter((line) => unreachable.test(line)) : []
   const addresses = errors.length > 0 ? ['.svc', ...(observer.objects() as Unstructured[]).flatMap(addressesOf)] : []
   return errors.filter((line) => addresses.some((address) => address && line.includes(address)))
+}
+
+const hostAndPort = /[\w.-]+(:\d+)?/g
+
+/** What to tell the user if the operator has failed to reach its application. */
+export function applicationAdvice(testbed: Testbed): string | undefined {
+  const line = connectionErrorsOf(testbed).at(-1)
+  if (!line) return undefined
+  const known = ['.svc', ...(testbed.observer.objects() as Unstructured[]).flatMap(addressesOf)]
+  const words = [...(line.match(hostAndPort) ?? []), ...(line.match(/lookup [\w.-]+/g) ?? [])].filter((word) =>
+    known.some((one) => one && word.includes(one)),
+  )
+  const address = (words.find((word) => word.includes(':')) ?? words[0])?.replace('lookup ', '')
+  const ways = runsInPods(testbed.settings)
+    ? 'run the pods for real with --runtime oci'
+    : 'put a fixed reply or a local server behind the pods with --stand-ins, or run everything for real with --chart and --runtime oci'
+  return testbed.observer.secrets.mask(
+    `The operator cannot reach its application${address ? ` at ${address}` : ''}, because pods are simulated and nothing answers there. To test what it does after that call, ${ways}.`,
+  )
 }
 
 type Logged = { readonly connectionErrors?: readonly string[] }

@@ -1,11 +1,11 @@
-/** Some faults take the operator through other states than the runs without faults. This defines what may rightly differ afterwards. */
+/** Some faults take the operator through other states than the runs without faults. This describes that way, for exceptions.ts. */
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
+import { exceptions } from './exceptions.js'
 import { editedPaths, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
 import type { Recording } from './recording.js'
-import type { Difference } from './types.js'
 
 /** The operator may have acted on a cache that was behind, never seen the state of the current change, or returned to an earlier state. */
 export type DetourKind = 'lag' | 'skip' | 'rollback'
@@ -52,19 +52,11 @@ type Objects = { readonly objects: readonly KubeObject[]; readonly deleted: read
 export function leftoversOf(reference: Objects, actual: Objects): KubeObject[] {
   const deleted = actual.detour?.deletedSinceSkip
   if (!deleted) return []
-  const needed = new Set([...reference.objects.flatMap(claimsOf), ...actual.objects.map(describeObject), ...deleted])
-  const claims = new Set(reference.deleted.flatMap(claimsOf).filter((id) => !needed.has(id)))
+  const [mounted, existed] = [new Set(reference.objects.flatMap(claimsOf)), new Set([...actual.objects.map(describeObject), ...deleted])]
+  const isExcused = (id: string): boolean => exceptions.retainedClaim.applies({ isMounted: mounted.has(id), hasExisted: existed.has(id) })
+  const claims = new Set(reference.deleted.flatMap(claimsOf).filter(isExcused))
   return reference.objects.filter((object) => {
     const claim = object.kind === 'PersistentVolume' && (object as Unstructured).spec?.claimRef
     return claims.has(claim ? claimId(claim.namespace, claim.name) : describeObject(object))
   })
-}
-
-/** Whether a field only records that an update took place, like the time in an annotation that restarts pods. */
-export function isTraceOfUpdate(
-  { hasSkippedUpdate, hasRolledBack }: Detour,
-  { path, expected, actual }: Difference['fields'][number],
-): boolean {
-  const stamp = (hasSkippedUpdate && !actual && expected) || (hasRolledBack && !expected && actual) || ''
-  return /^status\.|metadata\.annotations\./.test(path) && stamp.includes('<time>')
 }

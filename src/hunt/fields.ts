@@ -1,4 +1,5 @@
 /** Reduces an object to the fields that two correct runs should agree on. */
+
 import type { KubeObject } from '../api/meta/object.js'
 import { isRecord } from '../base/records.js'
 import { groupKindOf } from '../chaos/invariants/cluster-state.js'
@@ -6,6 +7,7 @@ import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-value
 import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
 import { matchesGlob } from '../kernel/faults.js'
 import { digestOf } from './digest.js'
+import { exceptions, generations } from './exceptions.js'
 
 /** Dotted path to JSON text. */
 export type Fields = ReadonlyMap<string, string>
@@ -24,8 +26,6 @@ const bookkeeping =
 /** Go operators often build these from a map, so their order is compared apart from their items, as the field `orderKey`. */
 const namedLists = /\.(ports|env|volumes|volumeMounts)$/
 export const orderKey = '<order>'
-/** The values of an observedGeneration. */
-export const generations = { current: '"<current>"', outdated: '"<outdated>"' } as const
 /** Hashes of a pod template, which is compared itself. */
 const templateHashes = ['metadata.labels.pod-template-hash', 'metadata.labels.controller-revision-hash', 'status.*Revision']
 /** The default mask also hides these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
@@ -72,17 +72,10 @@ function isDerived(object: KubeObject): boolean {
     isLeaderLock(object) ||
     ignoredKinds.has(groupKindOf(object)) ||
     (object.kind === 'ReplicaSet' && ownerReferences?.[0]?.kind === 'Deployment') ||
-    isScheduled(object) ||
+    exceptions.scheduledJob.applies(object) ||
     labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ||
     labels?.['endpointslice.kubernetes.io/managed-by']?.endsWith('.k8s.io') === true
   )
-}
-
-/** A CronJob's Job, or a pod of one. Its name ends in the minute for which it was scheduled, and only some runs include that minute. */
-function isScheduled({ kind, metadata }: KubeObject): boolean {
-  const [owner] = metadata.ownerReferences ?? []
-  if (kind === 'Job') return owner?.kind === 'CronJob' && /-\d{8}$/.test(metadata.name)
-  return kind === 'Pod' && owner?.kind === 'Job' && /-\d{8}$/.test(owner.name)
 }
 
 function stableValue(value: unknown, path: string): unknown {

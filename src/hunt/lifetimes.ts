@@ -1,6 +1,8 @@
 /** Derives from a recording what its last state does not show: the objects that were deleted, and those that came and went. */
+
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { exceptions } from './exceptions.js'
 import { eventsOf, type Recording, type Write } from './recording.js'
 
 /** An object that the operator created. */
@@ -34,25 +36,20 @@ export function deletionsOf(run: Recording, faultOffset = run.events.length, rol
   return run.events.flatMap(({ type, object }, i) => {
     const { uid, deletionTimestamp, ownerReferences: [owner] = [] } = object.metadata
     if (type === 'DELETED' || deletionTimestamp) gone.add(uid)
-    const isRolled = object.kind === 'Pod' && owner?.apiVersion === 'apps/v1' && !gone.has(owner.uid) && !byOperator.has(uid)
+    const isRolled = exceptions.rolledPod.applies(object, { operator: byOperator.has(uid), ownersDeletion: gone.has(owner?.uid) })
     return type !== 'DELETED' || brief.has(uid) || (isRolled && i >= rollbackOffset) ? [] : [object]
   })
 }
 
-/**
- * What the operator created after the fault, and was gone within the same change. Pods and Jobs are meant to be run again. And any
- * operator creates a dependent again if it learns of that deletion before it learns of the owner's.
- */
+/** What the operator created after the fault, and was gone within the same change. */
 export function transientsOf(run: Recording, faultOffset = run.events.length): Creation[] {
   const brief = shortLived(run, faultOffset)
-  const hadOwners = ({ event }: Write): boolean => {
-    const owners = new Set<string | undefined>(event.object.metadata.ownerReferences?.map(({ uid }) => uid))
-    return !run.events.slice(0, run.events.indexOf(event)).some((earlier) => earlier.type === 'DELETED' && owners.has(uidOf(earlier)))
+  const isExcused = ({ event }: Write): boolean => {
+    const wasDeleted = (uid: string): boolean =>
+      run.events.slice(0, run.events.indexOf(event)).some((one) => one.type === 'DELETED' && uidOf(one) === uid)
+    return exceptions.repeatedTask.applies(event.object) || exceptions.lateDependent.applies(event.object, wasDeleted)
   }
-  return run.writes
-    .filter((write) => isCreation(write) && brief.has(uidOf(write.event)) && !['Pod', 'Job'].includes(write.event.object.kind))
-    .filter(hadOwners)
-    .map(creationOf)
+  return run.writes.filter((write) => isCreation(write) && brief.has(uidOf(write.event)) && !isExcused(write)).map(creationOf)
 }
 
 /** Whether a run without faults creates such an object in the same change or at its start, so that this one is only a retry. */

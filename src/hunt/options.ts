@@ -1,4 +1,5 @@
 /** Validates hunt()'s options and fills in defaults. */
+
 import { CodedError } from '../base/errors.js'
 import {
   anyObject,
@@ -8,6 +9,7 @@ import {
   formatPath,
   number,
   object,
+  oneOf,
   type Problem,
   parse,
   type Schema,
@@ -15,13 +17,14 @@ import {
   strings,
   where,
 } from '../base/schema.js'
-import { type HuntOptions, huntFaults } from './types.js'
+import { type HuntOptions, harms, huntFaults } from './types.js'
 
 const defaults = {
   command: [],
   faults: huntFaults,
   ignore: [],
   allowDrift: [],
+  failOn: 'unrepaired-edit' as const,
   seed: 1,
   shrink: true,
   settleMs: 500,
@@ -94,6 +97,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   budgetMs: duration,
   allowPartial: boolean,
   accepted: source,
+  failOn: oneOf(...harms),
   settleMs: duration,
   recoveryMs: duration,
   repairTimeoutMs: duration,

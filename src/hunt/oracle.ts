@@ -1,9 +1,11 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
+
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
-import { type Detour, isTraceOfUpdate, leftoversOf } from './detour.js'
-import { type FieldReader, type Fields, generations } from './fields.js'
+import { type Detour, leftoversOf } from './detour.js'
+import { exceptions, excuseFor } from './exceptions.js'
+import { type FieldReader, type Fields, orderKey } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
 import { type Creation, isRetry } from './lifetimes.js'
 import { isOfCheck } from './outside-state.js'
@@ -17,6 +19,8 @@ export interface State {
   /** See transientsOf(). */
   readonly transient?: readonly Creation[]
   readonly detour?: Detour
+  /** See Circumstances. */
+  readonly driftedKinds?: readonly string[]
   /** See connectionErrorsOf(). */
   readonly connectionErrors?: readonly string[]
   /** The operator's updates so far. Absent if generated values may change. */
@@ -27,6 +31,8 @@ const absent: Group = { count: 0, fields: new Map() }
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
 const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
 const isCustom = ({ apiVersion }: KubeObject): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
+/** Such a value can agree by chance at one stage, although it is random at all of them. */
+const mayRace = (id: string, path: string): boolean => id.startsWith('Pod ') || path.startsWith('status.') || path.endsWith(orderKey)
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
 
 export class Oracle {
@@ -34,6 +40,8 @@ export class Oracle {
   readonly varying: Set<string>
   /** 'STAGE Kind namespace/name', where the runs had different numbers of objects. */
   readonly #varyingCounts = new Set<string>()
+  /** For the varying values that are settings, the first stage at which they vary. They are still compared before it. */
+  readonly #varyingFrom = new Map<string, number>()
   readonly #read: FieldReader
   readonly #runs: readonly (readonly State[])[]
   readonly #stableNames = new Set<string>()
@@ -72,10 +80,11 @@ export class Oracle {
     return this.#runs.some((states) => states.some((state) => state.connectionErrors?.length))
   }
 
-  compare(stage: number, state: State): Difference[] {
+  /** `excuses` receives the reasons of the exceptions that applied. */
+  compare(stage: number, state: State, excuses?: Set<string>): Difference[] {
     const actual = this.#group(state.objects)
     return [
-      ...this.#compareGroups(stage, state, actual),
+      ...this.#compareGroups(stage, state, actual, excuses),
       ...this.#transients(stage, state),
       ...this.#generated.regenerated(this.#updates(state), assignedValues(state)),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
@@ -89,10 +98,11 @@ export class Oracle {
   }
 
   /** What each run had at this stage, without what only a state that `state` skipped leaves behind. */
-  #expected(stage: number, state: State): Map<string, Group>[] {
+  #expected(stage: number, state: State, excuses?: Set<string>): Map<string, Group>[] {
     return (this.#samples[stage] ?? []).map((sample, run) => {
       const reference = this.#runs[run]?.[stage] ?? state
       const leftovers = leftoversOf(reference, state)
+      if (leftovers.length > 0) excuses?.add(exceptions.retainedClaim.reason)
       return leftovers.length === 0 ? sample : this.#group(reference.objects.filter((object) => !leftovers.includes(object)))
     })
   }
@@ -104,10 +114,15 @@ export class Oracle {
     })
   }
 
-  #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>): Difference[] {
-    const samples = this.#expected(stage, state)
-    // A pass that cannot reach the application may end before it writes the status, which then depends on a race.
-    const stale = state.connectionErrors?.length && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
+  #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>, excuses?: Set<string>): Difference[] {
+    const samples = this.#expected(stage, state, excuses)
+    const cutOff = state.connectionErrors?.length && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
+    const isExcused = (id: string, field: Difference['fields'][number]): boolean => {
+      const hasHad = (value: string): boolean => this.#samples.flat().some((sample) => sample.get(id)?.fields.get(field.path) === value)
+      const reason = excuseFor({ ...field, ...state.detour, isCutOff: cutOff.includes(id), hasHad })
+      if (reason) excuses?.add(reason)
+      return reason !== undefined
+    }
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
       .filter((object) => actual.has(object) || !isOfCheck({ object }))
@@ -118,28 +133,29 @@ export class Oracle {
         const alike = expected.filter(({ count }) => count === found.count)
         const isCountVarying = this.#varyingCounts.has(`${stage} ${id}`)
         if (alike.length === 0) return isCountVarying && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
-        const fields = isCountVarying
-          ? []
-          : this.#changedFields(
-              id,
-              alike.map((group) => group.fields),
-              found.fields,
-            )
-              .filter((field) => !isTraceOfUpdate(state.detour ?? {}, field) && !this.#isLazyGeneration(id, field, state))
-              .filter(({ path }) => !(stale.includes(id) && path.startsWith('status.')))
+        const fields = isCountVarying ? [] : this.#changedFields(stage, id, alike, found.fields).filter((field) => !isExcused(id, field))
         const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
-        const deleted = found.count > 0 ? deletions(state, id) : 0
-        const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
+        const isRecreated = found.count > 0 && this.hasExtraDeletion(stage, state, id)
         // A new object can still differ in one run and have caught up in the next. Both must show the same symptom.
         return isRecreated ? [{ object: id, type: 'recreated', fields: [] }, ...changed] : changed
       })
   }
 
-  /** Some operators write observedGeneration only with other changes to the status. A skipped state then leaves it outdated too. */
-  #isLazyGeneration(id: string, { path, expected, actual }: Difference['fields'][number], { detour }: State): boolean {
-    if (expected === generations.outdated) return actual === generations.current
-    if (actual !== generations.outdated || detour?.firstSkipped === undefined) return false
-    return this.#samples.flat().some((sample) => sample.get(id)?.fields.get(path) === generations.outdated)
+  /** Whether the object has been deleted more often than in any run without faults. */
+  hasExtraDeletion(stage: number, state: State, id: string): boolean {
+    const deleted = deletions(state, id)
+    return deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
+  }
+
+  /** The values that hold a pod's or Service's address. New clusters can agree on those, but a second run on one of them does not. */
+  copiedAddresses(): string[] {
+    return (this.#runs[0] ?? []).flatMap((state, stage) => {
+      const assigned = assignedValues(state)
+      const hasAddress = (value: string): boolean => (value.match(/\d+(\.\d+){3}/g) ?? []).some((address) => assigned.has(`"${address}"`))
+      return [...(this.#samples[stage]?.[0] ?? [])].flatMap(([id, { fields }]) =>
+        [...fields].flatMap(([path, value]) => (hasAddress(`${path} ${value}`) ? `${id}: ${path}` : [])),
+      )
+    })
   }
 
   /** The kinds of the objects that changed during the workload, which are what the comparison is about. */
@@ -160,17 +176,21 @@ export class Oracle {
       const values = samples.map((fields) => fields.get(path))
       // A key that only one run has is probably generated, so other runs will have new ones.
       if (values.filter(Boolean).length === 1) this.varying.add(`${id}: ${patternOf(path, samples)}`)
-      if (new Set(values).size > 1) this.varying.add(`${id}: ${path}`)
+      if (new Set(values).size === 1 || this.varying.has(`${id}: ${path}`)) continue
+      this.varying.add(`${id}: ${path}`)
+      if (!mayRace(id, path)) this.#varyingFrom.set(`${id}: ${path}`, stage)
     }
   }
 
   /** A field whose value varies must still be present. */
-  #changedFields(id: string, samples: readonly Fields[], found: Fields): Difference['fields'] {
+  #changedFields(stage: number, id: string, groups: readonly Group[], found: Fields): Difference['fields'] {
+    const samples = groups.map(({ fields }) => fields)
+    const varies = (key: string): boolean => this.varying.has(key) && stage >= (this.#varyingFrom.get(key) ?? 0)
     if (samples.includes(found)) return []
     return keysOf([...samples, found]).flatMap((path) => {
       const [values, actual] = [samples.map((fields) => fields.get(path)), found.get(path)]
       const expected = values.find(Boolean)
-      if (values.includes(actual) || (actual && this.varying.has(`${id}: ${expected ? path : patternOf(path, samples)}`))) return []
+      if (values.includes(actual) || (actual && varies(`${id}: ${expected ? path : patternOf(path, samples)}`))) return []
       return [{ path, ...(expected ? { expected } : {}), ...(actual ? { actual } : {}) }]
     })
   }

@@ -61,6 +61,8 @@ export interface FailedConnections {
 export interface Machine {
   readonly cores: number
   readonly freeBytes: number
+  /** The share of the cores' time that was unused since the last call. */
+  idleShare(): number
 }
 
 export interface ProcessOptions {

@@ -6,7 +6,9 @@ import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { table, text } from '../chaos/report/parts.js'
 import { style } from '../chaos/report/style.js'
+import { harmTitles } from './harm.js'
 import { acceptEntry, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
+import { failsHunt } from './search/findings.js'
 import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } from './types.js'
 
 const ownStyle = `
@@ -36,14 +38,14 @@ function differenceHtml(difference: Difference): string {
 
 type Numbered = Finding & { readonly number: number }
 
-const labels = ({ id, accepted }: Finding): string =>
-  `${id ? ` · <code>${text(id)}</code>` : ''}${accepted ? ` · <b>Accepted:</b> ${text(accepted)}` : ''}`
+const labels = ({ id, accepted, harm, isBelowThreshold }: Finding): string =>
+  `${harm ? ` · <b>Harm:</b> ${text(harmTitles[harm])}${isBelowThreshold ? ', below --fail-on' : ''}` : ''}${id ? ` · <code>${text(id)}</code>` : ''}${accepted ? ` · <b>Accepted:</b> ${text(accepted)}` : ''}`
 
 function findingList(findings: readonly Numbered[], points: readonly PointResult[]): string {
   const items = findings.map((finding) => {
-    const { number, accepted, description } = finding
+    const { number, description } = finding
     const count = points.filter((point) => point.finding === number).length
-    return `<li value="${number}"${accepted ? ' class="accepted"' : ''}><a href="#finding-${number}">${text(description)}</a>
+    return `<li value="${number}"${failsHunt(finding) ? '' : ' class="accepted"'}><a href="#finding-${number}">${text(description)}</a>
 <p>${text(effectLines(finding).join('; '))}</p><p class="meta">${count} ${count === 1 ? 'point' : 'points'}${labels(finding)}</p></li>`
   })
   return items.length > 0 ? `<h2>Findings</h2><ol class="findings">${items.join('\n')}</ol>` : ''

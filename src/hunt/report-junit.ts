@@ -1,8 +1,10 @@
 /** A hunt's result as JUnit XML: a test case for the verdict, and one for each point. What is inconclusive is an error, not a failure. */
+
 import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { junitSuite, type TestCase } from '../chaos/report/junit-suite.js'
 import { findingLines, scopeLines, summary } from './report-text.js'
+import { failsHunt } from './search/findings.js'
 import type { PointResult, ReportedResult } from './types.js'
 
 const tags = {
@@ -14,9 +16,12 @@ const tags = {
   skipped: 'skipped',
 } as const
 
-function caseOf({ findings, verdict }: ReportedResult, { fault, description, outcome, finding = 0, symptoms = [] }: PointResult): TestCase {
+function caseOf(
+  { findings, verdict }: ReportedResult,
+  { fault, description, outcome, finding = 0, symptoms = [], isTolerated }: PointResult,
+): TestCase {
   const found = findings[finding - 1]
-  const isExcused = found?.accepted || (verdict === 'passed' && outcome === 'not-reached')
+  const isExcused = (found && !failsHunt(found)) || isTolerated || (verdict === 'passed' && outcome === 'not-reached')
   const head = { group: fault, name: description, tag: isExcused ? 'skipped' : tags[outcome] } as const
   if (!found) return { ...head, message: outcome, lines: symptoms }
   const message = found.accepted ? `Accepted finding ${found.id}: ${found.accepted}` : `Finding ${finding}`

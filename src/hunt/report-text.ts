@@ -1,9 +1,12 @@
 /** A hunt's result for a terminal or an assertion message. */
+
 import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../chaos/plan/duration.js'
+import { harmTitles } from './harm.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
+import { failsHunt } from './search/findings.js'
 import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
 const linesMax = 8
@@ -20,10 +23,8 @@ const effects: Readonly<Record<Difference['type'], string>> = {
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 const shortened = (value: string): string => (value.length > valueLengthMax ? `${value.slice(0, valueLengthMax)}...` : value)
-const limited = (lines: readonly string[]): string[] => [
-  ...lines.slice(0, linesMax),
-  ...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : []),
-]
+const limited = (lines: readonly string[], max = linesMax): string[] =>
+  lines.length > max ? [...lines.slice(0, max - 1), `(${lines.length - max + 1} more)`] : [...lines]
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
 
 export function headline({ object, type }: Difference): string {
@@ -44,7 +45,14 @@ export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResu
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
   if (jobs > 1) counts.push(`${jobs} jobs`)
   const accepted = findings.filter((finding) => finding.accepted).length
-  return `${counted(findings.length - accepted, 'finding')}${accepted > 0 ? ` and ${accepted} accepted` : ''} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
+  const [failing, ran] = [findings.filter(failsHunt).length, outcomes.filter((outcome) => outcome !== 'skipped').length]
+  const milder = findings.length - failing - accepted
+  const found = [
+    counted(failing, 'finding'),
+    ...(accepted > 0 ? [`${accepted} accepted`] : []),
+    ...(milder > 0 ? [`${milder} below --fail-on`] : []),
+  ]
+  return `${found.join(' and ')} in ${ran < points.length ? `${ran} of ` : ''}${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }
 
 /** What is wrong, without the details. */
@@ -67,26 +75,43 @@ export function hintsFor({ fault, plan }: Finding): string[] {
     : []
 }
 
+const harmLine = ({ harm }: Finding): string[] => (harm ? [`Harm: ${harmTitles[harm]} (${harm})`] : [])
+
+/** At most 30 lines. The HTML report has the rest. */
 export function findingLines(finding: Finding, i: number): string[] {
-  const { id, accepted, description, differences, failures, causes, timeline, plan } = finding
-  if (accepted)
+  const { id, partIds = [], accepted, description, differences, failures, causes = [], timeline, plan } = finding
+  if (!failsHunt(finding))
     return [
-      `Accepted finding ${i + 1}: ${description}`,
-      ...indented([...effectLines(finding), `Id: ${id}`, `Reason: ${accepted.trim()}`]),
+      `${accepted ? 'Accepted' : 'Milder'} finding ${i + 1}: ${description}`,
+      ...indented([
+        ...effectLines(finding),
+        ...harmLine(finding),
+        `Id: ${id}`,
+        `Reason: ${accepted?.trim() ?? 'its harm is below --fail-on'}`,
+      ]),
       '',
     ]
   const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
-  const nearFault = timeline.slice(faultIndex < 0 ? -linesMax : Math.max(0, faultIndex - 2))
+  const nearFault = timeline.slice(faultIndex < 0 ? -6 : Math.max(0, faultIndex - 2))
   const { omitChanges = [] } = plan as Partial<HuntPlan>
+  const [first, ...others] = differences
+  const [title, ...steps] = causeLines(causes.slice(0, 1)).filter((line) => line.trim())
   const details = [
-    ...limited(failures.map(({ check, message }) => `${check}: ${message}`)),
-    ...differences.flatMap((difference) => [headline(difference), ...indented(limited(diffLines(difference)))]),
-    ...causeLines(causes),
+    ...(first ? [headline(first), ...indented(limited(diffLines(first), 4))] : []),
+    ...limited([...failures.flatMap(({ check, message }) => `${check}: ${message}`.split('\n')), ...others.map(headline)], first ? 5 : 10),
+    ...harmLine(finding),
+    ...(title ? [title, ...steps.slice(-5)] : []),
     faultIndex < 0 ? 'End of the timeline:' : 'Timeline around the fault:',
-    ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
+    ...indented(
+      limited(
+        nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`),
+        6,
+      ),
+    ),
     ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),
     ...hintsFor(finding),
     ...(id ? [`Id: ${id}. To accept it, add this to the --accepted file with a reason:`, `  ${acceptEntry(finding)}`] : []),
+    ...(partIds.length > 0 ? [`With --shard or --budget, also accept its parts: ${partIds.join(', ')}`] : []),
   ]
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
 }

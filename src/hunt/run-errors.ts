@@ -1,5 +1,7 @@
 /** The errors that end a hunt because the operator or the workload does not work even without faults. */
+
 import { CodedError } from '../base/errors.js'
+import { applicationAdvice } from './connection-errors.js'
 import type { Testbed } from './testbed.js'
 
 /** With a fault, these errors are symptoms. Without one, they end the hunt. */
@@ -17,11 +19,13 @@ export function referenceRunError(testbed: Testbed, code: string, message: strin
 }
 
 /** Adds the evidence that usually explains the problem. */
-export function operatorError({ operator: { output, forbidden }, observer }: Testbed, code: string, message: string): CodedError {
+export function operatorError(testbed: Testbed, code: string, message: string): CodedError {
+  const { output, forbidden } = testbed.operator
   const lines = [
     message,
+    ...[applicationAdvice(testbed) ?? []].flat(),
     ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
     ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
   ]
-  return new CodedError(code, observer.secrets.mask(lines.join('\n')))
+  return new CodedError(code, testbed.observer.secrets.mask(lines.join('\n')))
 }

@@ -28,6 +28,7 @@ export class RunLog implements Recording {
   readonly #testbed: Testbed
   readonly #signal: AbortSignal
   readonly #excused = new Set<string | undefined>()
+  readonly #driftedKinds: string[] = []
   readonly #detours: { readonly kind: DetourKind; readonly change: number; readonly offset: number }[] = []
 
   constructor(testbed: Testbed, signal: AbortSignal) {
@@ -60,7 +61,8 @@ export class RunLog implements Recording {
     this.timeline.push({ atMs: Math.round(this.#testbed.clock.monotonic() - this.began), source, message })
   }
 
-  excuse({ metadata }: KubeObject): void {
+  excuse({ kind, metadata }: KubeObject): void {
+    this.#driftedKinds.push(kind)
     this.#excused.add(metadata.uid)
   }
 
@@ -105,7 +107,7 @@ export class RunLog implements Recording {
     const detour = { ...detourOfSkips(this, skipped, this.#testbed.read), hasRolledBack: rollback !== undefined }
     const deleted = deletionsOf(this, this.faultOffset, rollback?.offset)
     const objects = this.#testbed.observer.objects()
-    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted), detour }
+    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted), detour, driftedKinds: [...this.#driftedKinds] }
     const updates = this.writes.flatMap(({ event: { type, previous, object } }) =>
       type === 'MODIFIED' && previous ? [{ before: previous, after: object }] : [],
     )
@@ -120,7 +122,8 @@ export class RunLog implements Recording {
 
   /** An owner is deleted before its dependents, so one pass finds them all. */
   #withoutExcused(deleted: readonly KubeObject[]): KubeObject[] {
-    for (const object of deleted) if (object.metadata.ownerReferences?.some(({ uid }) => this.#excused.has(uid))) this.excuse(object)
+    for (const object of deleted)
+      if (object.metadata.ownerReferences?.some(({ uid }) => this.#excused.has(uid))) this.#excused.add(object.metadata.uid)
     return deleted.filter(({ kind, metadata }) => kind !== 'Pod' && !this.#excused.has(metadata.uid))
   }
 }

@@ -1,8 +1,10 @@
 /** What a run is to do, with or without a fault. */
+
 import type { Plan } from '../chaos/plan/plan.js'
 import type { RunCheckpoint, RunCheckpoints } from './checkpoints.js'
 import type { Oracle } from './oracle.js'
 import type { Recording } from './recording.js'
+import type { Symptom } from './symptoms.js'
 import type { HuntPlan } from './types.js'
 
 /** A moment in a run: the number of states checked before it, and the time since the last change. */
@@ -20,6 +22,7 @@ export interface RunOptions {
   readonly isTolerant?: boolean
   /** Until its fault acts, the run adds the checkpoints that are lacking. */
   readonly checkpoints?: RunCheckpoints | undefined
+  readonly start?: RunCheckpoint | undefined
   /** Absent in a fault-free run. */
   readonly test?: {
     readonly plan: HuntPlan | Plan
@@ -36,10 +39,13 @@ export interface RunOptions {
     readonly watchMs: number
     /** The run ends at the first right state after its fault. */
     readonly isShort: boolean
-    readonly start: RunCheckpoint | undefined
+    /** The keys of the differences without effect that a run has followed to the workload's end. */
+    readonly harmless: Set<string>
     settleMsAt(stage: number): number
+    /** The operator's longest pause before a write, in this change or in any. */
+    pauseMsIn(change?: number): number
     /** How much longer than `recoveryMs` to wait for a timer to repair these symptoms. */
-    repairMs(symptoms: readonly string[]): number
+    repairMs(symptoms: readonly Symptom[]): number
     /** Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. */
     triesRestart(): boolean
   }

@@ -1,4 +1,5 @@
 /** One run: reset the cluster, start the operator, run the workload and record what fails. Faults act through it. */
+
 import type { Explanation } from '../api/causes/explanation.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
@@ -8,8 +9,9 @@ import type { RunCheckpoint } from './checkpoints.js'
 import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
 import type { RunControl } from './faults/fault.js'
 import { violationsOf } from './invariants.js'
+import { inOrderOfCause, type Judgement, judge } from './judgement.js'
 import { type OperatorListener, operatorName } from './operator.js'
-import type { State } from './oracle.js'
+import type { Oracle, State } from './oracle.js'
 import { resetOutsideState } from './outside-state.js'
 import type { Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
@@ -60,7 +62,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const { test } = options
     this.testbed = testbed
     this.signal = signal
-    this.start = test?.start
+    this.start = options.start
     this.states.push(...(this.start?.states ?? []))
     this.references = test?.references ?? []
     this.#ended = ended
@@ -96,14 +98,26 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const violations = violationsOf(this.testbed.settings, initial, this.began, this.events.slice(this.start?.recording.events.length))
     for (const { invariant, objects, message } of violations) this.fail(invariant, `${objects.join(', ')}: ${message}`)
     for (const id of this.#faults) await cluster.chaos.heal(id)
-    const { compared } = this
-    const differences = (this.checker.isWrong && compared && this.#options.test?.oracle.compare(compared.stage, compared.state)) || []
-    if (this.#options.test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })
+    const { test } = this.#options
+    const differences = test && this.checker.isWrong ? this.judge(test.oracle).differences : []
+    if (test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })
     return this
+  }
+
+  /** What is wrong with the last state that was compared, with the cause first. */
+  judge(oracle: Oracle): Judgement {
+    const [compared, reference] = [this.compared, this.references[0]]
+    if (!compared || !reference) return { differences: [], symptoms: [] }
+    const { differences, symptoms } = judge(this, this.testbed.read, oracle, compared)
+    return { differences: inOrderOfCause(differences, symptoms, this, reference), symptoms }
   }
 
   get settleMs(): number {
     return this.#options.test?.settleMsAt(this.states.length) ?? this.#options.settleMs
+  }
+
+  pauseMsIn(change?: number): number {
+    return this.#options.test?.pauseMsIn(change) ?? 0
   }
 
   get compared(): StateChecker['compared'] {

@@ -1,15 +1,19 @@
 /** Waits until a run is at rest, gives the operator time to repair what is wrong, and compares the state with the oracle's. */
+
 import { sleep } from '../base/clock.js'
 import { connectionErrorsOf } from './connection-errors.js'
+import { type Judgement, judge } from './judgement.js'
 import type { State } from './oracle.js'
 import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
+import { outlastPauses } from './pauses.js'
+import type { Recording } from './recording.js'
 import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
-import { isRepairable, symptomsOf } from './symptoms.js'
+import { isAmong, isRepairable, keyOf, matter, type Symptom } from './symptoms.js'
 import { type Testbed, untilContainersRest, untilIdle, untilPodsRest } from './testbed.js'
 import type { Difference, Failure, Point } from './types.js'
 
-interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
+interface CheckedRun extends Recording, Pick<RunLog, 'faultOffset' | 'state'> {
   readonly signal: AbortSignal
   readonly settleMs: number
   /** Those of the earlier stages. */
@@ -17,6 +21,7 @@ interface CheckedRun extends Pick<RunLog, 'changes' | 'faultOffset' | 'state'> {
   readonly points: readonly Point[]
   /** No repair undoes these. */
   readonly failures: readonly Failure[]
+  pauseMsIn(change?: number): number
   isFaultActive(): boolean
   needsCheckpoint(): boolean
 }
@@ -33,6 +38,10 @@ export class StateChecker {
   lateRepairMs: number | undefined
   /** No state is checked until these are done. */
   readonly holds = new Set<Promise<unknown>>()
+  /** The keys of the differences without effect since the fault. */
+  readonly harmless = new Set<string>()
+  /** The reasons of the exceptions that applied. */
+  readonly excuses = new Set<string>()
   outside: OutsideState | undefined
   isWrong = false
   /** When the latest change began. */
@@ -56,6 +65,7 @@ export class StateChecker {
     const wasActive = this.#run.isFaultActive()
     await this.#untilRest(wasActive, signal)
     if (wasActive) return false
+    await this.#outlastPauses(signal)
     if (await this.#awaitRepair(signal)) await this.#untilRest(false, signal)
     this.isRecovering = false
     this.recordDifferences()
@@ -75,13 +85,25 @@ export class StateChecker {
     if (!wasActive) await this.#readOutside(signal)
   }
 
+  /** A paused pass may still complete a wrong state, or damage a right one after a fault. */
+  async #outlastPauses(signal: AbortSignal): Promise<void> {
+    const run = this.#run
+    const mayChange = (): boolean => {
+      const differences = this.compare()
+      return differences.length > 0 ? differences.some(isRepairable) : this.isRecovering && run.faultOffset !== undefined
+    }
+    if (this.#options.test && !mayChange()) return
+    const work = { pauseMs: run.pauseMsIn(run.changes.length), idleMs: run.settleMs, untilIdle: () => this.#untilRest(false, signal) }
+    await outlastPauses(this.#testbed, run, work, signal)
+  }
+
   /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */
   async #awaitRepair(signal: AbortSignal): Promise<boolean> {
     const { clock, observer, settings } = this.#testbed
     if (this.#run.failures.length > 0) return false
     const differences = this.compare()
     if (differences.length === 0 || this.#run.faultOffset === undefined || !differences.every(isRepairable)) return false
-    const [symptoms, began, lastChange] = [symptomsOf(differences), clock.monotonic(), observer.lastChange]
+    const [symptoms, began, lastChange] = [this.symptoms(), clock.monotonic(), observer.lastChange]
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
       await sleep(clock, settings.settleMs, signal)
@@ -98,13 +120,15 @@ export class StateChecker {
   async isRepairedByRestart(signal: AbortSignal): Promise<boolean> {
     const differences = this.compare()
     if (differences.length === 0 || !differences.every(isRepairable) || this.#run.isFaultActive()) return false
+    const symptoms = this.symptoms()
     await this.#testbed.operator.crash('killed to see whether a restart repairs the state')
     await this.#untilRest(false, signal)
-    return !this.#showsAny(symptomsOf(differences))
+    await this.#outlastPauses(signal)
+    return !this.#showsAny(symptoms)
   }
 
-  #showsAny(symptoms: readonly string[]): boolean {
-    return symptomsOf(this.compare()).some((symptom) => symptoms.includes(symptom))
+  #showsAny(symptoms: readonly Symptom[]): boolean {
+    return this.symptoms().some((symptom) => isAmong(symptom, symptoms))
   }
 
   noteLateRepair(overdueAt: number): void {
@@ -159,11 +183,26 @@ export class StateChecker {
 
   recordDifferences(): void {
     this.compared = { stage: this.#run.states.length, afterMs: this.#testbed.clock.monotonic() - this.changedAt, state: this.state() }
-    this.isWrong = this.compare().length > 0
+    const { symptoms } = this.#judge(this.compared.state, this.excuses)
+    this.isWrong = matter(symptoms, this.#testbed.settings.failOn)
+    if (!this.isWrong && this.#run.faultOffset !== undefined) for (const symptom of symptoms) this.harmless.add(keyOf(symptom))
   }
 
+  /** Empty if no difference has an effect. */
   compare(): Difference[] {
-    return this.#options.test?.oracle.compare(this.#run.states.length, this.state()) ?? []
+    const { differences, symptoms } = this.#judge(this.state())
+    return matter(symptoms, this.#testbed.settings.failOn) ? differences : []
+  }
+
+  symptoms(): Symptom[] {
+    const { symptoms } = this.#judge(this.state())
+    return matter(symptoms, this.#testbed.settings.failOn) ? symptoms : []
+  }
+
+  #judge(state: State, excuses?: Set<string>): Judgement {
+    const { test } = this.#options
+    if (!test) return { differences: [], symptoms: [] }
+    return judge(this.#run, this.#testbed.read, test.oracle, { stage: this.#run.states.length, state }, excuses)
   }
 
   state(): State {

@@ -1,10 +1,78 @@
-/** Symptoms name what is wrong without its values, so that runs can be compared by them. */
-import type { Difference } from './types.js'
+/** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
+import { orderKey } from './fields.js'
+import { type Circumstances, harmOf, harmOfCheck, kindOf, workloadKinds } from './harm.js'
+import type { Difference, Harm } from './types.js'
 
-export const symptomsOf = (differences: readonly Difference[]): string[] =>
-  differences.flatMap(({ object, type, fields }) =>
-    type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`,
-  )
+export interface Symptom {
+  readonly type: Difference['type'] | 'check'
+  /** An object such as 'ConfigMap default/web', or a field that is being explored. Empty for a check of the whole run. */
+  readonly subject: string
+  /** The path of a changed field, or the name of a check. Otherwise empty. */
+  readonly detail: string
+  readonly harm: Harm
+}
+
+/** The form in results and in `varying`. Finding ids are digests of it, so it must never change. */
+export const keyOf = ({ type, subject, detail }: Omit<Symptom, 'harm'>): string => (subject ? `${subject}: ${detail || type}` : detail)
+
+export const isAmong = (symptom: Symptom, others: readonly Symptom[]): boolean =>
+  others.some(({ type, subject, detail }) => type === symptom.type && subject === symptom.subject && detail === symptom.detail)
+
+export const checkSymptom = (check: string, subject = ''): Symptom => ({ type: 'check', subject, detail: check, harm: harmOfCheck(check) })
+
+export function symptomsOf(differences: readonly Difference[], run?: Circumstances): Symptom[] {
+  const symptoms = differences.flatMap((difference) => {
+    const { object: subject, type, fields } = difference
+    return (type === 'changed' ? fields : [undefined]).map(
+      (field): Symptom => ({ type, subject, detail: field?.path ?? '', harm: harmOf(difference, field, run) }),
+    )
+  })
+  const hasDrifted = ({ subject, harm }: Symptom): boolean => harm !== 'no-effect' && run?.driftedKinds.includes(kindOf(subject)) === true
+  if (!symptoms.some(hasDrifted)) return symptoms
+  // The other client did this harm, and the operator only failed to undo it.
+  const followsFromEdit = (one: Symptom): boolean =>
+    kindOf(one.subject) === 'Pod' || one.type === 'changed' || (one.type === 'missing' && (hasDrifted(one) || one.harm !== 'data-loss'))
+  return symptoms.map((one) => (one.harm !== 'no-effect' && followsFromEdit(one) ? { ...one, harm: 'unrepaired-edit' } : one))
+}
+
+/** Whether they are more than a note. */
+export const matter = (symptoms: readonly Symptom[], failOn: Harm): boolean =>
+  symptoms.some(({ harm }) => harm !== 'no-effect' || failOn === 'no-effect')
 
 /** The other types record damage that no later write undoes. */
 export const isRepairable = ({ type }: Difference): boolean => ['missing', 'extra', 'changed', 'inconsistent'].includes(type)
+
+const statusKinds = [
+  'Pod',
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'ReplicaSet',
+  'Job',
+  'PodDisruptionBudget',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+]
+
+/** Whether it depends on the moment of the comparison. The ids of 0.2.0 leave out exactly these. */
+export function isPassing({ type, subject, detail }: Symptom, all: readonly Symptom[]): boolean {
+  const isOfNewObject = type !== 'recreated' && all.some((one) => one.subject === subject && one.type === 'recreated')
+  return isOfNewObject || detail.endsWith(orderKey) || (detail.startsWith('status.') && statusKinds.includes(kindOf(subject)))
+}
+
+/** By kind, the kinds from which Kubernetes derives it. */
+const sources: Readonly<Record<string, readonly string[]>> = {
+  Pod: [...workloadKinds, 'PersistentVolumeClaim'],
+  PersistentVolume: ['PersistentVolumeClaim'],
+}
+
+/** The symptoms from which the others follow. A wrong StatefulSet makes its pods wrong, then its owner's status, and then a wait fails. */
+export function rootsOf(all: readonly Symptom[]): readonly Symptom[] {
+  const keep = (some: readonly Symptom[], isKept: (one: Symptom) => boolean): readonly Symptom[] =>
+    some.some(isKept) ? some.filter(isKept) : some
+  const harmful = keep(all, ({ harm }) => harm !== 'no-effect')
+  const lasting = keep(harmful, (one) => !isPassing(one, all))
+  const kinds = new Set(lasting.map(({ subject }) => kindOf(subject)))
+  const direct = keep(lasting, ({ subject }) => !sources[kindOf(subject)]?.some((kind) => kinds.has(kind)))
+  return keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
+}

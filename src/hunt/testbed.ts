@@ -15,6 +15,7 @@ import type { Operator } from './operator.js'
 import type { Settings } from './options.js'
 import { hasPendingContainer } from './pending-containers.js'
 import type { Launcher } from './ports.js'
+import type { WorkQueues } from './work-queues.js'
 import type { Workload } from './workload.js'
 
 export interface Testbed {
@@ -29,7 +30,10 @@ export interface Testbed {
   readonly operator: Operator
   /** Absent for an operator in pods, which have their own network. */
   readonly network?: OperatorNetwork
+  readonly queues?: WorkQueues
   readonly read: FieldReader
+  /** For the report. */
+  readonly notes: Set<string>
   /** Waits for Troupe's own actors. False if they are still busy after some seconds, although no fault hinders them. */
   settle(signal: AbortSignal): Promise<boolean>
 }

@@ -23,6 +23,9 @@ export const huntFaults = [
   'slow-response',
 ] as const
 export type HuntFault = (typeof huntFaults)[number]
+/** From the worst to the mildest. */
+export const harms = ['data-loss', 'outage', 'leak', 'misconfiguration', 'unrepaired-edit', 'no-effect'] as const
+export type Harm = (typeof harms)[number]
 export const errorCodes = [500, 503, 429] as const
 
 export type WorkloadStep = { readonly namespace?: string; readonly timeout?: string | number } & (
@@ -90,7 +93,7 @@ export interface HuntOptions {
   readonly shrink?: boolean
   /**
    * Most clusters that test points at once, up to 16. `{job}` in `command`, `check` and `reset` is then the cluster's number.
-   * Default: up to 8, by the machine's cores and memory, or 1 where more may not be safe, as with `setup`.
+   * Default: up to 12, by the machine's idle cores and memory, or 1 where more may not be safe, as with `setup`.
    */
   readonly jobs?: number
   /** 'I/N': tests only the Ith of N parts of the points. */
@@ -105,6 +108,8 @@ export interface HuntOptions {
   readonly allowPartial?: boolean
   /** Findings that do not fail the hunt, or the path of a YAML file with that list. */
   readonly accepted?: string | readonly AcceptedFinding[]
+  /** The mildest harm that fails the hunt. Default 'unrepaired-edit'. */
+  readonly failOn?: Harm
   /** Idle time after which the operator counts as finished. Default 500. */
   readonly settleMs?: number
   /** Idle time allowed for repairing a wrong state. Default 5,000. */
@@ -120,7 +125,7 @@ export interface HuntOptions {
   readonly timeoutMs?: number
   /** Limit for resetting the cluster, and for the `reset` command. Default 60,000. */
   readonly resetTimeoutMs?: number
-  /** Default: one node, the sim runtime and one store replica. */
+  /** Default: one node or as many as anti-affinity needs, the sim runtime and one store replica. */
   readonly cluster?: Omit<ClusterOptions, 'manifests' | 'signal' | 'dataDir' | 'store'>
   readonly signal?: AbortSignal
   /** Called for each job's cluster before its first run. Every run starts from the state that it leaves. */
@@ -140,6 +145,10 @@ export interface HuntProgress {
   /** An estimate of the time until the last point, or the rest of the budget. Absent while neither is known. */
   readonly remainingMs?: number
   readonly description: string
+  /** While learning, the workload's current step. */
+  readonly step?: string
+  /** Lines to show once, such as why a step is waiting. */
+  readonly notice?: string
 }
 
 /** A fault and the moment at which it happens. `change` counts the workload's changes from 1; 0 is the operator's start. */
@@ -249,6 +258,7 @@ export interface TimelineEntry {
 }
 
 export interface Evidence {
+  /** The first one is the object that went wrong first. */
   readonly differences: readonly Difference[]
   readonly failures: readonly Failure[]
   /** `troupe why` for the first few objects that are wrong. */
@@ -278,6 +288,14 @@ export interface AcceptedResult extends AcceptedFinding {
 export interface Finding extends Evidence {
   /** The same in every hunt that sees these symptoms under this class of fault. */
   readonly id?: string
+  /** Other ids under which it can be accepted, such as those of 0.2.0. */
+  readonly aliases?: readonly string[]
+  /** The ids of its points that show only a part of the damage, or have a related fault. A hunt that tests only those reports these ids. */
+  readonly partIds?: readonly string[]
+  /** Absent in the findings of an earlier release. */
+  readonly harm?: Harm
+  /** Its harm is milder than `failOn`, so it does not fail the hunt. */
+  readonly isBelowThreshold?: boolean
   /** The reason from the `accepted` option. Such a finding does not fail the hunt. */
   readonly accepted?: string
   readonly fault: PointKind
@@ -309,17 +327,20 @@ export interface PointResult {
   readonly effects?: readonly Effect[]
   /** It passed in a run that left out earlier or later changes. */
   readonly isShort?: boolean
+  /** It is unconfirmed, but would be accepted or below `failOn`. So it does not prevent a pass. */
+  readonly isTolerated?: boolean
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]
 }
 
 export interface HuntResult extends Assessment {
-  /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted` and `allowPartial` permit. */
+  /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted`, `failOn` and `allowPartial` permit. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
   /** Empty for an operator in pods. */
   readonly command: readonly string[]
   /** The chart or Deployment of an operator in pods. */
   readonly deployed?: string
+  /** The worst first. */
   readonly findings: readonly Finding[]
   /** One for each entry of the `accepted` option. */
   readonly accepted?: readonly AcceptedResult[]

@@ -26,6 +26,9 @@ export class WorkloadRunner {
   /** Whether it left out earlier or later changes. */
   isShortened: boolean
   longestStepMs = 0
+  /** The latest step that began, and whether it has yet to return. */
+  step: Step | undefined
+  isInStep = false
   /** False if a wrong state or a failure stopped it before its last check. */
   isComplete = false
   readonly #run: WorkloadRun
@@ -42,19 +45,19 @@ export class WorkloadRunner {
     this.#signal = run.signal
     this.#injector = injector
     this.#options = options
-    this.isShortened = options.test?.start !== undefined
+    this.isShortened = options.start !== undefined
   }
 
   /** Stops at the first wrong state, because a later step could hide it. */
   async run(): Promise<void> {
     const { workload, operator } = this.#testbed
     // At a checkpoint, the first step checks the state, once the new process has reconciled what it finds.
-    if (this.#options.test?.start) this.#checker.isRecovering = true
+    if (this.#options.start) this.#checker.isRecovering = true
     else if (!(await this.#checkStage())) return
     operator.startupWatches ??= operator.watches()
     this.#injector.afterStart?.()
     if ('command' in workload) await runWorkloadCommand(this.#testbed, workload.command, this.#beforeCommandWrite.bind(this), this.#signal)
-    else for (const step of stepsFrom(workload.steps, this.#options.test?.start?.change)) if (!(await this.#takeStep(step))) return
+    else for (const step of stepsFrom(workload.steps, this.#options.start?.change)) if (!(await this.#takeStep(step))) return
     // The expected state can be a passing one, so the end is checked only when the operator is idle.
     this.#checker.isRecovering = true
     this.hurry.end()
@@ -70,7 +73,7 @@ export class WorkloadRunner {
     const { watchMs } = this.#options.test
     await sleep(this.#testbed.clock, watchMs, this.#signal)
     this.#checker.isRecovering ||= watchMs > 0
-    await this.#checkStage()
+    if (await this.#checkStage()) for (const key of this.#checker.harmless) this.#options.test.harmless.add(key)
     this.isComplete = true
   }
 
@@ -86,6 +89,7 @@ export class WorkloadRunner {
     if (this.#run.changes.length > 0 && !(await this.#checkStage())) return false
     if (this.#hasConverged()) {
       this.isShortened = true
+      this.isComplete = true
       return false
     }
     if (this.#run.needsCheckpoint()) await this.#saveCheckpoint()
@@ -103,6 +107,8 @@ export class WorkloadRunner {
   #hasConverged(): boolean {
     if (!this.#options.test?.isShort || this.#checker.isRecovering || this.#checker.compared?.stage !== this.#run.states.length - 1)
       return false
+    // Only the later changes can show that a difference has no effect.
+    if ([...this.#checker.harmless].some((key) => !this.#options.test?.harmless.has(key))) return false
     return !this.#run.isFaultActive() && this.#injector.effects().every(({ measured }) => measured > 0)
   }
 
@@ -134,7 +140,10 @@ export class WorkloadRunner {
   }
 
   async #runStep(step: Step, signal: AbortSignal): Promise<void> {
+    this.step = step
+    this.isInStep = true
     this.longestStepMs = Math.max(this.longestStepMs, await runStep(step, this.#run, this.#options.test, signal))
+    this.isInStep = false
   }
 
   async #untilDeleting(names: readonly string[]): Promise<void> {

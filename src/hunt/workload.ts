@@ -15,6 +15,8 @@ export interface Step {
   readonly description: string
   /** Names of the objects that it changes. Absent for a wait. */
   readonly names?: readonly string[]
+  /** TYPE/NAME of the object that it waits for. */
+  readonly ref?: string
   readonly options?: NamespaceOptions
   run(cluster: Cluster, options: NamespaceOptions): Promise<unknown>
 }
@@ -43,6 +45,11 @@ export function stepsFrom(steps: readonly Step[], change: number | undefined): r
   return change === undefined ? steps : steps.slice(positions[change - 1])
 }
 
+/** The steps up to this change, with its wait steps. */
+export function stepsThrough(steps: readonly Step[], change: number): readonly Step[] {
+  return steps.slice(0, steps.flatMap(({ names }, i) => (names ? [i] : []))[change])
+}
+
 export async function readWorkload(given: HuntOptions['workload'], files: Files): Promise<Workload> {
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`
@@ -69,7 +76,7 @@ async function readStep(given: unknown, origin: string, file: string | undefined
   if (timeout !== undefined && timeoutMs <= 0) throw invalid(origin, 'timeout must be a duration such as 30s')
   if (namespace !== undefined && typeof namespace !== 'string') throw invalid(origin, 'namespace must be a string')
   const options = { ...(namespace ? { namespace } : {}), ...(timeoutMs ? { timeoutMs } : {}) }
-  if ('wait' in fields) return { ...waitStep(fields, origin), options }
+  if ('wait' in fields) return { ...waitStep(fields, origin), ref: String(fields['wait']), options }
   if ('patch' in fields) return { ...patchStep(fields, origin), options }
   const verb = 'apply' in fields ? 'apply' : 'delete'
   const source = fields[verb]
@@ -90,6 +97,7 @@ async function readStep(given: unknown, origin: string, file: string | undefined
 function deleteStep(ref: string): Step {
   return {
     description: `delete ${ref}`,
+    ref,
     names: ref.split('/').slice(1),
     run: async (cluster, options) => cluster.delete(await cluster.client.get(ref, options), options),
   }

@@ -28,10 +28,12 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])]) await writing(folder, makeWritable(folder))
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
-  const unpublished: Promise<unknown>[] = []
+  const unpublished = new Map<string, Promise<unknown>>()
   const onCluster = async (cluster: Cluster, ended: AbortSignal): Promise<void> => {
+    // A hunt that starts again with more nodes uses the same names.
+    await unpublished.get(cluster.name)
     const unpublish = await publishHunt(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
-    unpublished.push(Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
+    unpublished.set(cluster.name, Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
   }
   // A replay must not overwrite the files of the hunt that it came from.
   const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
@@ -49,7 +51,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     result = Object(error).details?.result
   } finally {
     if (process.stderr.isTTY && !quiet) process.stderr.write('\r\x1b[2K')
-    await Promise.all(unpublished)
+    await Promise.all(unpublished.values())
   }
   if (!result) return stopped.signal.reason
   print(result, json, textReport)
@@ -105,14 +107,16 @@ function timeLeft(ms: number): string {
   return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }
 
-export function progressLine({ phase, done, of, findings, description, remainingMs }: HuntProgress): string {
+export function progressLine({ phase, done, of, findings, description, step, remainingMs }: HuntProgress): string {
   const left = remainingMs === undefined ? '' : remainingMs > 0 ? `, about ${timeLeft(remainingMs)} left` : ', finishing'
-  return `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}${left}: ${description}`
+  return `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}${left}: ${step ?? description}`
 }
 
 function showProgress(progress: HuntProgress): void {
   const { stderr } = process
   const line = progressLine(progress)
+  if (progress.notice) stderr.write(`${stderr.isTTY ? '\r\x1b[2K' : ''}${progress.notice}\n`)
+  if (progress.notice && !stderr.isTTY) return
   const bar = progressBar(progress.done / progress.of, barWidth)
   stderr.write(stderr.isTTY ? `\r\x1b[2K${`${bar} ${line}`.slice(0, (stderr.columns || 80) - 1)}` : `${line}\n`)
 }

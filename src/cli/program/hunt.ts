@@ -1,6 +1,6 @@
 /** `troupe hunt`. */
 import { type Command, Option } from 'commander'
-import { huntFaults } from '../../hunt/types.js'
+import { harms, huntFaults } from '../../hunt/types.js'
 import { collected, duration, integer, type Run, repeated, wordsOf } from './arguments.js'
 
 export function addHunt(program: Command, run: Run): void {
@@ -46,6 +46,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--budget <duration>', 'Start no new point after this time', duration)
     .option('--allow-partial', 'With --budget, exit with 0 if the points that were tested show no failure')
     .option('--accepted <file>', 'YAML list of findings that do not fail the hunt, each with an id and a reason')
+    .addOption(new Option('--fail-on <harm>', 'The mildest harm that fails the hunt (default: unrepaired-edit)').choices(harms))
     .option('--settle <duration>', 'Idle time after which the operator counts as finished (default: 500ms)', duration)
     .option('--recovery <duration>', 'Idle time allowed for repairing a wrong state (default: 5s)', duration)
     .option(
@@ -60,7 +61,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--report <file>', 'Path of the HTML report (default: report.html, or replay.html with --plan, in the --out folder)')
     .option('--junit <file>', 'Also write the result as JUnit XML')
     .option('--name <name>', 'Cluster name, for ps, kill and trace (default: hunt, or hunt-PID if that is taken)')
-    .option('--nodes <n>', 'Number of nodes', integer, 1)
+    .option('--nodes <n>', 'Number of nodes (default: 1, or as many as anti-affinity needs)', integer)
     .option('--runtime <runtime>', 'Container runtime of the pods that the operator creates (default: sim)')
     .option('--json', 'Print the full result as JSON')
     .option('-q, --quiet', 'Do not show progress')

@@ -94,6 +94,8 @@ function readThreads(pid: string, file: string): string[] {
   })
 }
 
+export const descendantsOf = (pid: string): string[] => readThreads(pid, 'children').join().match(/\d+/g) ?? []
+
 export const isRunnable = (pid: string): boolean => readThreads(pid, 'stat').some((stat) => /\) [RD] [^)]*$/.test(stat))
 
 export function isStarved(pid: string): boolean {

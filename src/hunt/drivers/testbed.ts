@@ -1,4 +1,5 @@
 /** Starts a temporary cluster and installs the operator in it. */
+
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
@@ -17,7 +18,9 @@ import { type Settings, simulatesPods } from '../options.js'
 import type { Launcher } from '../ports.js'
 import { SecretValues } from '../secrets.js'
 import type { Testbed } from '../testbed.js'
+import { WorkQueues } from '../work-queues.js'
 import { openGateway } from './gateway.js'
+import { MetricsReader } from './metrics.js'
 import { findContainer } from './operator/container.js'
 import { inCluster } from './operator/in-cluster.js'
 import { addNodes, importImages, podClusterOptions, readRelease } from './operator/pod-cluster.js'
@@ -55,11 +58,29 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     const base = { settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)
-    return { ...base, ...installed, settle, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
+    const notes = new Set<string>()
+    return {
+      ...base,
+      ...installed,
+      notes,
+      queues: openQueues(base, installed, notes),
+      settle,
+      checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }),
+    }
   } catch (error) {
     await cluster.stop()
     throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
   }
+}
+
+/** A standby's queues are never worked off, and the ports of an operator in pods are out of reach. */
+function openQueues({ system, clock, settings }: Base, { operator, network }: Installed, notes: Set<string>): WorkQueues {
+  const reader = new MetricsReader(system.signal)
+  async function scrape(): Promise<Map<number, string>> {
+    const { index = 0, process } = (operator.replicas.length > 1 ? operator.leader() : operator.replicas[0]) ?? {}
+    return new Map(network && process?.pid ? [[process.pid, await reader.read(process.pid, network.prefix(index))]] : [])
+  }
+  return new WorkQueues({ clock, limitMs: settings.timeoutMs, notes, scrape })
 }
 
 async function settleActors({ system, clock }: Base, signal: AbortSignal): Promise<boolean> {

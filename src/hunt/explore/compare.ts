@@ -4,7 +4,7 @@ import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type FieldReader, orderKey } from '../fields.js'
 import { Oracle, type State } from '../oracle.js'
-import { symptomsOf } from '../symptoms.js'
+import { keyOf, symptomsOf } from '../symptoms.js'
 import type { Difference } from '../types.js'
 import type { Edit } from './edits.js'
 import { isRefusal } from './health.js'
@@ -64,7 +64,7 @@ export class Comparer {
   /** The counters and markers that any change moves: they are not back where they were after it is undone. As 'OBJECT: path'. */
   records(before: Snapshot, undone: Snapshot): Set<string> {
     const isRecord = ({ path }: FieldDifference): boolean => path.startsWith('status.') || isNote(path)
-    return new Set(symptomsOf(withFields(this.#differences([before], undone, []), isRecord)))
+    return new Set(symptomsOf(withFields(this.#differences([before], undone, []), isRecord)).map(keyOf))
   }
 
   /** How `reached` differs from a creation with the same spec. `origin` is a creation with the spec that it had before. */

@@ -1,6 +1,6 @@
 /** Checks that a field has an effect. It is reported only if no value has one, in any context, at any time in the object's life. */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import { symptomsOf } from '../symptoms.js'
+import { keyOf, symptomsOf } from '../symptoms.js'
 import { whyUnobservable } from './changes.js'
 import { widerContexts } from './contexts.js'
 import { describeEdit, type Edit, edited, overlap } from './edits.js'
@@ -55,7 +55,7 @@ function differs(
   if (before.every((one) => baseline.refusal(after, one) || (after.hasInvalidWrite && !one.hasInvalidWrite))) return true
   const { a, aba } = rounds[0]?.at ?? {}
   const records = isSameRun && a && aba ? baseline.comparer.records(a, aba) : undefined
-  return symptomsOf(baseline.comparer.effects(before, after, edit, isSameRun)).some((symptom) => !records?.has(symptom))
+  return symptomsOf(baseline.comparer.effects(before, after, edit, isSameRun)).some((symptom) => !records?.has(keyOf(symptom)))
 }
 
 /** Creates A in the context, and makes each edit in turn. */

@@ -1,6 +1,8 @@
 /** The runs of one point. A is the sample in the point's context, and B is A with the point's change. */
+
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
+import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Baseline } from './baseline.js'
 import { describeEdit, dotted, edited } from './edits.js'
@@ -27,7 +29,7 @@ interface Bench {
   readonly settleMs: number
   readonly timer: RepairTimer
   /** Whether a finding has these symptoms. */
-  isKnown(symptoms: readonly string[]): boolean
+  isKnown(symptoms: readonly Symptom[]): boolean
 }
 
 /** More time at some stages of a round. */

@@ -1,5 +1,7 @@
 /** --explore: tests changes to a sample that are generated from its CRD's schema. See docs/reference/hunt.md. */
+
 import type { RepairTimer } from '../search/repair-timer.js'
+import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import { configChangedInPlace } from './application.js'
 import type { SharedBaseline } from './baseline.js'
@@ -37,7 +39,7 @@ export class Explorer {
   }
 
   /** A failure is confirmed by further runs. Rejects with 'WorkloadFailed' if the unchanged sample does not work. */
-  async test(point: ExplorePoint, isKnown: (symptoms: readonly string[]) => boolean = () => false): Promise<ExploreOutcome> {
+  async test(point: ExplorePoint, isKnown: (symptoms: readonly Symptom[]) => boolean = () => false): Promise<ExploreOutcome> {
     const subject = await this.#findSubject()
     const { settleMs, timer, ofSample } = this.#shared
     const baseline = await ofSample.get(this.#testbed, subject, settleMs)

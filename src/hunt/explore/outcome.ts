@@ -1,10 +1,11 @@
 /** The result of one point. */
+import { checkSymptom, type Symptom } from '../symptoms.js'
 import type { Difference, Failure, Finding } from '../types.js'
 import type { Trial } from './trial.js'
 
 export interface ExploreOutcome {
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached'
-  readonly symptoms?: string[]
+  readonly symptoms?: Symptom[]
   readonly evidence?: Pick<Finding, 'differences' | 'failures' | 'timeline' | 'output'>
   readonly notes?: string[]
 }
@@ -12,13 +13,13 @@ export interface ExploreOutcome {
 export interface Problem {
   readonly failure: Failure
   readonly differences: readonly Difference[]
-  readonly symptoms: string[]
+  readonly symptoms: Symptom[]
   readonly trial: Trial
 }
 
 /** A problem that belongs to a field instead of an object. */
 export function fieldProblem(name: string, failure: Failure, trial: Trial): Problem {
-  return { failure, differences: [], symptoms: [`${name}: ${failure.check}`], trial }
+  return { failure, differences: [], symptoms: [checkSymptom(failure.check, name)], trial }
 }
 
 /** For a problem that has repeated. A time limit that was reached may still explain it. */

@@ -1,7 +1,7 @@
 /** Checks that the operator survives a change, and that an update ends like a creation with the same spec. */
 
 import { newConnectionError } from '../connection-errors.js'
-import { symptomsOf } from '../symptoms.js'
+import { isAmong, type Symptom, symptomsOf } from '../symptoms.js'
 import { isCreateOnly } from './changes.js'
 import { dotted, valueAt } from './edits.js'
 import type { Experiment, Round, Stage, Stages } from './experiment.js'
@@ -41,7 +41,7 @@ async function checkUpdate(experiment: Experiment, first: Round, stage: Update):
   }
   if (!problem) return undefined
   const earlier = problemAt(experiment, first, stage)?.symptoms ?? []
-  if (!problem.symptoms.some((symptom) => earlier.includes(symptom))) return { outcome: 'unconfirmed', symptoms: problem.symptoms }
+  if (!problem.symptoms.some((symptom) => isAmong(symptom, earlier))) return { outcome: 'unconfirmed', symptoms: problem.symptoms }
   return needsApplication(experiment, stage) ?? failed(problem)
 }
 
@@ -86,8 +86,12 @@ function ignoredUpdate(experiment: Experiment, { a, ab, b }: Stages): Mismatch |
   if (differences.length === 0) return undefined
   const message = `${name} acts only at creation, but an update is accepted without a warning. Apply it, report it, or make the field immutable`
   // All fields of a claim template have one cause.
-  const symptoms = differences.flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path.split('.', 2).join('.')}`))
-  return { failure: { check: 'UpdateIgnored', message }, differences, symptoms: [...new Set(symptoms)] }
+  const symptoms = differences.flatMap(({ object, fields }) =>
+    fields.map(
+      ({ path }): Symptom => ({ type: 'changed', subject: object, detail: path.split('.', 2).join('.'), harm: 'misconfiguration' }),
+    ),
+  )
+  return { failure: { check: 'UpdateIgnored', message }, differences, symptoms }
 }
 
 function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | undefined {

@@ -1,8 +1,10 @@
 /** What each kind of fault implements, and what a run offers to it. catalog.ts lists the kinds. */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import type { DetourKind } from '../detour.js'
+import { outlastPauses } from '../pauses.js'
 import type { Recording } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
 import { type Testbed, untilIdle } from '../testbed.js'
@@ -72,6 +74,8 @@ export interface RunControl extends Recording {
   readonly references: readonly Recording[]
   /** Whether the run has other faults too. */
   readonly hasSeveralFaults: boolean
+  /** The operator's longest pause before a write without faults, in this change or in any. */
+  pauseMsIn(change?: number): number
   /** Records a step of the fault in the timeline. From the first one on, a symptom counts as caused by the fault. */
   acted(message: string): void
   /** Records a symptom that comparing states cannot show. */
@@ -99,10 +103,19 @@ export const isText = (value: unknown): boolean => typeof value === 'string'
 
 export const describeChange = ({ changes }: Recording, change: number): string => `"${changes[change - 1]?.description}" (change ${change})`
 
-/** An operator need not settle while it cannot see its own writes, so the wait also ends after a number of writes or exits. */
-export async function untilStaleWorkIsDone(run: RunControl, idleMs: number): Promise<void> {
+/**
+ * An operator need not settle while it cannot see its own writes, so the wait also ends after a number of writes or exits. With `pauseMs`,
+ * it outlasts a pass that is blocked.
+ */
+export async function untilStaleWorkIsDone(run: RunControl, idleMs: number, pauseMs?: number): Promise<void> {
   const writesMax = 2 * run.writes.length + 10
   const exitsMax = run.exits + 2
   const isEnough = (): boolean => run.writes.length > writesMax || run.exits > exitsMax
-  await untilIdle(run.testbed, () => idleMs, run.signal, isEnough).catch(() => run.signal.throwIfAborted())
+  const wait = (): Promise<number> => untilIdle(run.testbed, () => idleMs, run.signal, isEnough)
+  try {
+    await wait()
+    if (pauseMs !== undefined) await outlastPauses(run.testbed, run, { pauseMs, idleMs, untilIdle: wait, isEnough }, run.signal)
+  } catch {
+    run.signal.throwIfAborted()
+  }
 }

@@ -46,7 +46,7 @@ function inject(point: LagPoint, run: RunControl): Injector {
   async function lag(heal: () => Promise<number>): Promise<void> {
     await untilStaleWorkIsDone(run, run.settleMs / 2)
     await triggerOtherWatches(point, run)
-    await untilStaleWorkIsDone(run, run.settleMs)
+    await untilStaleWorkIsDone(run, run.settleMs, run.pauseMsIn(point.change))
     // After a crash or a lost response, an operator cannot know what it created. It may then remove a duplicate later.
     if (!run.hasSeveralFaults) checkDuplicates(point.change, run)
     delayed = await heal()

@@ -31,7 +31,8 @@ export function createLikelihood(learned: Learned): (point: Point) => number {
   const changes = traitsOf(learned, editsOf)
   const substantial = run.writes.filter(({ request, event }) => request.subresource !== 'status' && editsOf(event).length > 0)
   return (point) =>
-    (faultWeights[point.fault] ?? 1) * ('request' in point ? ofWrite(writeAt(point, run), substantial) : ofChange(point, changes))
+    (faultWeights[point.fault] ?? 1) *
+    ('request' in point ? ofWrite(writeAt(point, run), substantial, point.fault) : ofChange(point, changes))
 }
 
 function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): ChangeTraits[] {
@@ -47,14 +48,27 @@ function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): Chang
 }
 
 /** A fault between two writes leaves the work half done, and after a deletion the operator may have lost what it needs to finish. */
-function ofWrite(write: Write | undefined, substantial: readonly Write[]): number {
+function ofWrite(write: Write | undefined, substantial: readonly Write[], fault: HuntFault): number {
   if (!write || !substantial.includes(write)) return 0.5
   const sequence = substantial.filter(({ change }) => change === write.change)
   const index = sequence.indexOf(write)
   const isReplaced = (one: Write): boolean =>
     isDeletion(one) && sequence.slice(index).some(({ event }) => event.type === 'ADDED' && event.key === one.event.key)
   const isInReplacement = sequence.slice(0, index + 1).some(isReplaced)
-  return (isDeletion(write) ? 2.5 : 1) * (isInReplacement ? 2 : 1) * (index < sequence.length - 1 ? 1.5 : 1)
+  return (
+    (isDeletion(write) ? 2.5 : 1) *
+    (isInReplacement ? 2 : 1) *
+    (index < sequence.length - 1 ? 1.5 : 1) *
+    (fault === 'crash-after' ? ofCreations(write, sequence[index + 1], substantial) : 1)
+  )
+}
+
+/** An operator often takes the first of two objects as proof that the second exists too, above all where it generates both together. */
+function ofCreations(write: Write, next: Write | undefined, all: readonly Write[]): number {
+  const isFirstTime = all.find(({ event }) => event.key === write.event.key) === write
+  if (write.event.type !== 'ADDED' || next?.event.type !== 'ADDED' || !isFirstTime) return 1
+  const [kind, nextKind] = [write.event.object.kind, next.event.object.kind]
+  return 2 * (kind === nextKind ? 2 : 1) * (kind === 'Secret' ? 2 : 1)
 }
 
 function ofChange(point: Point, changes: readonly ChangeTraits[]): number {

@@ -7,7 +7,7 @@ const coverageEvery = 3
 
 /** The groups of a point, and how much each earlier point of a group lowers its priority. */
 function groupsOf(point: Point): (readonly [group: string, decay: number])[] {
-  const subject = 'request' in point ? `${point.request} ${point.object}` : 'object' in point ? point.object : undefined
+  const subject = 'request' in point ? `${point.request} ${point.object ?? point.occurrence}` : 'object' in point ? point.object : undefined
   return [
     [point.fault, 0.1],
     [`${point.change}`, 0.02],

@@ -112,7 +112,7 @@ function inject(point: StalePoint, run: RunControl): Injector {
     isStale = true
     run.detour('rollback')
     await run.testbed.operator.crash('killed to restart with a stale view')
-    await untilStaleWorkIsDone(run, Math.max(idleMsMin, run.testbed.settings.settleMs))
+    await untilStaleWorkIsDone(run, Math.max(idleMsMin, run.testbed.settings.settleMs), run.pauseMsIn())
     if ((await heal()) > 0) hidden = view.hidden
     isStale = false
     run.acted('The view caught up')

@@ -30,7 +30,8 @@ interface Coverage {
 
 export function reviewAccepted(entries: readonly AcceptedFinding[], settings: Settings, coverage: Coverage): AcceptedResult[] {
   return entries.map((entry) => {
-    if (coverage.findings.some(({ id }) => id === entry.id)) return { ...entry, status: 'found' }
+    if (coverage.findings.some(({ id, aliases = [], partIds = [] }) => [id, ...aliases, ...partIds].includes(entry.id)))
+      return { ...entry, status: 'found' }
     const gap = gapOf(entry, settings, coverage)
     return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
   })

@@ -3,11 +3,13 @@
 import { newConnectionError } from '../connection-errors.js'
 import { SharedBaseline } from '../explore/baseline.js'
 import { Oracle } from '../oracle.js'
+import { longestPauseMs } from '../pauses.js'
+import type { Recording } from '../recording.js'
 import type { Run } from '../run.js'
 import type { Moment } from '../run-options.js'
-import { isRepairable, symptomsOf } from '../symptoms.js'
+import { checkSymptom, isRepairable, matter, type Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
-import type { Difference, Evidence, Failure } from '../types.js'
+import type { Evidence, Failure } from '../types.js'
 import { RepairTimer } from './repair-timer.js'
 
 /** The first runs wait longer, to discover an operator that pauses between its writes. */
@@ -19,8 +21,17 @@ const referencesEnough = 6
 
 type Config = Pick<Testbed, 'settings' | 'read'>
 
+/** A run without faults, or its first changes. */
+export type Reference = Recording & Pick<Run, 'states' | 'failures' | 'testbed' | 'checker' | 'workload'>
+
 export class Baseline {
-  readonly references: Run[] = []
+  readonly references: Reference[] = []
+  /** See RunOptions. */
+  readonly harmless = new Set<string>()
+  /** The short runs without faults that reached the right state, with the change at which each started. */
+  readonly controls: (Moment & { readonly start: number | undefined })[] = []
+  /** Whether the operator misses the machine's network in a job that lacks it, even without faults. */
+  missesNetwork = false
   /** What fails without any fault, such as an invariant, to a description. */
   readonly broken = new Map<string, string>()
   /** The changes before which a run must not start, because the operator then acts differently. */
@@ -36,6 +47,8 @@ export class Baseline {
   readonly #lingeredMs = new Map<number, number>()
   /** By stage, the longest pause between changes to objects. */
   readonly #pausesMs: Map<number, number>
+  /** By run and change; see longestPauseMs(). */
+  readonly #writePausesMs: number[][] = []
 
   /** `related` has learned a longer form of the workload. */
   constructor(config: Config, related?: Baseline) {
@@ -64,7 +77,16 @@ export class Baseline {
     return afterMs <= (this.#lingeredMs.get(stage) ?? 0)
   }
 
-  add(run: Run, lingered?: Moment): void {
+  /** Load lengthens a pause in single runs, so this takes the median. */
+  pauseMsIn(change?: number): number {
+    const ofRuns = this.#writePausesMs.map((pauses) => (change === undefined ? Math.max(0, ...pauses) : (pauses[change - 1] ?? 0)))
+    return ofRuns.sort((a, b) => a - b)[Math.floor(ofRuns.length / 2)] ?? 0
+  }
+
+  add(run: Reference, lingered?: Moment): void {
+    if (this.references.length < referenceRuns)
+      this.#writePausesMs.push(run.changes.map((_, i) => longestPauseMs(run, i + 1, this.#config.read)))
+    if (this.references.length < referenceRuns) this.missesNetwork ||= run.testbed.network?.hasFailed('unreachable') === true
     // A longer settle time would catch longer pauses of a timer or back-off, and grow with each reference.
     for (const [stage, ms] of this.references.length < referenceRuns ? run.checker.pausesMs : [])
       this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))
@@ -86,17 +108,16 @@ export class Baseline {
   }
 
   /** By what the oracle knows now, which may be more than it knew during the run. */
-  #differences({ compared }: Run): Difference[] {
-    return compared ? this.oracle.compare(compared.stage, compared.state) : []
-  }
-
-  symptoms(run: Run): string[] {
-    return [...new Set([...symptomsOf(this.#differences(run)), ...this.failures(run).map(({ check }) => check)])]
+  symptoms(run: Run): Symptom[] {
+    const checks = [...new Set(this.failures(run).map(({ check }) => check))].map((check) => checkSymptom(check))
+    const symptoms = [...run.judge(this.oracle).symptoms, ...checks]
+    return matter(symptoms, this.#config.settings.failOn) ? symptoms : []
   }
 
   /** A line of output which shows that the operator needs its application, which is simulated, to repair what is wrong. */
   blockedRepair(run: Run): string | undefined {
-    const isFinal = !this.#differences(run).every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
+    const isFinal =
+      !run.judge(this.oracle).differences.every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
     if (isFinal || !run.compared) return undefined
     const { stage, state } = run.compared
     // An error that only a later change causes without faults can block the work that a fault has deferred until then.
@@ -106,7 +127,7 @@ export class Baseline {
   }
 
   evidence(run: Run): Evidence {
-    const [differences, failures] = [this.#differences(run), this.failures(run)]
+    const [differences, failures] = [run.judge(this.oracle).differences, this.failures(run)]
     const keys = [...failures.map(({ check }) => check), ...differences.map(({ object }) => object)]
     const causes = [...new Set(keys.flatMap((key) => run.causes.get(key) ?? []))]
     return { differences, failures, ...(causes.length > 0 && { causes }), timeline: run.timeline, output: run.output }

@@ -1,7 +1,7 @@
-/** A finding's id: the class of its fault and a digest of its symptoms. Users keep ids in files, so the same input must keep its id. */
-
+/** A finding's id: the class of its fault and a digest of its root symptoms. Users keep ids in files, so the same input must keep its id. */
 import { digestOf } from '../digest.js'
-import { orderKey } from '../fields.js'
+import { kindOf } from '../harm.js'
+import { isPassing, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import type { PointKind } from '../types.js'
 import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
 
@@ -10,34 +10,44 @@ const classes: Readonly<Record<string, readonly PointKind[]>> = {
   interrupted: ['crash-after', 'crash-before', 'lost-response', 'api-error', 'restart', 'hand-over'],
   cache: ['stale-view', 'lagging-cache'],
 }
-const builtInStatus = /^(Pod|Deployment|StatefulSet|DaemonSet|ReplicaSet|Job|PodDisruptionBudget|PersistentVolume(Claim)?) \S+: status\./
+const objectTypes = ['missing', 'extra', 'recreated', 'regenerated', 'inconsistent', 'transient'] as const
 
 export const classOfFault = (fault: PointKind): string => Object.keys(classes).find((name) => classes[name]?.includes(fault)) ?? fault
 export const classOfId = (id: string): string | undefined => /^([a-z-]+)-[0-9a-f]{12}$/.exec(id)?.[1]
 
-export function findingId(plan: AnyPlan, symptoms: readonly string[]): string {
-  const lasting = lastingSymptoms(symptoms)
-  return `${classOfFault(titleOf(plan).fault)}-${digestOf([lasting, targetOf(plan, lasting)])}`
+export const findingId = (plan: AnyPlan, symptoms: readonly Symptom[]): string => idOf(plan, rootsOf(symptoms))
+
+/** The id that 0.2.0 gives the same symptoms. It also depends on their consequences. */
+export function releasedId(plan: AnyPlan, symptoms: readonly Symptom[]): string {
+  const lasting = symptoms.filter((symptom) => !isPassing(symptom, symptoms))
+  return idOf(plan, lasting.length > 0 ? lasting : symptoms)
 }
 
-/** Leaves out the side effects that depend on the moment of the comparison, unless there is nothing else. */
-function lastingSymptoms(symptoms: readonly string[]): string[] {
-  const isOfNewObject = (symptom: string): boolean =>
-    !symptom.endsWith(': recreated') && symptoms.includes(`${symptom.split(': ')[0]}: recreated`)
-  const lasting = symptoms.filter((symptom) => !isOfNewObject(symptom) && !builtInStatus.test(symptom) && !symptom.endsWith(orderKey))
-  return [...new Set((lasting.length > 0 ? lasting : symptoms).map(withoutPlace))].sort()
+/** Reads a symptom's key from a result that was saved without ids. Such a result has no harms either, so each counts as the worst. */
+export function symptomOfKey(key: string): Symptom {
+  const [subject = '', rest] = key.split(/: (.*)/s)
+  if (rest === undefined) return { type: 'check', subject: '', detail: key, harm: 'data-loss' }
+  const type = objectTypes.find((one) => one === rest)
+  return { type: type ?? 'changed', subject, detail: type ? '' : rest, harm: 'data-loss' }
 }
+
+const idOf = (plan: AnyPlan, symptoms: readonly Symptom[]): string =>
+  `${classOfFault(titleOf(plan).fault)}-${digestOf([keysWithoutPlace(symptoms), targetOf(plan, symptoms)])}`
 
 /** The fault's place decides which member of a StatefulSet shows a bug, and which objects get a wrong label or annotation. */
-function withoutPlace(symptom: string): string {
-  return symptom.replace(/^((?:Pod|PersistentVolumeClaim) \S+-)\d+:/, '$1*:').replace(/^\S+ \S+(: metadata\.(labels|annotations)\.)/, '*$1')
+export function keysWithoutPlace(symptoms: readonly Symptom[]): string[] {
+  const anywhere = ({ subject, detail }: Symptom): string => {
+    if (/^metadata\.(labels|annotations)\./.test(detail)) return '*'
+    return ['Pod', 'PersistentVolumeClaim'].includes(kindOf(subject)) ? subject.replace(/-\d+$/, '-*') : subject
+  }
+  return [...new Set(symptoms.map((one) => keyOf({ ...one, subject: anywhere(one) })))].sort()
 }
 
 /** Unrelated bugs share a symptom such as 'WorkloadFailed', so there the fault's target tells them apart. */
-function targetOf(plan: AnyPlan, symptoms: readonly string[]): unknown {
+function targetOf(plan: AnyPlan, symptoms: readonly Symptom[]): unknown {
   if (!('point' in plan)) return plan.name
-  if (isExplorePlan(plan)) return symptoms.every((symptom) => /: (missing|extra|recreated)$/.test(symptom)) ? plan.point.path : null
-  if (symptoms.some((symptom) => symptom.includes(': '))) return null
+  if (isExplorePlan(plan)) return symptoms.every(({ type }) => ['missing', 'extra', 'recreated'].includes(type)) ? plan.point.path : null
+  if (symptoms.some(({ subject }) => subject)) return null
   return [plan.point, ...(plan.morePoints ?? [])].map((point) =>
     'request' in point ? point.request : 'object' in point ? point.object : point.fault,
   )

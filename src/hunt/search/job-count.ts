@@ -8,14 +8,20 @@ import type { Testbed } from '../testbed.js'
 /** Runs mostly wait. */
 const jobsPerCore = 3
 /** All gateways and oracles share one thread. */
-const jobsMax = 8
+const jobsMax = { usual: 8, whileIdle: 12 }
 const mebibytes = { cluster: 250, node: 30, replica: 120 }
 /** These name a port or a file, which two clusters cannot share. */
 const exclusiveOptions = ['port', 'etcdPort', 'advertiseAddress', 'kubeconfig', 'backup', 'federation'] as const
 
-export function jobsFor({ cores, freeBytes }: Machine, { cluster, replicas = 1 }: Settings): number {
+/** The jobs that a hunt has in any case. */
+export function jobsFor(machine: Machine, settings: Settings): number {
+  return Math.max(1, Math.floor(Math.min(jobsMax.usual, jobsPerCore * machine.cores, jobsWhileIdle(machine, settings))))
+}
+
+/** The most jobs for an operator that leaves the cores idle. */
+export function jobsWhileIdle({ freeBytes }: Machine, { cluster, replicas = 1 }: Settings): number {
   const jobBytes = 2 ** 20 * (mebibytes.cluster + mebibytes.node * (cluster?.nodes ?? 1) + mebibytes.replica * replicas)
-  return Math.max(1, Math.floor(Math.min(jobsMax, jobsPerCore * cores, freeBytes / jobBytes)))
+  return Math.max(1, Math.floor(Math.min(jobsMax.whileIdle, freeBytes / jobBytes)))
 }
 
 /** Why only the user can know that several jobs are safe. */

@@ -1,13 +1,16 @@
 /** The jobs of a hunt. The first few learn one baseline together, and more are opened while there are points for them. */
+
 import { assert } from '../../base/assert.js'
+import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Settings } from '../options.js'
 import type { Machine } from '../ports.js'
 import type { Testbed } from '../testbed.js'
 import { Baseline, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
-import { jobsFor, reasonForOneJob } from './job-count.js'
+import { jobsFor, jobsWhileIdle, reasonForOneJob } from './job-count.js'
 import { needForNetwork, type Runners, recordFirst, type Trial, tryIsolation, trySharing } from './job-trial.js'
+import { Load } from './load.js'
 
 export interface PoolOptions {
   readonly settings: Settings
@@ -19,6 +22,7 @@ export interface PoolOptions {
 
 /** With fewer waiting points than this for each job, the open ones finish about as soon as another cluster has started. */
 const pointsPerJobMin = 2
+const pollMs = 250
 
 export async function closeTestbed({ cluster, operator, network }: Omit<Testbed, 'workload'>): Promise<void> {
   await cluster.stop().finally(() => operator.stop())
@@ -30,7 +34,14 @@ export class JobPool {
   readonly #options: PoolOptions
   readonly #opened: Promise<Testbed>[] = []
   #jobs: Job[] = []
+  /** The jobs that were opened during the learning. Each joins the others when its work is done. */
+  #lent: Promise<Job | undefined>[] = []
+  /** Jobs beyond this number work only while cores are idle. */
+  #jobsUsual = 1
   #jobsMax = 1
+  /** The jobs that wait for idle cores. */
+  #resting = 0
+  #load: Load | undefined
   #isIsolating = false
 
   constructor(options: PoolOptions) {
@@ -43,13 +54,19 @@ export class JobPool {
     return [first, ...others]
   }
 
-  /** The runs are spread over the clusters, so what differs between clusters, such as certificates, is known to vary. */
-  async learn(onRun: (done: number) => void): Promise<void> {
+  /** Opens the first job. */
+  async open(): Promise<void> {
     const { settings, machine, createJob } = this.#options
     const testbed = await this.#openTestbed()
-    const baseline = new Baseline(testbed)
-    this.#jobs = [createJob(testbed, baseline)]
-    this.#jobsMax = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
+    this.#jobs = [createJob(testbed, new Baseline(testbed))]
+    this.#jobsUsual = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
+    this.#jobsMax = settings.jobs ?? (this.#jobsUsual > 1 ? jobsWhileIdle(machine, settings) : 1)
+    this.#load = new Load(machine, testbed.clock)
+  }
+
+  /** The runs are spread over the clusters, so what differs between clusters, such as certificates, is known to vary. */
+  async learn(onRun: (done: number) => void): Promise<void> {
+    const { testbed, baseline } = this.jobs[0].runner
     let begun = 0
     const trial = this.#jobsMax > 1 ? await this.#learnTogether(() => onRun(begun++ % referenceRuns)) : []
     if (typeof trial === 'string') await this.#keepOneJob(trial)
@@ -58,8 +75,9 @@ export class JobPool {
       onRun(baseline.references.length)
       baseline.add(await recordFirst(this.jobs[0].runner))
     }
-    // New clusters agree on what they count up, such as pod addresses. Only a second run on one of them shows that it varies.
-    if (new Set(baseline.references.map((run) => run.testbed)).size === baseline.references.length) await this.jobs[0].runner.learnAgain()
+    const areAllNew = new Set(baseline.references.map((run) => run.testbed)).size === baseline.references.length
+    if (areAllNew && baseline.oracle.copiedAddresses().some((key) => !baseline.oracle.varying.has(key)))
+      await this.jobs[0].runner.learnAgain()
     if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
   }
 
@@ -68,12 +86,40 @@ export class JobPool {
    * close().
    */
   async each(work: (job: Job) => Promise<void>, waiting: () => number = () => 0): Promise<void> {
+    const { clock, system } = this.jobs[0].runner.testbed
+    const isWanted = (): boolean =>
+      this.#opened.length < this.#jobsMax && waiting() >= (this.#options.settings.jobs ? 1 : pointsPerJobMin * this.#opened.length)
+    const workOn = (job: Job | undefined): unknown => this.#join(job) && job && work(job)
     const grow = async (): Promise<unknown> => {
-      const needed = this.#options.settings.jobs ? 1 : pointsPerJobMin * this.#jobs.length
-      const job = this.#jobs.length < this.#jobsMax && waiting() >= needed && (await this.#addJob())
-      return job && Promise.all([work(job), grow()])
+      while (isWanted() && !(this.#resting === 0 && this.#hasRoom(this.#opened.length))) await sleep(clock, pollMs, system.signal)
+      const job = isWanted() && (await this.#openJob())
+      return job && Promise.all([workOn(job), grow()])
     }
-    await Promise.all([...this.#jobs.filter((job) => this.isUsable(job)).map(work), grow()])
+    await Promise.all([
+      ...this.#jobs.filter((job) => this.isUsable(job)).map(work),
+      ...this.#lent.splice(0).map((lent) => lent.then(workOn)),
+      grow(),
+    ])
+  }
+
+  /** Waits until one more point may run beside those that `running()` counts. */
+  async untilRoom(running: () => number): Promise<void> {
+    const { clock, system } = this.jobs[0].runner.testbed
+    this.#resting++
+    while (!this.#hasRoom(running())) await sleep(clock, pollMs, system.signal)
+    this.#resting--
+  }
+
+  #hasRoom(busyJobs: number): boolean {
+    return busyJobs < this.#jobsUsual || this.#load?.takeRoom() === true
+  }
+
+  /** During the learning, opens a job for `work` if cores are idle. Resolves when the work has begun, or will not. */
+  async lend(work: (job: Job) => Promise<void>): Promise<void> {
+    if (this.#options.settings.jobs || !this.#isIsolating || this.#opened.length >= this.#jobsMax || !this.#load?.takeRoom()) return
+    const opening = this.#openJob().catch(() => undefined)
+    this.#lent.push(opening.then((job) => job && work(job).then(() => job)))
+    await opening
   }
 
   /** False once its operator has missed the machine's loopback, which it may need only after a fault. Its last result is then void. */
@@ -127,18 +173,23 @@ export class JobPool {
   }
 
   async #openLearners(): Promise<Runners> {
-    await Promise.all(Array.from({ length: Math.min(referenceRuns, this.#jobsMax) - this.#jobs.length }, () => this.#addJob()))
+    await Promise.all(
+      Array.from({ length: Math.min(referenceRuns, this.#jobsMax) - this.#jobs.length }, async () => this.#join(await this.#openJob())),
+    )
     const [first, ...others] = this.jobs
     return [first.runner, ...others.map(({ runner }) => runner)]
   }
 
+  #join(job: Job | undefined): Job | undefined {
+    if (job) this.#jobs.push(job)
+    return job
+  }
+
   /** A job that the user did not ask for must not end the hunt by failing to start. */
-  async #addJob(): Promise<Job | undefined> {
+  async #openJob(): Promise<Job | undefined> {
     const { settings, createJob } = this.#options
     try {
-      const job = createJob(await this.#openTestbed(), this.jobs[0].runner.baseline)
-      this.#jobs.push(job)
-      return job
+      return createJob(await this.#openTestbed(), this.jobs[0].runner.baseline)
     } catch (error) {
       if (settings.jobs || settings.signal?.aborted) throw error
       this.#jobsMax = 1
@@ -172,6 +223,7 @@ export class JobPool {
     this.notes.add(`The hunt used one job, because ${reason}.`)
     this.#jobsMax = 1
     this.#jobs.splice(1)
+    this.#lent = []
     this.#startOver()
     await this.#closeFrom(1)
   }

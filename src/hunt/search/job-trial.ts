@@ -6,7 +6,7 @@ import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { orderKey } from '../fields.js'
 import { Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
-import { symptomsOf } from '../symptoms.js'
+import { isAmong, keyOf, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import { referenceRuns } from './baseline.js'
 import { findCallback } from './job-count.js'
@@ -96,8 +96,8 @@ function disagreement(runs: readonly Run[], others: readonly Run[], read: Testbe
     const [symptoms = [], ...later] = runs.map(({ states: { [stage]: state } }) =>
       symptomsOf(state ? oracle.compare(stage, state).filter(({ type }) => ['missing', 'extra', 'changed'].includes(type)) : []),
     )
-    const symptom = symptoms.find((one) => !one.endsWith(orderKey) && later.every((some) => some.includes(one)))
-    if (symptom) return symptom
+    const symptom = symptoms.find((one) => !one.detail.endsWith(orderKey) && later.every((some) => isAmong(one, some)))
+    if (symptom) return keyOf(symptom)
   }
   return undefined
 }

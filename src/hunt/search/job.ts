@@ -4,16 +4,20 @@ import { Explorer } from '../explore/explorer.js'
 import { endsAtRefusal } from '../explore/refused-changes.js'
 import type { Sample } from '../explore/sample.js'
 import { candidatesOf } from '../faults/catalog.js'
+import type { Candidate } from '../faults/fault.js'
 import type { Testbed } from '../testbed.js'
-import type { PointKind } from '../types.js'
+import type { HuntFault, PointKind } from '../types.js'
+import type { Workload } from '../workload.js'
 import type { Baseline } from './baseline.js'
 import { type AnyPlan, isExplorePlan } from './plans.js'
 import { planOfAll, randomPlans } from './random.js'
-import { Runner } from './runner.js'
-import { type TestContext, type Tested, Tester } from './tester.js'
+import { Runner, watchOwnCrashes } from './runner.js'
+import type { TestContext, Tested } from './tested.js'
+import { Tester } from './tester.js'
 
 /** With these, a run says nothing about the operator. */
 const obstacles = ['ResetFailed', 'CheckFailed', 'InjectionFailed', 'DeadlineExceeded']
+const attemptsMax = 3
 
 export class Job {
   readonly runner: Runner
@@ -22,8 +26,8 @@ export class Job {
   readonly #sample: Sample | undefined
   #explorer: Explorer | undefined
 
-  constructor(testbed: Testbed, baseline: Baseline, sample: Sample | undefined) {
-    this.runner = new Runner(testbed, baseline)
+  constructor(testbed: Testbed, baseline: Baseline, sample: Sample | undefined, longer?: Job) {
+    this.runner = new Runner(testbed, baseline, longer?.runner)
     this.#sample = sample
   }
 
@@ -33,14 +37,22 @@ export class Job {
     return this.#explorer
   }
 
+  /** The same cluster, with the first changes of its workload. */
+  withPrefix(workload: Workload, baseline: Baseline): Job {
+    return new Job({ ...this.runner.testbed, workload }, baseline, undefined, this)
+  }
+
+  candidates(faults: readonly HuntFault[], note: (text: string) => void): Candidate[] {
+    const { testbed, baseline } = this.runner
+    const [first, ...others] = baseline.references
+    const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: baseline.oracle.varying, note }) : []
+    return all.filter(({ point }) => !endsAtRefusal(testbed.workload, first?.states ?? [], point))
+  }
+
   /** Explored changes and faults take turns, so that a short budget covers both. */
   async plans(note: (text: string) => void): Promise<AnyPlan[]> {
-    const { testbed, baseline } = this.runner
-    const { references, oracle } = baseline
-    const { faults, random, seed, explore } = testbed.settings
-    const [first, ...others] = references
-    const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: oracle.varying, note }) : []
-    const candidates = all.filter(({ point }) => !endsAtRefusal(testbed.workload, first?.states ?? [], point))
+    const { faults, random, seed, explore } = this.runner.testbed.settings
+    const candidates = this.candidates(faults, note)
     const withFaults = random ? randomPlans(candidates, random, seed) : candidates.map((one) => planOfAll([one]))
     if (random) note(`${withFaults.length} random runs from ${candidates.length} points, with seed ${seed}.`)
     const { plans = [], notes = [] } = explore ? await this.#explore.plans() : {}
@@ -50,8 +62,21 @@ export class Job {
     return Array.from({ length: Math.max(explored.length, withFaults.length) }, (_, i) => [explored[i] ?? [], withFaults[i] ?? []]).flat(2)
   }
 
-  /** An obstacle costs only this point. */
+  /** A point that a crash of Troupe's own disturbed is tested again. */
   async test(plan: AnyPlan, context: TestContext): Promise<Tested> {
+    const { testbed, baseline } = this.runner
+    const unreachable = (): number => testbed.network?.failures().unreachable ?? 0
+    for (let attempt = 1; ; attempt++) {
+      const [ownCrash, before] = [watchOwnCrashes(testbed), unreachable()]
+      const tested = await this.#test(plan, context)
+      const crash = ownCrash()
+      if (!crash) return { ...tested, needsNetwork: unreachable() > before && !baseline.missesNetwork }
+      if (attempt === attemptsMax) return { outcome: 'not-reached', reasons: [`${crash} in each of ${attemptsMax} attempts`] }
+    }
+  }
+
+  /** An obstacle costs only this point. */
+  async #test(plan: AnyPlan, context: TestContext): Promise<Tested> {
     const { secrets } = this.runner.testbed.observer
     try {
       const tested = await (isExplorePlan(plan)
@@ -64,7 +89,7 @@ export class Job {
       }
     } catch (error) {
       if (!isObstacle(error)) throw error
-      return { outcome: 'not-reached', symptoms: [secrets.mask(messageOf(error))] }
+      return { outcome: 'not-reached', reasons: [secrets.mask(messageOf(error))] }
     }
   }
 }

@@ -1,41 +1,40 @@
 /** The points and findings of a hunt so far, including those of the hunt that it resumes. */
-import type { AcceptedFinding, Finding, HuntResult, PointResult } from '../types.js'
-import { classOfFault, classOfId, findingId } from './finding-id.js'
+import { keyOf } from '../symptoms.js'
+import type { Finding, HuntResult, PointResult } from '../types.js'
+import { classOfFault, classOfId } from './finding-id.js'
+import { type FindingRules, Findings, idOfSaved } from './findings.js'
 import { type AnyPlan, titleOf } from './plans.js'
-import type { Tested } from './tester.js'
+import type { Tested } from './tested.js'
 
-export const isSettled = ({ outcome }: PointResult): boolean => outcome === 'passed' || outcome === 'failed'
+export const isSettled = ({ outcome }: Pick<PointResult, 'outcome'>): boolean => outcome === 'passed' || outcome === 'failed'
 
 export class Ledger {
-  readonly findings: Finding[]
+  readonly found: Findings
   readonly notes = new Set<string>()
   /** The candidates that turned out to be no points. */
   readonly idle: PointResult[] = []
-  readonly #points = new Map<string | undefined, PointResult>()
-  readonly #accepted: readonly AcceptedFinding[]
+  /** A finding's number changes when a worse one is found, so a point keeps its id. */
+  readonly #points = new Map<string | undefined, PointResult & { readonly findingId?: string | undefined }>()
 
-  constructor(earlier: HuntResult | undefined, accepted: readonly AcceptedFinding[] = []) {
-    this.#accepted = accepted
-    this.findings = (earlier?.findings ?? []).map((finding) => this.#identified(finding))
-    for (const point of earlier?.points.filter(isSettled) ?? []) if (!this.#isWronglyAccepted(point)) this.#points.set(point.id, point)
+  constructor(earlier: HuntResult | undefined, rules: FindingRules) {
+    this.found = new Findings(earlier?.findings ?? [], rules)
+    const ids = earlier?.findings.map(idOfSaved) ?? []
+    const { findings } = this
+    for (const point of earlier?.points.filter(isSettled) ?? []) {
+      const index = (point.finding ?? 0) - 1
+      if (!isWronglyAccepted(point, findings[index])) this.#points.set(point.id, { ...point, findingId: ids[index] })
+    }
     if (earlier) this.notes.add(`Resumed: ${this.#points.size} points were tested by an earlier hunt.`)
   }
 
-  /** Only this hunt's list decides what is accepted. */
-  #identified({ accepted: _, ...finding }: Finding): Finding {
-    const id = finding.id ?? findingId(finding.plan as AnyPlan, finding.symptoms ?? [])
-    const entry = this.#accepted.find((one) => one.id === id)
-    return { id, ...(entry && { accepted: entry.reason }), ...finding }
-  }
-
-  /** An earlier release put points of any fault into one finding. */
-  #isWronglyAccepted({ fault, finding = 0 }: PointResult): boolean {
-    const { id = '', accepted } = this.findings[finding - 1] ?? {}
-    return accepted !== undefined && classOfId(id) !== classOfFault(fault)
+  get findings(): Finding[] {
+    return this.found.list()
   }
 
   get points(): PointResult[] {
-    return [...this.#points.values()]
+    return [...this.#points.values()].map(({ findingId, ...point }) =>
+      findingId ? { ...point, finding: this.found.numberOf(findingId) } : point,
+    )
   }
 
   /** Lists the plans that have no outcome yet as skipped, and returns them. */
@@ -46,33 +45,31 @@ export class Ledger {
     })
   }
 
-  /** The number of the finding that this plan joins if it shows these symptoms, or 0. */
-  findingOf(plan: AnyPlan, symptoms: readonly string[]): number {
-    const id = findingId(plan, symptoms)
-    return 1 + this.findings.findIndex((finding) => finding.id === id)
-  }
-
   /** Removes a derived point that has nothing to act on, which fault-free runs cannot always show. */
-  drop(plan: AnyPlan, { outcome, symptoms = [] }: Tested): void {
+  drop(plan: AnyPlan, { outcome, reasons = [] }: Tested): void {
     const title = titleOf(plan)
     this.#points.delete(title.id)
-    this.idle.push({ ...title, outcome, symptoms })
+    this.idle.push({ ...title, outcome, symptoms: reasons })
   }
 
-  add(plan: AnyPlan, { outcome, symptoms, effects, isShort, evidence, notes = [] }: Tested): void {
-    const { id, ...title } = titleOf(plan)
+  add(plan: AnyPlan, { outcome, symptoms = [], reasons = [], effects, isShort, evidence, notes = [] }: Tested): void {
+    const point = { ...titleOf(plan), outcome }
     for (const note of notes) this.notes.add(note)
-    if (outcome !== 'failed')
-      return void this.#points.set(id, {
-        id,
-        ...title,
-        outcome,
-        ...(symptoms && { symptoms }),
-        ...(effects && { effects }),
-        ...(isShort && { isShort }),
-      })
-    if (evidence && !this.findingOf(plan, symptoms ?? []))
-      this.findings.push(this.#identified({ ...title, ...evidence, symptoms: symptoms ?? [], plan }))
-    this.#points.set(id, { id, ...title, outcome, finding: this.findingOf(plan, symptoms ?? []) })
+    if (outcome === 'failed') return void this.#points.set(point.id, { ...point, findingId: this.found.add(plan, symptoms, evidence) })
+    const lines = [...new Set([...reasons, ...symptoms.map(keyOf)])]
+    const isTolerated = outcome === 'unconfirmed' && symptoms.length > 0 && this.found.tolerates(plan, symptoms)
+    this.#points.set(point.id, {
+      ...point,
+      ...(lines.length > 0 && { symptoms: lines }),
+      ...(effects && { effects }),
+      ...(isShort && { isShort }),
+      ...(isTolerated && { isTolerated }),
+    })
   }
+}
+
+/** An earlier release put points of any fault into one finding. */
+function isWronglyAccepted({ fault }: PointResult, finding: Finding | undefined): boolean {
+  const { id = '', partIds = [], accepted } = finding ?? {}
+  return accepted !== undefined && ![id, ...partIds].map(classOfId).includes(classOfFault(fault))
 }

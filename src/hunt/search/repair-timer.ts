@@ -24,7 +24,6 @@ export class RepairTimer {
   /** Of the repairs within the repair timeout. */
   #periodMs = 0
   #longestMs = 0
-  #shortestCutWaitMs = Number.POSITIVE_INFINITY
 
   constructor(settings: Settings) {
     this.#settings = settings
@@ -44,19 +43,9 @@ export class RepairTimer {
     return Math.min(margin * this.#periodMs, repairTimeoutOf(this.#settings))
   }
 
-  /** Whether a timer that has been measured can take longer than this wait after the recovery time. */
-  mayOutlast(waitedMs: number): boolean {
-    return margin * this.#longestMs > this.#settings.recoveryMs + waitedMs
-  }
-
-  /** Records the wait of a finding for which the budget did not allow the slow timeout. */
-  observeCutWait(waitedMs: number): void {
-    this.#shortestCutWaitMs = Math.min(this.#shortestCutWaitMs, waitedMs)
-  }
-
   /** No timer up to this long can explain a finding. */
   get ruledOutMs(): number {
-    return Math.min(this.#shortestCutWaitMs, Math.max(repairTimeoutOf(this.#settings), this.slowTimeoutMs))
+    return Math.max(repairTimeoutOf(this.#settings), this.slowTimeoutMs)
   }
 
   notes(): string[] {

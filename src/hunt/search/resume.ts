@@ -10,7 +10,7 @@ import type { HuntResult, ReportedResult } from '../types.js'
 const free: readonly (keyof Settings)[] = [
   ...(['budgetMs', 'settleMs', 'recoveryMs', 'repairTimeoutMs', 'timeoutMs', 'resetTimeoutMs', 'installTimeoutMs'] as const),
   ...(['jobs', 'shrink', 'resume', 'signal', 'setup', 'onCluster', 'onProgress', 'onResult'] as const),
-  ...(['accepted', 'allowPartial', 'project', 'onProject'] as const),
+  ...(['accepted', 'failOn', 'allowPartial', 'project', 'onProject'] as const),
 ]
 
 /** `inputs` is the content of the files that the options name. The operator's program is not part of it. */
@@ -24,15 +24,15 @@ export function fingerprintOf(settings: Settings, inputs: unknown): string {
 
 export async function readEarlier(
   given: string | ReportedResult,
-  fingerprint: string,
+  fingerprints: readonly string[],
   readJson: (path: string) => Promise<unknown>,
 ): Promise<HuntResult> {
   const earlier = typeof given === 'string' ? await readJson(given) : given
   const refusal = (problem: string): CodedError =>
     new CodedError('InvalidOption', `Cannot resume ${typeof given === 'string' ? `"${given}"` : 'the hunt'}: ${problem}`)
   if (!isResult(earlier)) throw refusal('it is not the result of a hunt')
-  if (earlier.fingerprint !== fingerprint)
-    throw refusal('that hunt had another command, workload or options. Only time limits, jobs and accepted findings may differ.')
+  if (!fingerprints.includes(earlier.fingerprint ?? ''))
+    throw refusal('that hunt had another command, workload or options. Only time limits, jobs, --fail-on and accepted findings may differ.')
   const problem = sampleChangesProblem(earlier.sampleChanges)
   if (problem) throw refusal(problem)
   return earlier

@@ -1,16 +1,23 @@
 /** Makes runs on one cluster, against a baseline that all clusters share. */
+
 import { codeOf, messageOf } from '../../base/errors.js'
+import type { ActorCrash } from '../../cluster/handle/crashes.js'
 import { RunCheckpoints } from '../checkpoints.js'
 import { Run } from '../run.js'
 import { operatorError, symptomCodes } from '../run-errors.js'
-import type { Moment } from '../run-options.js'
+import type { Moment, RunOptions } from '../run-options.js'
+import { isAmong, type Symptom, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
+import { type Step, stepsThrough } from '../workload.js'
 import type { Baseline } from './baseline.js'
 import type { FaultPlan } from './plans.js'
 import { repairTimeoutOf } from './repair-timer.js'
 import { allowsShortRuns, needsWholeRun } from './short-runs.js'
+import { withChangesAsOne } from './unseen-changes.js'
 
-const resetAttemptsMax = 3
+const attemptsMax = 3
+/** With the first runs, this many short ones seldom agree on a random choice. */
+const controlsEnough = 3
 
 export interface AttemptOptions {
   /** Makes a short run, if the hunt and the plan allow one. */
@@ -19,7 +26,7 @@ export interface AttemptOptions {
   readonly isPatient?: boolean
   readonly watchMs?: number
   /** Whether these symptoms get the whole repair timeout, instead of the operator's known period. */
-  isNew?(symptoms: readonly string[]): boolean
+  isNew?(symptoms: readonly Symptom[], run: Run): boolean
   /** Replaces that of the settings. */
   readonly repairTimeoutMs?: number
   /** See RunOptions. */
@@ -29,15 +36,29 @@ export interface AttemptOptions {
 /** Whether the operator or the workload, and not hunt, made a run without faults fail. */
 export const isReferenceFailure = (error: unknown): boolean => [...symptomCodes, 'NoWrites', 'CheckFailed'].includes(codeOf(error) ?? '')
 
+/** Returns a function that describes a crash of one of Troupe's own actors since this call, if there was one. */
+export function watchOwnCrashes({ cluster }: Testbed): () => string | undefined {
+  const latest = (): ActorCrash | undefined => cluster.crashes().findLast(({ type }) => type !== 'status-refused')
+  const before = latest()?.at
+  return () => (latest()?.at === before ? undefined : `The cluster's own actor "${latest()?.actor}" crashed`)
+}
+
 export class Runner {
   readonly testbed: Testbed
   readonly baseline: Baseline
+  /** Its latest run for the baseline, which may still be going on. */
+  reference: Run | undefined
   readonly #checkpoints: RunCheckpoints | undefined
 
-  constructor(testbed: Testbed, baseline: Baseline) {
+  /** `longer` has the same cluster, and a workload that begins with this one. */
+  constructor(testbed: Testbed, baseline: Baseline, longer?: Runner) {
     this.testbed = testbed
     this.baseline = baseline
-    this.#checkpoints = allowsShortRuns(testbed) ? new RunCheckpoints(baseline.unusableCheckpoints) : undefined
+    this.#checkpoints = longer
+      ? longer.#checkpoints
+      : allowsShortRuns(testbed)
+        ? new RunCheckpoints(baseline.unusableCheckpoints)
+        : undefined
   }
 
   /** A run without faults, which the caller may add to the baseline. */
@@ -53,12 +74,19 @@ export class Runner {
 
   async #executeReference(lingerUntil: Moment | undefined): Promise<Run> {
     const options = { settleMs: this.baseline.settleMs, lingerUntil, checkpoints: lingerUntil ? undefined : this.#checkpoints }
-    for (let attempt = 1; ; attempt++)
+    for (let attempt = 1; ; attempt++) {
+      const ownCrash = watchOwnCrashes(this.testbed)
+      this.reference = new Run(this.testbed, options)
       try {
-        return await new Run(this.testbed, options).execute()
+        const run = await this.reference.execute()
+        const crash = ownCrash()
+        if (crash && attempt < attemptsMax) continue
+        if (crash) this.baseline.broken.set('crash', `${crash} in ${attemptsMax} runs without faults.`)
+        return run
       } catch (error) {
-        if (codeOf(error) !== 'ResetFailed' || attempt === resetAttemptsMax) throw error
+        if ((codeOf(error) !== 'ResetFailed' && !ownCrash()) || attempt === attemptsMax) throw error
       }
+    }
   }
 
   /** False if the run failed. That must not end the hunt, which may have findings by now. */
@@ -80,6 +108,42 @@ export class Runner {
     return this.learnAgain({ ...moment, afterMs: 1.25 * moment.afterMs })
   }
 
+  /** Whether a run without faults, from the same checkpoint and as long as this one, lacks all of its symptoms. False if none can be made. */
+  async isRightWithoutFault(run: Run, moment: Moment | undefined): Promise<boolean> {
+    const { workload } = this.testbed
+    if (!this.#checkpoints || !moment?.stage || !('steps' in workload)) return false
+    const { stage } = moment
+    const start = run.start ?? this.#checkpoints.before(stage)
+    const alike = this.baseline.controls.filter((one) => one.stage === stage && one.start === start?.change)
+    if (alike.length >= controlsEnough && alike.some(({ afterMs }) => afterMs >= moment.afterMs)) return true
+    const shown = await this.#symptomsAfter(stepsThrough(workload.steps, stage), stage, { start, lingerUntil: moment })
+    if (!shown || this.baseline.symptoms(run).some((symptom) => isAmong(symptom, shown))) return false
+    this.baseline.controls.push({ stage, afterMs: moment.afterMs, start: start?.change })
+    return true
+  }
+
+  /** Whether a run without faults has all of this run's symptoms when the changes that the operator did not see are made as one. */
+  async isReachedWithoutFault(run: Run): Promise<boolean> {
+    const { workload } = this.testbed
+    const first = run.compared?.state.detour?.firstSkipped
+    if (!first || !('steps' in workload)) return false
+    const steps = withChangesAsOne(run, workload.steps, first)
+    const shown = await this.#symptomsAfter(steps, run.changes.length, { start: this.#checkpoints?.before(first) })
+    return shown !== undefined && this.baseline.symptoms(run).every((symptom) => symptom.harm === 'no-effect' || isAmong(symptom, shown))
+  }
+
+  /** Runs the steps without faults, and compares their end with a stage of the baseline. Undefined if they failed. */
+  async #symptomsAfter(
+    steps: readonly Step[],
+    stage: number,
+    options: Pick<RunOptions, 'start' | 'lingerUntil'>,
+  ): Promise<Symptom[] | undefined> {
+    const testbed = { ...this.testbed, workload: { ...this.testbed.workload, steps } }
+    const run = await new Run(testbed, { ...options, settleMs: this.baseline.settleMs, isTolerant: true }).execute()
+    const state = run.states[stage]
+    return state && this.baseline.failures(run).length === 0 ? symptomsOf(this.baseline.oracle.compare(stage, state)) : undefined
+  }
+
   /** A run with the plan's faults. */
   async attempt(plan: FaultPlan, options: AttemptOptions): Promise<Run> {
     const { references, oracle, timer, settleMs } = this.baseline
@@ -98,13 +162,16 @@ export class Runner {
       triesRestart,
       watchMs,
       isShort,
-      start: isShort && 'point' in plan ? checkpoints?.before(plan.point.change) : undefined,
+      harmless: this.baseline.harmless,
+      pauseMsIn: (change?: number) => this.baseline.pauseMsIn(change),
       stepMs: Math.max(...references.map(({ workload }) => workload.longestStepMs)),
       dueMs: settleMs + (isPatient ? recoveryMs : 0),
       settleMsAt: (stage: number) => this.baseline.settleMsAt(stage),
-      repairMs: (symptoms: readonly string[]) => (isNew?.(symptoms) ? repairTimeoutMs : timer.waitMs),
+      repairMs: (symptoms: readonly Symptom[]): number => (isNew?.(symptoms, run) ? repairTimeoutMs : timer.waitMs),
     }
-    const run = await new Run(this.testbed, { settleMs, test, checkpoints }).execute()
+    const start = isShort && 'point' in plan ? checkpoints?.before(plan.point.change) : undefined
+    const run: Run = new Run(this.testbed, { settleMs, test, checkpoints, start })
+    await run.execute()
     timer.observe(run.checker.lateRepairMs)
     return run
   }

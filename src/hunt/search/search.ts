@@ -2,16 +2,20 @@
 import type { Clock } from '../../base/clock.js'
 import { withSampleChanges } from '../explore/sample-result.js'
 import type { Settings } from '../options.js'
+import { keyOf, type Symptom } from '../symptoms.js'
 import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { reviewAccepted } from './accepted.js'
 import { referenceRuns } from './baseline.js'
+import { EarlyPoints } from './early-points.js'
+import { failsHunt } from './findings.js'
 import { isObstacle, type Job } from './job.js'
 import type { JobPool } from './job-pool.js'
+import { watchLearning } from './learning-watch.js'
 import { Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
-import type { Tested } from './tester.js'
+import type { TestContext, Tested } from './tested.js'
 import { assessHunt, timerAdvice } from './verdict.js'
 
 export interface SearchOptions {
@@ -23,8 +27,10 @@ export interface SearchOptions {
   readonly only: AnyPlan | undefined
   readonly earlier: HuntResult | undefined
   readonly accepted: readonly AcceptedFinding[]
-  /** What was chosen from a project. */
+  /** What hunt chose for the user, such as a project's sample. */
   readonly choices: readonly string[]
+  /** Whether to reject with TooFewNodes if anti-affinity needs more. */
+  readonly mayAddNodes: boolean
 }
 
 export class Search {
@@ -35,6 +41,8 @@ export class Search {
   readonly #ledger: Ledger
   readonly #begun = new Set<PointKind>()
   #queue: AnyPlan[] = []
+  /** The points that need the machine's network. */
+  readonly #forFirstJob: AnyPlan[] = []
   #total = 0
   #tested = 0
   #inOtherShards = 0
@@ -45,12 +53,13 @@ export class Search {
   constructor(pool: JobPool, options: SearchOptions) {
     this.#pool = pool
     this.#options = options
-    this.#ledger = new Ledger(options.earlier, options.accepted)
+    const varies = (symptom: Symptom): boolean => pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
+    this.#ledger = new Ledger(options.earlier, { accepted: options.accepted, failOn: options.settings.failOn, varies })
   }
 
   async run(): Promise<HuntResult> {
     const { settings, clock, only } = this.#options
-    await this.#pool.learn((done) => this.#progress('learning', 'Run without faults', done, referenceRuns))
+    const early = await this.#learn()
     const all = only ? [only] : await this.#pool.jobs[0].plans((text) => this.#ledger.notes.add(text))
     const plans = all.filter((plan) => !settings.shard || isInShard(plan, settings.shard))
     if (settings.shard) this.#ledger.notes.add(`Shard ${settings.shard} has ${plans.length} of ${all.length} points.`)
@@ -58,15 +67,63 @@ export class Search {
     this.#queue = this.#ledger.open(plans)
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
+    const adopted = this.#adopt(early)
     await this.#save()
     await this.#pool.each(
       (job) => this.#testPoints(job),
       () => (this.#isOver() ? 0 : this.#queue.length),
     )
+    await adopted
     this.#testingEnded = clock.monotonic()
-    const unshrunk = settings.shrink && !only ? this.#ledger.findings.filter(({ isShrunk, accepted }) => !isShrunk && !accepted) : []
+    const unshrunk =
+      settings.shrink && !only ? [...this.#ledger.findings.entries()].filter(([, one]) => !one.isShrunk && failsHunt(one)) : []
     await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
     return this.result()
+  }
+
+  async #learn(): Promise<EarlyPoints> {
+    const { settings, mayAddNodes } = this.#options
+    await this.#pool.open()
+    const learned = new AbortController()
+    // An early point may be discarded, so no other point waits for it.
+    const suspects = new Suspects()
+    const early = new EarlyPoints(this.#pool, settings, (plan) => this.#contextOf(plan, suspects, () => {}))
+    let done = 0
+    const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void =>
+      this.#progress('learning', 'Run without faults', done, referenceRuns, news)
+    const learning = this.#pool.learn((runs) => {
+      done = runs
+      report()
+    })
+    const watching = watchLearning(() => this.#pool.jobs[0].runner, { mayAddNodes, report }, learned.signal)
+    await Promise.race([learning, Promise.all([watching, early.run(learned.signal)])]).finally(() => learned.abort())
+    return early
+  }
+
+  /** Takes the points that began during the learning out of the queue. Resolves when each has a result or is back in it. */
+  #adopt(early: EarlyPoints): Promise<unknown> {
+    this.#queue = this.#queue.filter((plan) => {
+      const result = early.resultOf(plan, this.#pool.jobs[0].runner.baseline)
+      if (result) void this.#track(result.then((tested) => (tested ? this.#record(plan, tested) : void this.#queue.unshift(plan))))
+      return !result
+    })
+    return Promise.all(this.#running)
+  }
+
+  #track(work: Promise<void>): Promise<void> {
+    const running: Promise<void> = work.finally(() => this.#running.delete(running))
+    this.#running.add(running)
+    return running
+  }
+
+  #contextOf(plan: AnyPlan, suspects: Suspects, onConfirming: () => void): TestContext {
+    return {
+      begun: this.#begun,
+      isKnown: (symptoms) => this.#ledger.found.has(plan, symptoms),
+      claim: (symptoms) => suspects.claim(plan, symptoms),
+      onConfirming,
+      budgetLeftMs: () => this.#budgetLeftMs(),
+    }
   }
 
   /** Whether the points are known, so that a result says something. */
@@ -101,7 +158,7 @@ export class Search {
       ...assessment,
       command: settings.command,
       ...(deployed && { deployed }),
-      findings: [...findings],
+      findings,
       ...(accepted.length > 0 && {
         accepted: reviewAccepted(accepted, settings, { findings, points, inOtherShards: this.#inOtherShards }),
       }),
@@ -110,6 +167,7 @@ export class Search {
       notes: [
         ...choices,
         ...testbed.operator.notes,
+        ...new Set(this.#pool.jobs.flatMap(({ runner }) => [...runner.testbed.notes])),
         ...this.#pool.notes,
         ...notes,
         ...timer.notes(),
@@ -135,15 +193,11 @@ export class Search {
 
   /** A job stays while others work, because the points that wait for those may return to the queue. */
   async #testPoints(job: Job): Promise<void> {
-    while (!this.#isOver() && this.#pool.isUsable(job) && this.#queue.length + this.#running.size > 0) {
-      const plan = this.#queue.shift()
-      if (!plan) {
-        await Promise.race(this.#running)
-        continue
-      }
-      const running: Promise<void> = this.#testPoint(job, plan).finally(() => this.#running.delete(running))
-      this.#running.add(running)
-      await running
+    const own = job === this.#pool.jobs[0] ? this.#forFirstJob : []
+    const hasWork = (): boolean => !this.#isOver() && this.#pool.isUsable(job) && own.length + this.#queue.length + this.#running.size > 0
+    for (; hasWork(); await this.#pool.untilRoom(() => (hasWork() ? this.#running.size : 0))) {
+      const plan = own.shift() ?? this.#queue.shift()
+      await (plan ? this.#track(this.#testPoint(job, plan)) : Promise.race(this.#running))
     }
   }
 
@@ -151,16 +205,19 @@ export class Search {
     const { description } = titleOf(plan)
     const position = this.#total - this.#queue.length - 1
     this.#progress('testing', description, position, this.#total)
-    const tested = await job.test(plan, {
-      begun: this.#begun,
-      isKnown: (symptoms) => this.#ledger.findingOf(plan, symptoms) > 0,
-      claim: (symptoms) => this.#suspects.claim(plan, symptoms),
-      onConfirming: () => this.#progress('confirming', description, position, this.#total),
-      budgetLeftMs: () => this.#budgetLeftMs(),
-    })
+    const onConfirming = (): void => this.#progress('confirming', description, position, this.#total)
+    const tested = await job.test(plan, this.#contextOf(plan, this.#suspects, onConfirming))
     // Stopping the cluster can look like any outcome.
     job.runner.testbed.system.signal.throwIfAborted()
     if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
+    if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
+      this.#ledger.notes.add(
+        "After a fault, the operator tried to reach a host. Job 1, which has the machine's network, repeated those points.",
+      )
+      if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
+      this.#forFirstJob.push(plan)
+      return void this.#queue.unshift(...this.#suspects.release(plan).map((other) => other.plan))
+    }
     this.#record(plan, tested)
     const waiting = { plan, symptoms: tested.symptoms ?? [] }
     if (tested.isWaiting && !this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)
@@ -169,7 +226,7 @@ export class Search {
   }
 
   #joinOrRequeue({ plan, symptoms }: Waiting): void {
-    if (this.#ledger.findingOf(plan, symptoms) > 0) this.#record(plan, { outcome: 'failed', symptoms })
+    if (this.#ledger.found.has(plan, symptoms)) this.#record(plan, { outcome: 'failed', symptoms })
     else this.#queue.unshift(plan)
   }
 
@@ -180,17 +237,18 @@ export class Search {
     if (!tested.isWaiting) this.#tested++
   }
 
-  async #shrinkFindings({ runner }: Job, queue: Finding[]): Promise<void> {
+  async #shrinkFindings({ runner }: Job, queue: [number, Finding][]): Promise<void> {
     const { findings } = this.#ledger
-    for (let finding = queue.shift(); finding && !this.#isOver(); finding = queue.shift()) {
-      const [plan, index] = [finding.plan as AnyPlan, findings.indexOf(finding)]
+    for (let next = queue.shift(); next && !this.#isOver(); next = queue.shift()) {
+      const [index, finding] = next
+      const plan = finding.plan as AnyPlan
       if (isExplorePlan(plan) || !('point' in plan)) continue
       this.#progress('shrinking', finding.description, index, findings.length)
       try {
-        const shrunk = await shrinkFinding(runner, plan, finding.symptoms ?? [], () => this.#isOver())
+        const shrunk = await shrinkFinding(runner, plan, [finding.id, ...(finding.aliases ?? [])], () => this.#isOver())
         const { fault, description } = titleOf(shrunk?.plan ?? plan)
         const evidence = shrunk && runner.testbed.observer.secrets.maskEvidence(shrunk.evidence)
-        findings[index] = { ...finding, ...evidence, fault, description, plan: shrunk?.plan ?? plan, isShrunk: !this.#isOver() }
+        this.#ledger.found.update(index, { ...evidence, fault, description, plan: shrunk?.plan ?? plan, isShrunk: !this.#isOver() })
       } catch (error) {
         if (!isObstacle(error)) throw error
       }
@@ -205,10 +263,18 @@ export class Search {
     await this.#saved
   }
 
-  #progress(phase: HuntProgress['phase'], description: string, done: number, of: number): void {
+  #progress(phase: HuntProgress['phase'], description: string, done: number, of: number, news?: Partial<HuntProgress>): void {
     const remainingMs = this.#remainingMs()
     const findings = this.#ledger.findings.length
-    this.#options.settings.onProgress?.({ phase, done, of, findings, description, ...(Number.isFinite(remainingMs) && { remainingMs }) })
+    this.#options.settings.onProgress?.({
+      phase,
+      done,
+      of,
+      findings,
+      description,
+      ...news,
+      ...(Number.isFinite(remainingMs) && { remainingMs }),
+    })
   }
 
   /** By the budget, or by the rate so far if that ends sooner. Infinite if neither is known. */

@@ -8,6 +8,10 @@ import type { HuntFault, HuntPlan } from '../types.js'
 /** These test what the operator keeps in memory from one change to the next. */
 const memoryFaults: readonly HuntFault[] = ['restart', 'hand-over', 'deposed-leader']
 
+/** A checkpoint loses the operator's memory, and so do these faults. A failure of theirs is therefore the same in a whole run. */
+export const losesMemory = (plan: HuntPlan | Plan): boolean =>
+  'point' in plan && ['crash-after', 'crash-before', 'stale-view'].includes(plan.point.fault)
+
 /** A checkpoint holds only API objects: no outside state, no data of real pods, and no position in a command. */
 export function allowsShortRuns({ settings, workload, cluster }: Testbed): boolean {
   const { wholeRuns, check, reset, plan, random } = settings

@@ -4,7 +4,7 @@ import { pointsOf } from '../faults/catalog.js'
 import type { Candidate } from '../faults/fault.js'
 import type { Evidence, HuntPlan } from '../types.js'
 import { Baseline } from './baseline.js'
-import { findingId } from './finding-id.js'
+import { findingId, releasedId } from './finding-id.js'
 import { withoutChanges } from './plans.js'
 import { planOfAll, separator } from './random.js'
 import { isReferenceFailure, Runner } from './runner.js'
@@ -20,13 +20,13 @@ export interface Shrunk {
 export async function shrinkFinding(
   runner: Runner,
   plan: HuntPlan,
-  symptoms: readonly string[],
+  ids: readonly (string | undefined)[],
   isOver: () => boolean,
 ): Promise<Shrunk | undefined> {
   let smallest: Shrunk | undefined
   async function stillFails(against: Runner, candidate: HuntPlan): Promise<boolean> {
     const run = await against.attempt(candidate, { isPatient: true })
-    const isSame = findingId(plan, against.baseline.symptoms(run)) === findingId(plan, symptoms)
+    const isSame = [findingId, releasedId].some((idOf) => ids.includes(idOf(plan, against.baseline.symptoms(run))))
     if (run.faultOffset === undefined || run.doubt || !isSame) return false
     smallest = { plan: candidate, evidence: against.baseline.evidence(run) }
     return true

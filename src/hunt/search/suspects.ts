@@ -1,10 +1,11 @@
 /** Confirming symptoms can take minutes. One point does it, and other points with the same symptoms wait for its result without a job. */
+import type { Symptom } from '../symptoms.js'
 import { findingId } from './finding-id.js'
 import type { AnyPlan } from './plans.js'
 
 export interface Waiting {
   readonly plan: AnyPlan
-  readonly symptoms: readonly string[]
+  readonly symptoms: readonly Symptom[]
 }
 
 interface Claim {
@@ -17,7 +18,7 @@ export class Suspects {
   readonly #haveWaited = new Set<AnyPlan>()
 
   /** False if another point is confirming these symptoms. A point waits only once. */
-  claim(plan: AnyPlan, symptoms: readonly string[]): boolean {
+  claim(plan: AnyPlan, symptoms: readonly Symptom[]): boolean {
     const id = findingId(plan, symptoms)
     const claim = this.#claims.get(id) ?? { owner: plan, waiting: [] }
     this.#claims.set(id, claim)

@@ -1,51 +1,56 @@
-/** Tests one plan against a baseline, and confirms what fails. */
+/**
+ * Tests one plan against a baseline, and confirms what fails. The first row that applies to a run decides:
+ *
+ *   the fault did not act, or had nothing to act on       another run, and at last not-reached
+ *   no symptom, or only traces of an unseen change        passed
+ *   the symptoms of a finding                             failed
+ *   another point is confirming the same symptoms         waits for that point
+ *   a timer repairs them in a second run                  passed
+ *   the budget ends the wait for that timer               unconfirmed
+ *   a run without faults has them too                     another run, with a better baseline
+ *   a second run lacks them, or the machine is starved    unconfirmed
+ *   the repair needs the application                      not-reached
+ *   otherwise                                             failed
+ */
 
 import { decide } from '../../base/obligations.js'
 import { formatDuration } from '../../chaos/plan/duration.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
+import { kindOf } from '../harm.js'
 import type { Run } from '../run.js'
-import type { Effect, Evidence, PointKind, PointResult } from '../types.js'
+import { isAmong, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type FaultPlan, titleOf } from './plans.js'
 import { repairTimeoutOf } from './repair-timer.js'
 import type { AttemptOptions, Runner } from './runner.js'
+import { losesMemory } from './short-runs.js'
+import type { TestContext, Tested } from './tested.js'
+import { areTraces } from './unseen-changes.js'
 
 const attemptsMax = 3
 const randomRounds = 5
+const namesShown = 3
 
-const mayBeRandom = (symptom: string): boolean => symptom.endsWith(orderKey) || /^Pod \S*\*: (metadata|spec)\./.test(symptom)
+const mayBeRandom = ({ subject, detail }: Symptom): boolean =>
+  detail.endsWith(orderKey) || (kindOf(subject) === 'Pod' && subject.endsWith('*') && /^(metadata|spec)\./.test(detail))
 
-export interface Tested {
-  readonly outcome: Exclude<PointResult['outcome'], 'skipped'>
-  readonly symptoms?: readonly string[]
-  /** Absent in a failure whose symptoms are those of a known finding. */
-  readonly evidence?: Evidence
-  readonly effects?: readonly Effect[]
-  /** In a point that is not reached: each attempt injected the fault at its place, and it had nothing to act on. */
-  readonly isIdle?: boolean
-  /** In a point that passed in a short run. */
-  readonly isShort?: boolean
-  /** In an unconfirmed point: another point is confirming the same symptoms. */
-  readonly isWaiting?: boolean
-  readonly notes?: readonly string[]
-}
+const shorterOf = (first: Run, second: Run): Run => ((first.compared?.afterMs ?? 0) < (second.compared?.afterMs ?? 0) ? first : second)
 
-export interface TestContext {
-  /** The faults that have had a point. Shared by all jobs. */
-  readonly begun: Set<PointKind>
-  isKnown(symptoms: readonly string[]): boolean
-  /** See Suspects.claim(). */
-  claim(symptoms: readonly string[]): boolean
-  onConfirming(): void
-  budgetLeftMs(): number
+function harmlessNote(keys: readonly string[], why: string): string {
+  const more = keys.length > namesShown ? `; and ${keys.length - namesShown} more` : ''
+  return `Difference without effect (${why}): ${keys.slice(0, namesShown).join('; ')}${more}.`
 }
 
 /** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
-export function outcomeByEffects({ effects, testbed, workload }: Run): Tested {
+export function outcomeByEffects({ effects, testbed, workload, checker }: Run): Tested {
   const optional = testbed.settings.random !== undefined
   const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
   const { outcome, reasons } = decide([], obligations)
-  return outcome === 'passed' ? { outcome, effects, isShort: workload.isShortened } : { outcome: 'not-reached', symptoms: reasons }
+  const notes = [
+    ...(checker.harmless.size > 0 ? [harmlessNote([...checker.harmless], 'the later changes ended right')] : []),
+    ...[...checker.excuses].map((reason) => `Excused at some points: ${reason}.`),
+  ]
+  return outcome === 'passed' ? { outcome, effects, isShort: workload.isShortened, notes } : { outcome: 'not-reached', reasons }
 }
 
 export class Tester {
@@ -68,7 +73,8 @@ export class Tester {
   }
 
   async test(): Promise<Tested> {
-    return { ...(await this.#test()), notes: this.#notes }
+    const tested = await this.#test()
+    return { ...tested, notes: [...this.#notes, ...(tested.notes ?? [])] }
   }
 
   /** Tries again, in whole runs, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
@@ -84,9 +90,12 @@ export class Tester {
         if (!first.doubt) await this.#learnFromEarlyFailure(first)
         continue
       }
-      const result = symptoms.length === 0 ? outcomeByEffects(first) : (this.#join(first, symptoms) ?? (await this.#confirm(first)))
+      const result =
+        symptoms.length === 0
+          ? outcomeByEffects(first)
+          : ((await this.#asTraces(first, symptoms)) ?? this.#join(first, symptoms) ?? (await this.#confirm(first)))
       if (!result) tested = { outcome: 'unconfirmed', symptoms }
-      else if (result.outcome !== 'not-reached' || result.isIdle === false) return result
+      else if (result.outcome !== 'not-reached' || result.symptoms) return result
       else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
     }
     return tested
@@ -102,8 +111,9 @@ export class Tester {
 
   #firstRun(round: number): Promise<Run> {
     const watchMs = this.#watchMs
-    const isNew = (symptoms: readonly string[]): boolean => {
-      this.#hasAwaitedRepair = !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
+    const isNew = (symptoms: readonly Symptom[], run: Run): boolean => {
+      const mayBeHarmless = areTraces(symptoms, run.checker.compare(), run, run.state())
+      this.#hasAwaitedRepair = !mayBeHarmless && !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }
     const triesRestart = (): boolean => this.#hasAwaitedRepair && this.#runner.baseline.timer.slowTimeoutMs > 0
@@ -117,58 +127,72 @@ export class Tester {
     })
   }
 
+  /** Undefined unless the symptoms are harmless traces of a change that the operator did not see. */
+  async #asTraces(run: Run, symptoms: readonly Symptom[]): Promise<Tested | undefined> {
+    const { baseline, testbed } = this.#runner
+    const evidence = baseline.evidence(run)
+    if (!run.compared || !areTraces(symptoms, evidence.differences, run, run.compared.state)) return undefined
+    if (!(await this.#runner.isReachedWithoutFault(run))) return undefined
+    if (testbed.settings.failOn === 'no-effect')
+      return { outcome: 'failed', evidence, symptoms: symptoms.map((one) => ({ ...one, harm: 'no-effect' })) }
+    this.#notes.push(harmlessNote(symptoms.map(keyOf), 'the same happens without faults if the unseen change is left out'))
+    return { ...outcomeByEffects(run), isShort: true, notes: [] }
+  }
+
   /** Undefined unless another point has confirmed these symptoms, or is doing so. */
-  #join(run: Run, symptoms: readonly string[]): Tested | undefined {
+  #join(run: Run, symptoms: readonly Symptom[]): Tested | undefined {
     if (run.doubt) return undefined
     if (this.#context.isKnown(symptoms)) return { outcome: 'failed', symptoms }
     return this.#context.claim(symptoms) ? undefined : { outcome: 'unconfirmed', symptoms, isWaiting: true }
   }
 
-  /** Repeats the failure in a whole run. Undefined if the symptoms are explained, but the point still has to be run to its end. */
+  /** Repeats the failure. Undefined if the symptoms are explained, but the point still has to be run to its end. */
   async #confirm(first: Run): Promise<Tested | undefined> {
-    const { baseline } = this.#runner
+    const { baseline, testbed } = this.#runner
     this.#context.onConfirming()
-    const repairTimeoutMs = this.#furtherWaitMs(first)
-    const second = await this.#repeat(repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {})
-    const hasSecondPassed = (): boolean => second.workload.isComplete && baseline.symptoms(second).length === 0
-    if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && hasSecondPassed()) return outcomeByEffects(second)
+    const usualMs = repairTimeoutOf(testbed.settings)
+    const neededMs = first.isRepairedByRestart ? baseline.timer.slowTimeoutMs : this.#hasAwaitedRepair ? 0 : usualMs
+    const repairTimeoutMs = first.isRepairedByRestart ? Math.min(neededMs, this.#context.budgetLeftMs()) : neededMs
+    const isCut = repairTimeoutMs < neededMs
+    if (isCut && repairTimeoutMs <= usualMs) return this.#cutShort(first)
+    const patience = repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {}
+    const second = await this.#repeat({ ...patience, mayBeShort: losesMemory(this.#plan) })
+    if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && this.#hasPassed(second)) return outcomeByEffects(second)
+    if (isCut) return this.#cutShort(first)
+    if (await this.#isPlainFailure(first, second)) return this.#outcomeOfRepeated(second)
+    return this.#confirmByWholeRuns(first, second.workload.isShortened ? await this.#repeat(patience) : second)
+  }
+
+  /** Whether both runs have a symptom that chance cannot explain, and a short run without faults has none of theirs. */
+  async #isPlainFailure(first: Run, second: Run): Promise<boolean> {
+    if (first.doubt || second.doubt || !this.#isRepeated(first, second) || first.compared?.stage !== second.compared?.stage) return false
+    if (rootsOf(this.#runner.baseline.symptoms(second)).some(mayBeRandom)) return false
+    return this.#runner.isRightWithoutFault(second, shorterOf(first, second).compared)
+  }
+
+  async #confirmByWholeRuns(first: Run, second: Run): Promise<Tested | undefined> {
     const hasControl = await this.#control(first, second)
-    const symptoms = baseline.symptoms(first)
-    if (symptoms.length === 0) return hasSecondPassed() ? outcomeByEffects(second) : undefined
+    const symptoms = this.#runner.baseline.symptoms(first)
+    if (symptoms.length === 0) return this.#hasPassed(second) ? outcomeByEffects(second) : undefined
     const doubt = first.doubt ?? second.doubt
     if (doubt) this.#notes.push(doubt)
     if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
-    if (this.#isRepeated(first, second)) {
-      const tested = this.#outcomeOfRepeated(second)
-      return tested.outcome === 'failed' && first.isRepairedByRestart ? this.#afterSlowWait(tested, repairTimeoutMs) : tested
-    }
+    if (this.#isRepeated(first, second)) return this.#outcomeOfRepeated(second)
     if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
     this.#distrust(first.start.change)
     return undefined
   }
 
-  /** How long the confirming run waits for a repair. 0 if the first run has waited long enough. */
-  #furtherWaitMs(first: Run): number {
-    const { baseline, testbed } = this.#runner
-    const usualMs = repairTimeoutOf(testbed.settings)
-    if (!first.isRepairedByRestart) return this.#hasAwaitedRepair ? 0 : usualMs
-    const slowMs = Math.min(baseline.timer.slowTimeoutMs, this.#context.budgetLeftMs())
-    return slowMs > usualMs ? slowMs : 0
+  #hasPassed(run: Run): boolean {
+    return run.workload.isComplete && this.#runner.baseline.symptoms(run).length === 0
   }
 
-  /** A failure that a restart repairs is no finding if the budget ended the wait before a timer that the operator is known to have. */
-  #afterSlowWait(failure: Tested, furtherWaitMs: number): Tested {
-    const { timer } = this.#runner.baseline
-    const waitedMs = Math.floor(Math.max(furtherWaitMs, repairTimeoutOf(this.#runner.testbed.settings)))
-    if (waitedMs >= timer.slowTimeoutMs) return failure
-    const note = `The budget cut short the wait for a slow timer, to ${formatDuration(waitedMs)}, at this point, which a restart repairs: ${titleOf(this.#plan).description}.`
-    if (timer.mayOutlast(waitedMs)) {
-      this.#notes.push(`${note} The operator's timer can take longer, so the point is unconfirmed. Raise --budget.`)
-      return { outcome: 'unconfirmed', symptoms: failure.symptoms ?? [] }
-    }
-    this.#notes.push(note)
-    timer.observeCutWait(waitedMs)
-    return failure
+  #cutShort(run: Run): Tested {
+    const { baseline } = this.#runner
+    this.#notes.push(
+      `The budget cut short the wait for a slow timer (${formatDuration(baseline.timer.slowTimeoutMs)}) at a point that a restart repairs, so it is unconfirmed. Raise --budget, or set --repair-timeout to the operator's longest timer.`,
+    )
+    return { outcome: 'unconfirmed', symptoms: baseline.symptoms(run) }
   }
 
   #outcomeOfRepeated(run: Run): Tested {
@@ -176,14 +200,13 @@ export class Tester {
     const error = baseline.blockedRepair(run)
     if (!error) return { outcome: 'failed', symptoms: baseline.symptoms(run), evidence: baseline.evidence(run) }
     const reason = `the repair may need real pods, because the operator logged: ${testbed.observer.secrets.mask(error).slice(0, 400)}`
-    return { outcome: 'not-reached', symptoms: [reason, ...baseline.symptoms(run)], isIdle: false }
+    return { outcome: 'not-reached', reasons: [reason], symptoms: baseline.symptoms(run) }
   }
 
   /** A run with a fault takes longer. An equally long run without one rules out what time alone changes. False if that run failed. */
   async #control(first: Run, second: Run): Promise<boolean> {
     const runner = this.#runner
-    const shorter = (first.compared?.afterMs ?? 0) < (second.compared?.afterMs ?? 0) ? first : second
-    if (this.#isRepeated(first, second) && !(await runner.control(shorter.compared))) return false
+    if (this.#isRepeated(first, second) && !(await runner.control(shorterOf(first, second).compared))) return false
     const isOnlyInFirst = !this.#isRepeated(first, second) && runner.baseline.symptoms(first).length > 0
     if (isOnlyInFirst && !(await runner.control(first.compared))) return false
     await this.#learnRandomValues(first, second)
@@ -191,8 +214,8 @@ export class Tester {
   }
 
   #isRepeated(first: Run, other: Run): boolean {
-    const symptoms = this.#runner.baseline.symptoms(first)
-    return this.#hasActed(other) && this.#runner.baseline.symptoms(other).some((symptom) => symptoms.includes(symptom))
+    const symptoms = rootsOf(this.#runner.baseline.symptoms(first))
+    return this.#hasActed(other) && this.#runner.baseline.symptoms(other).some((symptom) => isAmong(symptom, symptoms))
   }
 
   #distrust(change: number): void {
@@ -207,11 +230,15 @@ export class Tester {
   async #learnRandomValues(first: Run, second: Run): Promise<void> {
     const { baseline } = this.#runner
     // Any other symptom that both runs share is a finding already.
-    if (baseline.symptoms(first).some((symptom) => !mayBeRandom(symptom) && baseline.symptoms(second).includes(symptom))) return
-    const suspects = (): string[] => baseline.symptoms(first).filter(mayBeRandom)
+    if (baseline.symptoms(first).some((symptom) => !mayBeRandom(symptom) && isAmong(symptom, baseline.symptoms(second)))) return
+    const suspects = (): Symptom[] => baseline.symptoms(first).filter(mayBeRandom)
     for (let round = 0; round < randomRounds && suspects().length > 0; round++) {
       const again = baseline.symptoms(round === 0 ? second : await this.#repeat())
-      baseline.addVarying(suspects().filter((symptom) => !again.includes(symptom)))
+      baseline.addVarying(
+        suspects()
+          .filter((symptom) => !isAmong(symptom, again))
+          .map(keyOf),
+      )
       if (round > 0 && suspects().length > 0) await this.#runner.learnAgain()
     }
   }

@@ -8,6 +8,7 @@ import { namedFaults, type Settings } from '../options.js'
 import { isRepairable } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Finding, PointKind, PointResult } from '../types.js'
+import { failsHunt } from './findings.js'
 import { isSettled } from './ledger.js'
 
 export interface HuntFacts {
@@ -34,11 +35,11 @@ export interface HuntFacts {
 /** `reasons` are the required obligations that are unmet, also in a hunt that failed. */
 export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
   const failed = facts.points.filter(({ outcome }) => outcome === 'failed')
-  const failures = failed.filter(({ finding = 0 }) => !facts.findings[finding - 1]?.accepted).map(({ description }) => description)
+  const failures = failed.filter(({ finding = 0 }) => failsHunt(facts.findings[finding - 1] ?? {})).map(({ description }) => description)
   const obligations = [
     ...(testbed.settings.allowPartial && facts.isFinished ? ofPartialHunt(facts) : ofPoints(facts)),
     ...(failed.length > failures.length
-      ? [outOfScope(`what follows an accepted finding in its runs (${failed.length - failures.length})`)]
+      ? [outOfScope(`what follows an accepted finding, or one below --fail-on, in its runs (${failed.length - failures.length})`)]
       : []),
     ...facts.broken.map(unmeasured),
     ...ofChecks(testbed, facts),
@@ -52,7 +53,7 @@ export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
 /** There must be a point, if only in another shard, and each must be tested. */
 function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: readonly PointResult[] = []): Obligation[] {
   const none = (outcome: PointResult['outcome'], describe: (share: string) => string): Obligation[] => {
-    const count = points.filter((point) => point.outcome === outcome && !excused.includes(point)).length
+    const count = points.filter((point) => point.outcome === outcome && !point.isTolerated && !excused.includes(point)).length
     return count > 0 ? [unmeasured(describe(`${count} of ${points.length} points`))] : []
   }
   return [
@@ -137,7 +138,9 @@ function ofEffects(settings: Settings, { points, derived }: HuntFacts): Obligati
 function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying, missesApplication }: HuntFacts): string[] {
   const inherited = points.filter(({ outcome, fault, effects }) => outcome === 'passed' && fault !== 'explore' && !effects).length
   const short = points.filter(({ isShort }) => isShort).length
+  const tolerated = points.filter(({ isTolerated }) => isTolerated).length
   return [
+    ...(tolerated > 0 ? [`the unconfirmed failures that are accepted or below --fail-on (${tolerated})`] : []),
     ...(short > 0
       ? [`later changes, and what the operator remembers of earlier ones, at the points with short runs (${short}; see --whole-runs)`]
       : []),

@@ -1,0 +1,82 @@
+/** Ranks what is wrong by the harm that it does. docs/reference/hunt.md has the same rules as a table. */
+import { isOfCheck } from './outside-state.js'
+import { type Difference, type Harm, harms } from './types.js'
+
+type Field = Difference['fields'][number]
+
+/** What a run knows beyond its differences. */
+export interface Circumstances {
+  /** Whether the workload's objects name this annotation. */
+  isAskedFor(annotation: string): boolean
+  /** Whether the object was deleted more often than without faults. */
+  wasDeleted(object: string): boolean
+  /** The kinds of the objects that the drift fault edited or deleted. */
+  readonly driftedKinds: readonly string[]
+}
+
+export const harmTitles: Readonly<Record<Harm, string>> = {
+  'data-loss': 'data or credentials are lost',
+  outage: 'a workload is down or stuck',
+  leak: 'something is left behind',
+  misconfiguration: 'the configuration is wrong',
+  'unrepaired-edit': 'an edit is not repaired',
+  'no-effect': 'the difference has no effect',
+}
+
+export const isAtLeast = (harm: Harm, threshold: Harm): boolean => harms.indexOf(harm) <= harms.indexOf(threshold)
+export const worstOf = (some: readonly { readonly harm: Harm }[]): Harm =>
+  harms.find((harm) => some.some((one) => one.harm === harm)) ?? 'no-effect'
+
+/** `object` is an id such as 'ConfigMap default/web'. */
+export const kindOf = (object: string): string => object.split(' ', 1)[0] ?? ''
+
+export const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'Job', 'CronJob']
+const dataKinds = ['PersistentVolumeClaim', 'PersistentVolume', 'VolumeSnapshot', 'Secret', 'Namespace']
+const servingKinds = [...workloadKinds, 'Pod', 'Service', 'Ingress']
+/** Load balancers, cloud identities and injectors take their settings from the annotations of these. */
+const annotatedKinds =
+  /^(Service|ServiceAccount|Ingress|Gateway|Pod|Node|Namespace|StorageClass|PersistentVolume(Claim)?|\w+WebhookConfiguration)$/
+const annotationPrefix = 'metadata.annotations.'
+const readiness = /^status\.(conditions\.(Ready|Available)|ready)$/
+
+const checkHarms: Readonly<Record<string, Harm>> = {
+  WorkloadFailed: 'outage',
+  OperatorFailed: 'outage',
+  NotSettled: 'outage',
+  NotRecovered: 'outage',
+  NoHandOver: 'outage',
+  PlanFailed: 'outage',
+  Duplicates: 'leak',
+  CreatedAfterFinalizing: 'leak',
+}
+
+export const harmOfCheck = (check: string): Harm => checkHarms[check] ?? 'misconfiguration'
+
+/** Whether both values are a time, a digest or an encoded copy of an object. Such a value records something, and configures nothing. */
+export function isRecordOnly({ path, expected, actual }: Field): boolean {
+  const looksRecorded = (value = '<time>'): boolean => /<time>|^"(?=.*\d)[A-Za-z0-9+/]{32,}=*"$/.test(value)
+  return /(hash|digest)$|checksum|last-applied/i.test(path) || [expected, actual].every(looksRecorded)
+}
+
+function harmOfField(object: string, field: Field, run: Circumstances | undefined): Harm {
+  const { path, expected, actual } = field
+  if (isOfCheck({ object }) && path === 'count') return Number(actual) > Number(expected) ? 'leak' : 'data-loss'
+  if (path.startsWith(annotationPrefix)) {
+    const isAskedFor = run?.isAskedFor(path.slice(annotationPrefix.length)) ?? true
+    return isAskedFor || (annotatedKinds.test(kindOf(object)) && !isRecordOnly(field)) ? 'misconfiguration' : 'no-effect'
+  }
+  if (path.startsWith('metadata.deletion') || (readiness.test(path) && /true/i.test(expected ?? ''))) return 'outage'
+  if (/^metadata\.(ownerReferences|finalizers)\./.test(path) && !actual) return 'leak'
+  return kindOf(object) === 'Secret' && path.startsWith('data.') && !actual ? 'data-loss' : 'misconfiguration'
+}
+
+/** `field` is one of a changed object's fields. */
+export function harmOf({ object, type, fields }: Difference, field: Field | undefined, run: Circumstances | undefined): Harm {
+  if (field) return harmOfField(object, field, run)
+  if (type === 'extra' || type === 'transient') return 'leak'
+  if (type === 'regenerated' || type === 'inconsistent')
+    return fields.every((one) => isRecordOnly(one) && harmOfField(object, one, run) === 'no-effect') ? 'no-effect' : 'data-loss'
+  if (servingKinds.includes(kindOf(object))) return 'outage'
+  if (type === 'recreated') return 'data-loss'
+  return run?.wasDeleted(object) && dataKinds.includes(kindOf(object)) ? 'data-loss' : 'misconfiguration'
+}

@@ -1,0 +1,121 @@
+/**
+ * Tests points while the runs without faults are still going on, if cores are idle. The changes that all of those runs have finished form
+ * a shorter workload with a baseline of its own. A result counts only if the whole baseline later bears it out.
+ */
+import { sleep } from '../../base/clock.js'
+import type { Settings } from '../options.js'
+import type { Run } from '../run.js'
+import { keyOf } from '../symptoms.js'
+import type { HuntFault } from '../types.js'
+import { stepsThrough } from '../workload.js'
+import { Baseline, type Reference, referenceRuns } from './baseline.js'
+import type { Job } from './job.js'
+import type { JobPool } from './job-pool.js'
+import { isSettled } from './ledger.js'
+import { type AnyPlan, isInShard, titleOf } from './plans.js'
+import { allowsShortRuns } from './short-runs.js'
+import type { TestContext, Tested } from './tested.js'
+
+/** The points of these faults do not depend on later changes, and they show most bugs. */
+const earlyFaults: readonly HuntFault[] = ['crash-after', 'stale-view']
+/** A shorter learning is over before another cluster has started. */
+const delayMs = 15_000
+const pollMs = 500
+
+interface Prefix {
+  readonly changes: number
+  readonly runs: readonly Run[]
+  readonly baseline: Baseline
+  readonly plans: readonly AnyPlan[]
+}
+
+function prefixOf({ requests, writes, changes, events, states, testbed, checker, workload }: Run, count: number): Reference {
+  const isEarly = ({ change }: { readonly change: number }): boolean => change <= count
+  return {
+    ...{ testbed, checker, workload, failures: [] },
+    requests: requests.filter(isEarly),
+    writes: writes.filter(isEarly),
+    changes: changes.slice(0, count),
+    events: events.slice(0, changes[count]?.offset),
+    states: states.slice(0, count + 1),
+  }
+}
+
+export class EarlyPoints {
+  readonly #pool: JobPool
+  readonly #settings: Settings
+  readonly #contextOf: (plan: AnyPlan) => TestContext
+  /** By the point's id. */
+  readonly #begun = new Map<string, { readonly runs: readonly Run[]; readonly tested: Promise<Tested | undefined> }>()
+  #prefix: Prefix | undefined
+
+  constructor(pool: JobPool, settings: Settings, contextOf: (plan: AnyPlan) => TestContext) {
+    this.#pool = pool
+    this.#settings = settings
+    this.#contextOf = contextOf
+  }
+
+  /** Rejects when `learned` aborts. The points that have begun go on. */
+  async run(learned: AbortSignal): Promise<void> {
+    const { testbed } = this.#pool.jobs[0].runner
+    if (!allowsShortRuns(testbed) || this.#settings.resume) return
+    for (await sleep(testbed.clock, delayMs, learned); ; await sleep(testbed.clock, pollMs, learned))
+      if (this.#next()) await this.#pool.lend((job) => this.#work(job, learned))
+  }
+
+  /** Undefined if the point has not begun. It resolves with undefined if the point must be tested again. */
+  resultOf(plan: AnyPlan, baseline: Baseline): Promise<Tested | undefined> | undefined {
+    const { runs = [], tested } = this.#begun.get(titleOf(plan).id) ?? {}
+    return tested?.then((result) => {
+      if (!result || !isSettled(result) || result.needsNetwork || !runs.every((run) => baseline.references.includes(run))) return undefined
+      const isExplained = result.symptoms?.some((one) => baseline.oracle.varying.has(keyOf(one)) || baseline.broken.has(one.detail))
+      return isExplained ? undefined : { ...result, isShort: true }
+    })
+  }
+
+  async #work(job: Job, learned: AbortSignal): Promise<void> {
+    for (let next = this.#next(); next && !learned.aborted; next = this.#next()) {
+      const { plan, prefix } = next
+      const context = { ...this.#contextOf(plan), begun: new Set(earlyFaults) }
+      if (context.budgetLeftMs() <= 0) return
+      // The pool closes this job if the operator turns out to need a single one. Any other error returns when the point is tested again.
+      const tested = this.#shortened(job, prefix)
+        .test(plan, context)
+        .then((result) => (this.#pool.isUsable(job) && !job.runner.testbed.system.signal.aborted ? result : undefined))
+        .catch(() => undefined)
+      this.#begun.set(titleOf(plan).id, { runs: prefix.runs, tested })
+      if (!(await tested)) return
+    }
+  }
+
+  #shortened(job: Job, { changes, baseline }: Pick<Prefix, 'changes' | 'baseline'>): Job {
+    const { workload } = job.runner.testbed
+    return job.withPrefix('steps' in workload ? { ...workload, steps: stepsThrough(workload.steps, changes) } : workload, baseline)
+  }
+
+  #next(): { readonly plan: AnyPlan; readonly prefix: Prefix } | undefined {
+    const prefix = this.#learned()
+    const plan = prefix?.plans.find((one) => !this.#begun.has(titleOf(one).id))
+    return prefix && plan && { plan, prefix }
+  }
+
+  #learned(): Prefix | undefined {
+    const { faults, shard } = this.#settings
+    const [first] = this.#pool.jobs
+    const runs = this.#pool.jobs.flatMap(({ runner }) => runner.reference ?? [])
+    const changes = Math.min(...runs.map((run) => run.changes.length - 1))
+    if (runs.length < referenceRuns || changes <= (this.#prefix?.changes ?? 0)) return this.#prefix
+    const baseline = new Baseline(first.runner.testbed, first.runner.baseline)
+    for (const run of runs) baseline.add(prefixOf(run, changes))
+    const plans = this.#shortened(first, { changes, baseline })
+      .candidates(
+        faults.filter((fault) => earlyFaults.includes(fault)),
+        () => {},
+      )
+      .filter(({ point }) => point.change > 0 && (point.fault !== 'stale-view' || point.through !== undefined))
+      .map((candidate): AnyPlan => ({ kind: 'HuntPlan', ...candidate }))
+      .filter((plan) => !shard || isInShard(plan, shard))
+    this.#prefix = { changes, runs, baseline, plans }
+    return this.#prefix
+  }
+}

@@ -1,0 +1,153 @@
+/** Groups the failures of points into one finding for each cause, and decides which findings fail the hunt. */
+import { isAtLeast, worstOf } from '../harm.js'
+import { keyOf, rootsOf, type Symptom } from '../symptoms.js'
+import { type AcceptedFinding, type Evidence, type Finding, type Harm, harms } from '../types.js'
+import { classOfId, findingId, keysWithoutPlace, releasedId, symptomOfKey } from './finding-id.js'
+import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
+
+export interface FindingRules {
+  readonly accepted: readonly AcceptedFinding[]
+  readonly failOn: Harm
+  /** Whether the symptom's field varies at any stage, in which case 0.2.0 did not see it. */
+  varies(symptom: Symptom): boolean
+}
+
+/** What one point showed. */
+interface Sighting {
+  readonly id: string
+  /** With its ids in 0.2.0. */
+  readonly ids: Set<string>
+  harm: Harm
+  /** The keys of its root symptoms. Empty if it cannot be compared with others by them. */
+  readonly roots: readonly string[]
+  readonly changes: Set<number>
+}
+
+interface Entry extends Sighting {
+  finding: Finding
+  readonly partIds: Set<string>
+}
+
+/** These classes of fault show the same bugs. A finding has the id of the first one that showed it. */
+const families = [['interrupted', 'conflict'], ['missed-event', 'early-change', 'unready-pods'], ['cache']]
+
+/** A fault later in a pass leaves a part of the damage that one at its start does. */
+function isPartOf(part: Sighting, whole: Sighting): boolean {
+  const family = families.find((names) => [part, whole].every(({ id }) => names.includes(classOfId(id) ?? '')))
+  if (!family || part.roots.length === 0 || !part.roots.every((key) => whole.roots.includes(key))) return false
+  if (!isAtLeast(whole.harm, part.harm)) return false
+  if (part.roots.length < whole.roots.length) return [...part.changes].some((change) => whole.changes.has(change))
+  return family.indexOf(classOfId(whole.id) ?? '') < family.indexOf(classOfId(part.id) ?? '')
+}
+
+export const idOfSaved = ({ id, plan, symptoms = [] }: Finding): string => id ?? releasedId(plan as AnyPlan, symptoms.map(symptomOfKey))
+
+export const failsHunt = ({ accepted, isBelowThreshold }: Partial<Finding>): boolean => !accepted && !isBelowThreshold
+
+export class Findings {
+  readonly #rules: FindingRules
+  #entries: Entry[]
+
+  constructor(earlier: readonly Finding[], rules: FindingRules) {
+    this.#rules = rules
+    // Only this hunt's options decide what fails it.
+    this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
+      const [id, harm] = [idOfSaved(finding), finding.harm ?? harms[0]]
+      return { id, ids: new Set([id, ...aliases]), harm, roots: [], changes: new Set(), partIds: new Set(partIds), finding }
+    })
+  }
+
+  /** The worst first. */
+  list(): Finding[] {
+    return this.#entries.map((entry) => {
+      const { id, reason } = this.#acceptanceOf(entry) ?? { id: entry.id }
+      const aliases = [...entry.ids].filter((one) => one !== id)
+      return {
+        ...entry.finding,
+        id,
+        ...(reason && { accepted: reason }),
+        ...(!isAtLeast(entry.harm, this.#rules.failOn) && { isBelowThreshold: true }),
+        ...(aliases.length > 0 && { aliases }),
+        ...(entry.partIds.size > 0 && { partIds: [...entry.partIds].sort() }),
+      }
+    })
+  }
+
+  /** From 1, in list(). */
+  numberOf(id: string): number {
+    const own = this.#entries.findIndex((entry) => entry.id === id)
+    return 1 + (own >= 0 ? own : this.#entries.findIndex(({ partIds }) => partIds.has(id)))
+  }
+
+  /** Whether a finding covers these symptoms. Worse harm from the same cause has to be confirmed. */
+  has(plan: AnyPlan, symptoms: readonly Symptom[]): boolean {
+    const seen = this.#sightingOf(plan, symptoms)
+    const entry = this.#sameAs(seen) ?? this.#wholeOf(seen)
+    return entry !== undefined && isAtLeast(entry.harm, seen.harm)
+  }
+
+  /** Whether a finding with these symptoms would let the hunt pass. */
+  tolerates(plan: AnyPlan, symptoms: readonly Symptom[]): boolean {
+    const seen = this.#sightingOf(plan, symptoms)
+    return this.#acceptanceOf(seen) !== undefined || !isAtLeast(seen.harm, this.#rules.failOn)
+  }
+
+  /** `evidence` is needed unless has() is true. Returns the id for numberOf(). */
+  add(plan: AnyPlan, symptoms: readonly Symptom[], evidence: Evidence | undefined): string {
+    const seen = this.#sightingOf(plan, symptoms)
+    const same = this.#sameAs(seen)
+    const { fault, description } = titleOf(plan)
+    const finding = evidence && { fault, description, harm: seen.harm, ...evidence, symptoms: [...new Set(symptoms.map(keyOf))], plan }
+    if (same) {
+      for (const id of seen.ids) same.ids.add(id)
+      for (const change of seen.changes) same.changes.add(change)
+      if (finding && !isAtLeast(same.harm, seen.harm)) Object.assign(same, { finding, harm: seen.harm })
+    } else if (finding) this.#entries.push({ ...seen, finding, partIds: new Set() })
+    else this.#wholeOf(seen)?.partIds.add(seen.id)
+    this.#regroup()
+    return (same ?? seen).id
+  }
+
+  /** Replaces the plan and evidence of the finding at this index. */
+  update(index: number, shrunk: Partial<Finding>): void {
+    const entry = this.#entries[index]
+    if (entry) entry.finding = { ...entry.finding, ...shrunk }
+  }
+
+  #regroup(): void {
+    for (const part of this.#entries) {
+      const whole = this.#wholeOf(part)
+      if (!whole) continue
+      for (const id of [part.id, ...part.partIds]) whole.partIds.add(id)
+      this.#entries = this.#entries.filter((entry) => entry !== part)
+    }
+    this.#entries.sort((a, b) => harms.indexOf(a.harm) - harms.indexOf(b.harm))
+  }
+
+  #sameAs(seen: Sighting): Entry | undefined {
+    return this.#entries.find(({ id, ids, roots }) => id === seen.id || (roots.length === 0 && [...seen.ids].some((one) => ids.has(one))))
+  }
+
+  /** An accepted part stays a finding of its own, so that its entry counts as found. */
+  #wholeOf(part: Sighting): Entry | undefined {
+    if (this.#acceptanceOf(part)) return undefined
+    return this.#entries.find((entry) => isPartOf(part, entry) || (entry.partIds.has(part.id) && isAtLeast(entry.harm, part.harm)))
+  }
+
+  #acceptanceOf({ ids }: Sighting): (Partial<AcceptedFinding> & { readonly id: string }) | undefined {
+    return this.#rules.accepted.find(({ id }) => ids.has(id))
+  }
+
+  #sightingOf(plan: AnyPlan, symptoms: readonly Symptom[]): Sighting {
+    const [id, roots] = [findingId(plan, symptoms), rootsOf(symptoms)]
+    const steady = symptoms.filter((one) => !this.#rules.varies(one))
+    const point = 'point' in plan && !isExplorePlan(plan) ? plan.point : undefined
+    return {
+      id,
+      ids: new Set([id, releasedId(plan, symptoms), ...(steady.length > 0 ? [releasedId(plan, steady)] : [])]),
+      harm: worstOf(symptoms),
+      roots: roots.some(({ subject }) => subject) ? keysWithoutPlace(roots) : [],
+      changes: new Set(point && [('through' in point && point.through) || point.change]),
+    }
+  }
+}

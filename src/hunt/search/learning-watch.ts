@@ -1,0 +1,76 @@
+/** Follows the first job's runs without faults. It reports their steps and what holds them up, while the user can still act on it. */
+import { blockerLines, formatExplanation } from '../../api/causes/format.js'
+import { sleep } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
+import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { applicationAdvice } from '../connection-errors.js'
+import { checkNodes } from '../node-count.js'
+import type { Testbed } from '../testbed.js'
+import type { HuntProgress } from '../types.js'
+import type { Step } from '../workload.js'
+import type { Runner } from './runner.js'
+
+const pollMs = 250
+const explainAfterMs = 5_000
+const linesMax = 8
+
+/** Never resolves. Rejects when `signal` aborts, or with TooFewNodes if `mayAddNodes`. */
+export async function watchLearning(
+  firstRunner: () => Runner,
+  { mayAddNodes, report }: { readonly mayAddNodes: boolean; report(news: Pick<HuntProgress, 'step' | 'notice'>): void },
+  signal: AbortSignal,
+): Promise<never> {
+  const { testbed } = firstRunner()
+  const { clock, notes } = testbed
+  const explained = new Set<Step>()
+  let [shown, shownAt, advice]: [Step | undefined, number, string | undefined] = [undefined, 0, undefined]
+  for (; ; await sleep(clock, pollMs, signal)) {
+    if (mayAddNodes) checkNodes(testbed.observer.objects())
+    const step = firstRunner().reference?.workload.step
+    const place = step && { step: step.description }
+    if (step !== shown) {
+      shown = step
+      shownAt = clock.monotonic()
+      if (place) report(place)
+    }
+    const notice = advice ? undefined : (advice = applicationAdvice(testbed))
+    if (notice) notes.add(notice)
+    if (notice) report({ ...place, notice })
+    if (!step || explained.has(step) || clock.monotonic() - shownAt < explainAfterMs) continue
+    const why = await explain(testbed, step, firstRunner().reference?.workload.isInStep === true, signal)
+    explained.add(step)
+    if (why && !signal.aborted) report({ ...place, notice: testbed.observer.secrets.mask(why) })
+  }
+}
+
+/** `troupe why` for the object of a step that is still running, and for a pod that is not ready. */
+async function explain(
+  { cluster, observer }: Testbed,
+  { ref, options, description }: Step,
+  isInStep: boolean,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const isUnready = ({ kind, status }: Unstructured): boolean =>
+    kind === 'Pod' &&
+    status?.phase !== 'Succeeded' &&
+    !status?.conditions?.some((one: Record<string, string>) => one['type'] === 'Ready' && one['status'] === 'True')
+  const pod = (observer.objects() as Unstructured[]).find(isUnready)?.metadata
+  const subjects = new Map<string, string | undefined>()
+  if (ref && isInStep) subjects.set(ref, options?.namespace)
+  if (pod) subjects.set(`pod/${pod.name}`, pod.namespace)
+  const lines: string[] = []
+  for (const [subject, namespace] of subjects) {
+    const answer = await cluster.why(subject, { ...(namespace && { namespace }), signal }).then(
+      (why) =>
+        why.blockers?.length
+          ? blockerLines(why).map(({ depth, text }) => '  '.repeat(depth) + text)
+          : formatExplanation(why).split('\n').slice(-2),
+      (error) => [messageOf(error)],
+    )
+    lines.push(
+      `  troupe why ${subject}${namespace && namespace !== 'default' ? ` -n ${namespace}` : ''}`,
+      ...answer.slice(0, linesMax).map((line) => `    ${line}`),
+    )
+  }
+  return lines.length > 0 ? [`Step "${description}" is waiting.`, ...lines].join('\n') : undefined
+}

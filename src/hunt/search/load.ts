@@ -1,0 +1,26 @@
+/** Tells whether the machine has room for one more run. */
+import type { Clock } from '../../base/clock.js'
+import type { Machine } from '../ports.js'
+
+const windowMs = 2_000
+const idleShareMin = 0.25
+
+export class Load {
+  readonly #machine: Machine
+  readonly #clock: Clock
+  #since: number | undefined
+
+  constructor(machine: Machine, clock: Clock) {
+    this.#machine = machine
+    this.#clock = clock
+  }
+
+  /** True at most once in each window of time, so that the next answer includes the load of what the caller starts. */
+  takeRoom(): boolean {
+    const now = this.#clock.monotonic()
+    const ageMs = now - (this.#since ?? Number.NEGATIVE_INFINITY)
+    if (ageMs < windowMs) return false
+    this.#since = now
+    return this.#machine.idleShare() >= idleShareMin && ageMs < 3 * windowMs
+  }
+}

@@ -1,0 +1,32 @@
+/** What the test of one point is given, and what it returns. */
+import type { Symptom } from '../symptoms.js'
+import type { Effect, Evidence, PointKind, PointResult } from '../types.js'
+
+export interface Tested {
+  readonly outcome: Exclude<PointResult['outcome'], 'skipped'>
+  readonly symptoms?: readonly Symptom[]
+  /** Why the point has neither passed nor failed. */
+  readonly reasons?: readonly string[]
+  /** Absent in a failure whose symptoms are those of a known finding. */
+  readonly evidence?: Evidence
+  readonly effects?: readonly Effect[]
+  /** In a point that is not reached: each attempt injected the fault at its place, and it had nothing to act on. */
+  readonly isIdle?: boolean
+  /** In a point that passed in a short run. */
+  readonly isShort?: boolean
+  /** In an unconfirmed point: another point is confirming the same symptoms. */
+  readonly isWaiting?: boolean
+  /** The result may be due to the job's lack of a network, so a job that has one should repeat the point. */
+  readonly needsNetwork?: boolean
+  readonly notes?: readonly string[]
+}
+
+export interface TestContext {
+  /** The faults that have had a point. Shared by all jobs. */
+  readonly begun: Set<PointKind>
+  isKnown(symptoms: readonly Symptom[]): boolean
+  /** See Suspects.claim(). */
+  claim(symptoms: readonly Symptom[]): boolean
+  onConfirming(): void
+  budgetLeftMs(): number
+}
