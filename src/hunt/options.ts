@@ -1,4 +1,5 @@
 /** Validates hunt()'s options and fills in defaults. */
+
 import { CodedError } from '../base/errors.js'
 import {
   anyObject,
@@ -15,6 +16,7 @@ import {
   strings,
   where,
 } from '../base/schema.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type HuntOptions, huntFaults } from './types.js'
 
 const defaults = {
@@ -31,7 +33,7 @@ const defaults = {
   installTimeoutMs: 300_000,
   budgetMs: Number.POSITIVE_INFINITY,
 }
-export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
+export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>> & { readonly projectDeployment?: Unstructured }
 
 /** The faults that the user asked for by name. */
 export const namedFaults = ({ faults }: Settings): Settings['faults'] => (faults === defaults.faults ? [] : faults)

@@ -1,4 +1,6 @@
 /** Starts a temporary cluster and installs the operator in it. */
+
+import type { KubeObject } from '../../api/meta/object.js'
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
@@ -9,7 +11,8 @@ import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
 import { CommandHost } from '../operator/command-host.js'
 import { Installer } from '../operator/installer.js'
-import { checkOperatorOptions, runsInPods } from '../operator/options.js'
+import { accountOf, checkOperatorOptions, runsInPods } from '../operator/options.js'
+import { OwnPods, type PodIdentity } from '../operator/own-pods.js'
 import { PodHost } from '../operator/pod-host.js'
 import { isOfInstallation } from '../operator/release.js'
 import { Operator, operatorName } from '../operator.js'
@@ -19,7 +22,7 @@ import { SecretValues } from '../secrets.js'
 import type { Testbed } from '../testbed.js'
 import { openGateway } from './gateway.js'
 import { findContainer } from './operator/container.js'
-import { inCluster } from './operator/in-cluster.js'
+import { inCluster, inheritedVariables } from './operator/in-cluster.js'
 import { addNodes, importImages, podClusterOptions, readRelease } from './operator/pod-cluster.js'
 import { startProcess } from './process.js'
 
@@ -72,29 +75,42 @@ async function settleActors({ system, clock }: Base, signal: AbortSignal): Promi
   return busy.length === 0 || isHindered
 }
 
+/** Neither the observer nor the reader compares the objects that only serve to run the operator. */
+function observe({ settings, system, clock, secrets }: Base, isOwn: (object: KubeObject) => boolean): Pick<Installed, 'observer' | 'read'> {
+  const reader = (exact: boolean): FieldReader => {
+    const read = createFieldReader(settings.ignore, { exact })
+    return (object) => (isOwn(object) ? undefined : read(object))
+  }
+  return { observer: new Observer(system, clock, reader(true), secrets), read: reader(false) }
+}
+
 async function installCommand(base: Base): Promise<Installed> {
-  const { settings, cluster, system, clock } = base
-  const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }), base.secrets)
-  const host = new CommandHost({ ...base, inCluster })
-  const operator = new Operator(cluster, system, settings, observer, host)
+  const { settings, cluster, system } = base
+  const pods = new OwnPods(cluster, settings, inheritedVariables())
+  const { observer, read } = observe(base, (object) => pods.includes(object))
   await settings.setup?.(cluster)
+  const { account, home } = accountOf(settings)
+  if (account) await cluster.client.get(`serviceaccount/${account}`, { namespace: home })
+  const identities = settings.inCluster ? await pods.install(() => settleActors(base, system.signal)) : []
+  const host = new CommandHost({
+    ...base,
+    inCluster: (gateway, replica) => inCluster(gateway, identities[replica] as PodIdentity, pods.notes),
+  })
+  const operator = new Operator(cluster, system, settings, observer, host)
   await operator.install()
-  return { observer, operator, network: host.network, read: createFieldReader(settings.ignore) }
+  operator.notes.push(...pods.notes)
+  return { observer, operator, network: host.network, read }
 }
 
 async function installPods(base: Base, port: number): Promise<Installed> {
-  const { settings, cluster, system, clock } = base
+  const { settings, cluster, system } = base
   const release = await readRelease(system, settings)
   await addNodes(cluster, system, settings)
-  const withoutInstallation =
-    (read: FieldReader): FieldReader =>
-    (object) =>
-      isOfInstallation(release, object) ? undefined : read(object)
-  const observer = new Observer(system, clock, withoutInstallation(createFieldReader(settings.ignore, { exact: true })), base.secrets)
+  const { observer, read } = observe(base, (object) => isOfInstallation(release, object))
   const parts = { ...base, observer, release, port, findContainer }
   const host = new PodHost(parts)
   const operator = new Operator(cluster, system, settings, observer, host)
   await operator.install()
   await new Installer({ ...parts, operator, host }).run()
-  return { observer, operator, read: withoutInstallation(createFieldReader(settings.ignore)) }
+  return { observer, operator, read }
 }

@@ -1,12 +1,13 @@
 /** Runs the operator as a command on this machine. Each replica has its own gateway. */
+
 import { userOfActor } from '../../apiserver/protocol.js'
 import type { Started } from '../../cluster/lifecycle.js'
-import type { Cluster } from '../../cluster/types.js'
 import { operatorName } from '../operator.js'
 import type { Settings } from '../options.js'
 import type { Gateway, Launcher, ProcessOptions, RunningProcess } from '../ports.js'
 import type { OperatorHost, ServeReplica } from './host.js'
 import { OperatorNetwork } from './network.js'
+import { accountOf } from './options.js'
 
 /** What a command needs to see a pod's environment: words to put before it, and variables. */
 export interface Wrapper {
@@ -15,11 +16,10 @@ export interface Wrapper {
 }
 
 export interface CommandParts {
-  readonly cluster: Cluster
   readonly system: Started
   readonly settings: Settings
   readonly launcher: Launcher
-  inCluster(gateway: Gateway, namespace: string): Promise<Wrapper>
+  inCluster(gateway: Gateway, replica: number): Promise<Wrapper>
 }
 
 export class CommandHost implements OperatorHost {
@@ -35,10 +35,8 @@ export class CommandHost implements OperatorHost {
   }
 
   async open(serve: ServeReplica): Promise<void> {
-    const { cluster, system, settings, launcher, inCluster } = this.#parts
-    const [account, home = settings.namespace ?? 'default'] = settings.serviceAccount?.split('/').reverse() ?? []
-    const namespace = settings.namespace ?? home
-    if (account) await cluster.client.get(`serviceaccount/${account}`, { namespace: home })
+    const { system, settings, launcher, inCluster } = this.#parts
+    const { account, home, namespace } = accountOf(settings)
     const user = account
       ? { name: `system:serviceaccount:${home}:${account}`, groups: ['system:serviceaccounts', `system:serviceaccounts:${home}`] }
       : userOfActor('external', operatorName)
@@ -50,7 +48,7 @@ export class CommandHost implements OperatorHost {
         serve: (raw, signal) => serve(replica, account && user.name, raw, signal),
       })
       this.#gateways.push(gateway)
-      if (settings.inCluster) this.#wrappers.push(await inCluster(gateway, namespace))
+      if (settings.inCluster) this.#wrappers.push(await inCluster(gateway, replica))
     }
   }
 

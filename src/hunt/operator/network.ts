@@ -5,6 +5,7 @@ import type { FailedConnections, Gateway, Loopback } from '../ports.js'
 export class OperatorNetwork {
   readonly #gateways: readonly Gateway[]
   #loopbacks: Loopback[] = []
+  #ofClosed: FailedConnections = { refused: 0, unreachable: 0 }
 
   /** One gateway for each replica. */
   constructor(gateways: readonly Gateway[]) {
@@ -27,12 +28,20 @@ export class OperatorNetwork {
   }
 
   share(): void {
+    this.#ofClosed = this.failures()
     for (const loopback of this.#loopbacks.splice(0)) loopback.close()
   }
 
   /** The words to put before the replica's command. */
   prefix(replica: number): readonly string[] {
     return this.#loopbacks[replica]?.prefix ?? []
+  }
+
+  /** Running totals of all replicas, which share() does not clear. */
+  failures(): FailedConnections {
+    const all = [this.#ofClosed, ...this.#loopbacks.map((loopback) => loopback.failedConnections())]
+    const total = (kind: keyof FailedConnections): number => all.reduce((sum, one) => sum + one[kind], 0)
+    return { refused: total('refused'), unreachable: total('unreachable') }
   }
 
   /** Since isolate(). */

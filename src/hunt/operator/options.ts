@@ -3,6 +3,12 @@ import { invalidOption, type Settings } from '../options.js'
 
 export const runsInPods = ({ chart, deployment }: Settings): boolean => chart !== undefined || deployment !== undefined
 
+/** A command's service account, that account's namespace, and the command's own. */
+export function accountOf({ serviceAccount, namespace }: Settings): { account: string | undefined; home: string; namespace: string } {
+  const [account, home = namespace ?? 'default'] = serviceAccount?.split('/').reverse() ?? []
+  return { account, home, namespace: namespace ?? home }
+}
+
 const isGiven = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false)
 
 /** Throws 'InvalidOption' for an option that would have no effect. */

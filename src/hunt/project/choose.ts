@@ -1,7 +1,9 @@
 /** Fills in the options that a kubebuilder project can supply. What the user gave always wins. */
+
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import { runsInPods } from '../operator/options.js'
+import { operatorContainer } from '../operator/pod-template.js'
 import { invalidOption, type Settings } from '../options.js'
 import type { Files } from '../ports.js'
 import { hasSpec, rankSamples, type SampleFile, withDependencies } from './samples.js'
@@ -52,8 +54,15 @@ export async function chooseFrom(project: Project, given: Settings, files: Files
     notes.push(`Namespace: ${name} is created for the sample.`)
   }
   const env = runsInPods(given) ? undefined : chooseEnv(project, given, objects.at(-1)?.metadata.namespace ?? 'default', notes)
+  const projectDeployment = project.manager.find((one) => one.kind === 'Deployment' && one.spec?.selector && operatorContainer(one))
   return {
-    settings: { ...given, manifests: manifests as ManifestSource, ...(sample && { sample }), ...(env && { env }) },
+    settings: {
+      ...given,
+      manifests: manifests as ManifestSource,
+      ...(sample && { sample }),
+      ...(env && { env }),
+      ...(projectDeployment && { projectDeployment }),
+    },
     notes: [...notes, ...project.skipped.map((problem) => `Skipped: ${problem}`)],
   }
 }

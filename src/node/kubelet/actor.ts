@@ -5,6 +5,7 @@
  * pod-lifecycle.ts has the pod state machine, and pod-worker.ts executes its actions.
  */
 
+import { ConfigError } from '../../api/pods/environment.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { asHeartbeat, asWork, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -25,7 +26,6 @@ import { type KubeletConfig, reservedAddresses } from './config.js'
 import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
 import { PreparedClaims } from './dra/prepared-claims.js'
-import { ConfigError } from './environment.js'
 import { createEvictionManager, type EvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'

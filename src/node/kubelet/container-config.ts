@@ -1,10 +1,10 @@
 /** Builds the runtime's ContainerConfig from a container spec: command, environment, mounts and security. */
 
+import { ConfigError, type EnvironmentSources, environmentOf, expand } from '../../api/pods/environment.js'
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
 import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
 import { type KubeletConfig, logLimitsOf, runsContainers } from './config.js'
-import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
 import { oomScoreAdjust } from './oom-score.js'
 import { hasFeature } from './pod-fields.js'
 import { runtimeResources, withPodLimits } from './pod-resources.js'

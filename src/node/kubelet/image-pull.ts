@@ -1,4 +1,6 @@
 /** Makes a pod's images available according to their pull policies, and records upstream's events (pkg/kubelet/images). */
+
+import { decodeText } from '../../api/pods/environment.js'
 import type { Container, Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
@@ -6,7 +8,6 @@ import { secrets } from '../../client/resources.js'
 import { credentialsFor } from '../../images/credentials.js'
 import { parseImage } from '../runtime/images.js'
 import type { PulledImage } from '../runtime/runtime.js'
-import { decodeText } from './environment.js'
 import type { KubeletParts } from './parts.js'
 import { podReference } from './pod-state.js'
 

@@ -9,6 +9,7 @@
 
 import { apiVersionOf } from '../../api/meta/object.js'
 import { inRelease } from '../../api/meta/promoted.js'
+import { ConfigError } from '../../api/pods/environment.js'
 import type { PodCertificateRequest } from '../../api/types/certificates-v1beta1.js'
 import type { Pod, PodCertificateProjection } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'
@@ -20,7 +21,6 @@ import { parseTime } from '../../client/time.js'
 import type { Context } from '../../kernel/context.js'
 import { pemOfDer } from '../../pki/der.js'
 import { pemBlocks } from '../../pki/pem.js'
-import { ConfigError } from './environment.js'
 import type { ObjectCache } from './object-cache.js'
 
 /** Generates a key of a podCertificate keyType. Returns the key in PEM, and a PKCS #10 request without a subject in base64. */

@@ -4,11 +4,11 @@
  */
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
+import { expand } from '../../api/pods/environment.js'
 import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
 import { asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
-import { expand } from './environment.js'
 
 export interface ProbeResult {
   readonly ok: boolean

@@ -3,11 +3,11 @@
  * (pkg/kubelet/clustertrustbundle).
  */
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { ConfigError } from '../../api/pods/environment.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ClusterTrustBundleProjection } from '../../api/types/core-v1.js'
 import { pemOfDer } from '../../pki/der.js'
 import { pemBlocks } from '../../pki/pem.js'
-import { ConfigError } from './environment.js'
 
 /**
  * Returns the selected certificates as sorted, deduplicated PEM. `bundles` is undefined if the API is not served. Throws ConfigError if

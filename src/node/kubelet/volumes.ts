@@ -4,13 +4,13 @@
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
+import { ConfigError, fieldValue, resourceValue } from '../../api/pods/environment.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProjection, Secret, Volume } from '../../api/types/core-v1.js'
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { bytesOfBase64 } from '../../base/bytes.js'
 import type { MemoryOptions, NodePath } from '../runtime/runtime.js'
-import { ConfigError, fieldValue, resourceValue } from './environment.js'
 import type { PodCredentials } from './pod-certificates.js'
 import { podLimits, podRequests } from './pod-resources.js'
 import { containerSpec } from './pod-state.js'

@@ -1,9 +1,9 @@
 /** One kubelet in virtual time, on a simulated runtime with single calls replaced: node status, pulls, refusals and eviction. */
 import t, { type Test } from 'tap'
+import { envFileValue } from '../../../src/api/pods/env-file.js'
 import { CodedError } from '../../../src/base/errors.js'
 import { kubeletSettings } from '../../../src/cluster/config/kubelet-settings.js'
 import { kubeletActor } from '../../../src/node/kubelet/actor.js'
-import { envFileValue } from '../../../src/node/kubelet/env-file.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { featuresOf } from '../../../src/node/runtime/drivers/process/features.js'

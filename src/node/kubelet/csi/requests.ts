@@ -1,9 +1,10 @@
 /** From a pod's CSI volume and its CSIDriver object to the requests for the driver (pkg/volume/csi). */
+
+import { decodeText } from '../../../api/pods/environment.js'
 import type { CSIPersistentVolumeSource, PersistentVolume, Pod, SecretReference, Volume } from '../../../api/types/core-v1.js'
 import type { CSIDriverSpec } from '../../../api/types/storage-v1.js'
 import { secrets } from '../../../client/resources.js'
 import type { Sent } from '../../runtime/message-table.js'
-import { decodeText } from '../environment.js'
 import type { ObjectCache } from '../object-cache.js'
 import type { TokenSource } from '../tokens.js'
 import type { CsiHost } from './host.js'

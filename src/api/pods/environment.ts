@@ -4,11 +4,11 @@
  * becomes the CreateContainerConfigError message.
  */
 
-import { Quantity } from '../../api/meta/quantity.js'
-import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../../api/types/core-v1.js'
 import { bytesOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
+import { Quantity } from '../meta/quantity.js'
+import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../types/core-v1.js'
 import { envFileValue } from './env-file.js'
 
 export interface EnvironmentSources {

@@ -1,0 +1,25 @@
+/** Runs a script where a hunt would run the operator, without a search. */
+import { spawnSync } from 'node:child_process'
+import { openTestbed } from '../../src/hunt/drivers/testbed.js'
+import { resolveSettings } from '../../src/hunt/options.js'
+import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
+
+const hasNamespaces = findTool('ip') && spawnSync('unshare', [process.getuid?.() === 0 ? '-nmu' : '-Urnmu', 'true']).status === 0
+export const needsNamespaces = { skip: !hasNamespaces && 'needs Linux namespaces and iproute2', timeout: 200_000 }
+
+/** `run` resolves with the value of an expression in each replica. */
+export async function openScripted(t, options) {
+  const command = [process.execPath, '-e', '']
+  const testbed = await openTestbed(resolveSettings({ command, ...options }), createSystemClock())
+  const { operator, cluster } = testbed
+  t.teardown(() => cluster.stop().finally(() => operator.stop()))
+  async function run(expression: string) {
+    command[2] = `(async () => ${expression})().catch(String).then((value) => console.log(JSON.stringify(value ?? null))); setInterval(() => {}, 1e3)`
+    await operator.start({ serve: (_, raw, send) => send(raw), onStart() {}, onExit() {} })
+    while (operator.output.length < operator.replicas.length) await new Promise((resolve) => setTimeout(resolve, 20))
+    await operator.stop()
+    return operator.output.toSorted().map((line) => JSON.parse(line.replace(/^\[\d\] /, '')))
+  }
+  return { ...testbed, run }
+}
