@@ -18,6 +18,7 @@ import {
   where,
 } from '../base/schema.js'
 import { type HuntOptions, harms, huntFaults } from './types.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
 
 const defaults = {
   command: [],
@@ -34,7 +35,7 @@ const defaults = {
   installTimeoutMs: 300_000,
   budgetMs: Number.POSITIVE_INFINITY,
 }
-export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
+export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>> & { readonly projectDeployment?: Unstructured }
 
 /** The faults that the user asked for by name. */
 export const namedFaults = ({ faults }: Settings): Settings['faults'] => (faults === defaults.faults ? [] : faults)
