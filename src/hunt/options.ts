@@ -17,8 +17,8 @@ import {
   strings,
   where,
 } from '../base/schema.js'
-import { type HuntOptions, harms, huntFaults } from './types.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
+import { type HuntOptions, harms, huntFaults } from './types.js'
 
 const defaults = {
   command: [],

@@ -3,7 +3,7 @@ import t from 'tap'
 import { htmlReport, junitReport, textReport } from '../../src/entry/hunt.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 import { reviewAccepted } from '../../src/hunt/search/accepted.js'
-import { findingId } from '../../src/hunt/search/finding-id.js'
+import { findingId as idOfRecords, symptomOfKey } from '../../src/hunt/search/finding-id.js'
 import { Ledger } from '../../src/hunt/search/ledger.js'
 
 const plan = (fault, more = {}) => ({
@@ -11,6 +11,8 @@ const plan = (fault, more = {}) => ({
   description: `${fault} point`,
   point: { fault, change: 1, request: 'create secrets', ...more },
 })
+const findingId = (plan, keys) => idOfRecords(plan, keys.map(symptomOfKey))
+const rules = (...accepted) => ({ accepted, failOn: 'unrepaired-edit', varies: () => false })
 const crash = plan('crash-after')
 const symptoms = ['ConfigMap default/a: missing', 'Secret default/a: recreated']
 const id = findingId(crash, symptoms)
@@ -23,8 +25,8 @@ const evidence = {
 }
 
 function ledgerOf(...faults) {
-  const ledger = new Ledger(undefined, [entry])
-  for (const fault of faults) ledger.add(plan(fault), { outcome: 'failed', symptoms, evidence })
+  const ledger = new Ledger(undefined, rules(entry))
+  for (const fault of faults) ledger.add(plan(fault), { outcome: 'failed', symptoms: symptoms.map(symptomOfKey), evidence })
   return ledger
 }
 
@@ -46,7 +48,7 @@ t.test('one bug keeps its id', async (t) => {
 t.test('another bug has another id', async (t) => {
   const ids = [
     ...['crash-after', 'drift', 'conflict', 'stale-view', 'missed-event'].map((fault) => findingId(plan(fault), symptoms)),
-    ...['Widget default/a: status.phase', 'Pod default/a-0: missing', 'OperatorFailed'].map((one) => findingId(crash, [...symptoms, one])),
+    ...['Widget default/a: spec.size', 'Pod default/a-0: missing', 'OperatorFailed'].map((one) => findingId(crash, [...symptoms, one])),
     ...[symptoms[0], 'Pod default/a: status.phase', 'Pod default/b: status.phase', 'WorkloadFailed'].map((one) => findingId(crash, [one])),
     ...['Pod default/a-0', 'Pod default/b-0', 'Service default/a-0', 'Service default/a-1'].map((one) =>
       findingId(crash, [`${one}: extra`]),
@@ -66,9 +68,9 @@ t.test('an entry accepts only its class of fault, in any order of points', async
 })
 
 t.test('a resumed hunt applies its own list', async (t) => {
-  t.equal(new Ledger(ledgerOf('restart'), []).findings[0].accepted, undefined)
+  t.equal(new Ledger(ledgerOf('restart'), rules()).findings[0].accepted, undefined)
   const points = ['crash-after', 'drift'].map((fault) => ({ id: fault, fault, outcome: 'failed', finding: 1 }))
-  const released = new Ledger({ findings: [{ plan: crash, symptoms }], points }, [entry])
+  const released = new Ledger({ findings: [{ plan: crash, symptoms }], points }, rules(entry))
   t.same([released.findings[0].accepted, released.points], [entry.reason, [points[0]]], 'the point of another class is tested again')
 })
 

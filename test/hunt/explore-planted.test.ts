@@ -1,4 +1,5 @@
 /** Each check of --explore finds its planted bug, and passes the same point of the correct operator. */
+
 import { join } from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
@@ -8,6 +9,7 @@ import { Explorer } from '../../src/hunt/explore/explorer.js'
 import { readSample } from '../../src/hunt/explore/sample.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 import { RepairTimer } from '../../src/hunt/search/repair-timer.js'
+import { keyOf } from '../../src/hunt/symptoms.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
@@ -77,7 +79,7 @@ t.test('planted bugs', { ...needsPython }, async (t) => {
   )
   for (const { bug, sample, point, check, symptom } of planted) {
     const { outcome, evidence, symptoms, notes } = await test(point, sample)
-    t.same([outcome, evidence?.failures.map((one) => one.check), symptoms?.includes(symptom)], ['failed', [check], true], bug, {
+    t.same([outcome, evidence?.failures.map((one) => one.check), symptoms?.map(keyOf).includes(symptom)], ['failed', [check], true], bug, {
       symptoms,
       notes,
     })

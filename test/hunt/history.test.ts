@@ -7,7 +7,7 @@ import { Oracle } from '../../src/hunt/oracle.js'
 import { survivorsOf } from '../../src/hunt/recording.js'
 import { classify } from '../../src/hunt/requests.js'
 import { RunLog } from '../../src/hunt/run-log.js'
-import { symptomsOf } from '../../src/hunt/symptoms.js'
+import { keyOf as symptomKey, symptomsOf } from '../../src/hunt/symptoms.js'
 
 const read = createFieldReader([])
 let serial = 0
@@ -109,7 +109,7 @@ for (const [title, reference, actual, symptoms] of [
   ],
 ]) {
   const oracle = new Oracle([[record(reference).state()], [record(reference).state()]], read)
-  t.same(symptomsOf(oracle.compare(0, record(actual).state())), symptoms, title)
+  t.same(symptomsOf(oracle.compare(0, record(actual).state())).map(symptomKey), symptoms, title)
 }
 
 const observed = (observedGeneration) => ({

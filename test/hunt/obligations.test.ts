@@ -44,6 +44,12 @@ for (const [title, outcome, line, facts, options] of [
   ...['unconfirmed', 'not-reached', 'skipped'].map((one) => [`a point that is ${one}`, 'inconclusive', /1 of 2 points/, beside(one)]),
   ['an invariant that fails without faults', 'inconclusive', /^NoHotLoop/, { broken: ['NoHotLoop'] }],
   ['a finding beside a skipped point', 'failed', /untested/, { points: [{ outcome: 'failed' }, { outcome: 'skipped' }] }],
+  [
+    'an unconfirmed failure that is accepted',
+    'passed',
+    /accepted or below --fail-on \(1\)/,
+    { points: [passed, { outcome: 'unconfirmed', isTolerated: true }] },
+  ],
   ['an accepted finding', 'passed', /follows an accepted finding/, failing(1)],
   ['another finding beside an accepted one', 'failed', /follows an accepted finding/, failing(1, 2), partial],
   ['a partial hunt', 'passed', /^1 of 2 points, .*\(restart 1 of 2\)/, { points: [passed, skipped] }, partial],

@@ -20,14 +20,13 @@ t.test('only the default times allow the longer wait', async (t) => {
   t.same([{}, { recoveryMs: 9_000 }, { recoveryMs: 1_000 }, { repairTimeoutMs: 75_000 }].map(slowMs), [330_000, 330_000, 0, 0])
 })
 
-for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note, measuredMs] of [
+for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note] of [
   ['a slow timer passes', 'retries-slowly', [create], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
   ['also during a wait step', 'retries-slowly', [create, wait], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
   ['no timer is a finding', 'gives-up', [create], 2_000, Infinity, 'failed', /^$/],
-  ['the budget limits the wait', 'retries-slowly', [create], 30_000, 100, 'failed', /^The budget cut short the wait[^\n]*$/],
-  ['no further wait, with a longer timer known', 'retries-slowly', [create], 30_000, 100, 'unconfirmed', /Raise --budget/, 20_000],
-  ['a part of the wait, with a longer timer known', 'gives-up', [create], 30_000, 1_000, 'unconfirmed', /Raise --budget/, 20_000],
-  ['a cut wait that outlasts the known timer', 'gives-up', [create], 30_000, 1_500, 'failed', /cut short/, 600],
+  ['a budget that allows no further wait makes no finding', 'retries-slowly', [create], 30_000, 100, 'unconfirmed', /Raise --budget/],
+  ['nor does one that allows a part of it', 'gives-up', [create], 30_000, 1_500, 'unconfirmed', /Raise --budget/],
+  ['a timer within that part passes', 'retries-slowly', [create], 300_000, 30_000, 'passed', /repairs some faults on a timer/],
   ['what a restart does not repair gets no such wait', 'trusts-draft', [create], 3_600_000, 3_000_000, 'failed', /^$/],
 ])
   t.test(title, { ...needsPython }, async (t) => {
@@ -37,14 +36,11 @@ for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note, mea
     t.teardown(() => testbed.cluster.stop().finally(() => testbed.operator.stop()))
     const baseline = new Baseline(testbed)
     Object.assign(baseline.timer, { slowTimeoutMs })
-    baseline.timer.observe(measuredMs)
     const job = new Job({ ...testbed, workload: await readWorkload(steps, { readManifests: (objects) => objects }) }, baseline, undefined)
     baseline.add(await job.runner.record())
     const context = { begun: new Set(), isKnown: () => false, claim: () => true, onConfirming() {}, budgetLeftMs: () => budgetMs }
     const tested = await job.test(plan, context)
     t.equal(tested.outcome, outcome)
     t.match([...tested.notes, ...baseline.timer.notes()].join('\n'), note)
-    const isCutFinding = outcome === 'failed' && tested.notes.length > 0
-    t.equal(baseline.timer.ruledOutMs, isCutFinding ? Math.max(400, budgetMs) : slowTimeoutMs, 'the advice names the wait that was made')
     t.equal(baseline.timer.waitMs, 0, 'runs with known symptoms do not wait for a slow timer')
   })

@@ -68,7 +68,7 @@ test('every kind of workload passes when it is right', 'workloads', (t, report) 
 
 test('every kind of workload is compared', 'wrong-workloads', (t, report, { findings }) => {
   const kinds = new Set(findings[0]?.differences.map(({ object }) => object.split(' ')[0]))
-  t.same([...kinds], ['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ReplicaSet', 'StatefulSet'], report)
+  t.same([...kinds].sort(), ['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ReplicaSet', 'StatefulSet'], report)
 })
 
 test(

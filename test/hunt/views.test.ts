@@ -1,4 +1,5 @@
 /** Faults that span changes, on one workload: each shows its own bug, and the correct operator passes them all. */
+
 import { join } from 'node:path'
 import t from 'tap'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
@@ -6,6 +7,7 @@ import { resolveSettings } from '../../src/hunt/options.js'
 import { Baseline } from '../../src/hunt/search/baseline.js'
 import { Job } from '../../src/hunt/search/job.js'
 import { outcomeByEffects } from '../../src/hunt/search/tester.js'
+import { keyOf } from '../../src/hunt/symptoms.js'
 import { readWorkload } from '../../src/hunt/workload.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { operators } from './fixtures.js'
@@ -40,7 +42,7 @@ for (const mode of ['buggy', 'correct'])
     const plans = await job.plans(() => {})
     async function test(plan) {
       const run = await job.runner.attempt(plan, { mayBeShort: true })
-      return baseline.symptoms(run).join() || outcomeByEffects(run).outcome
+      return baseline.symptoms(run).map(keyOf).join() || outcomeByEffects(run).outcome
     }
     for (const [title, symptom] of bugs)
       t.equal(await test(plans.find(({ description }) => title.test(description))), mode === 'buggy' ? symptom : 'passed', title.source)

@@ -1,0 +1,143 @@
+/** The harm of a difference, and how failures are grouped into findings. */
+import t from 'tap'
+import { createFieldReader } from '../../src/hunt/fields.js'
+import { worstOf } from '../../src/hunt/harm.js'
+import { Oracle } from '../../src/hunt/oracle.js'
+import { findingLines } from '../../src/hunt/report-text.js'
+import { findingId, releasedId } from '../../src/hunt/search/finding-id.js'
+import { Findings, failsHunt } from '../../src/hunt/search/findings.js'
+import { Load } from '../../src/hunt/search/load.js'
+import { checkSymptom, symptomsOf } from '../../src/hunt/symptoms.js'
+import { WorkQueues } from '../../src/hunt/work-queues.js'
+
+const whole = (object, type) => ({ object, type, fields: [] })
+const field = (object, path, expected = '"a"', actual = undefined) => ({ object, type: 'changed', fields: [{ path, expected, actual }] })
+const usual = { isAskedFor: () => false, wasDeleted: () => false, driftedKinds: [] }
+const drifted = { driftedKinds: ['StatefulSet'], wasDeleted: () => true }
+
+for (const [harm, differences, run] of [
+  ['data-loss', [whole('PersistentVolumeClaim a', 'recreated')]],
+  ['data-loss', [whole('Secret a', 'missing')], { wasDeleted: () => true }],
+  ['misconfiguration', [whole('Secret a', 'missing')]],
+  ['outage', [whole('Secret a', 'missing'), field('Pod a', 'status.conditions.Ready', '"True"', '"False"')]],
+  ['outage', [whole('StatefulSet a', 'recreated')]],
+  ['leak', [whole('Secret a', 'extra')]],
+  ['leak', [field('Secret a', 'metadata.ownerReferences.0.name')]],
+  ['no-effect', [field('StatefulSet a', 'metadata.annotations.note')]],
+  ['no-effect', [field('Service a', 'metadata.annotations.example.com/resource-hash')]],
+  ['misconfiguration', [field('Service a', 'metadata.annotations.example.com/internal')]],
+  ['misconfiguration', [field('StatefulSet a', 'metadata.annotations.note')], { isAskedFor: (key) => key === 'note' }],
+  ['misconfiguration', [field('StatefulSet a', 'spec.template.metadata.annotations.config-hash')]],
+  ['unrepaired-edit', [whole('StatefulSet a', 'missing'), whole('Pod a-0', 'missing')], drifted],
+  ['data-loss', [field('StatefulSet a', 'spec.replicas'), whole('PersistentVolumeClaim a', 'missing')], drifted],
+  ['outage', [whole('Service a', 'missing')], drifted],
+])
+  t.equal(worstOf(symptomsOf(differences, { ...usual, ...run })), harm, JSON.stringify(differences))
+
+const plan = (fault = 'crash-after', change = 1) => ({ kind: 'HuntPlan', description: fault, point: { fault, change } })
+const missing = (...names) => symptomsOf(names.map((name) => whole(`Secret ${name}`, 'missing')))
+const evidence = { differences: [], failures: [], timeline: [], output: [] }
+
+function findingsOf(failures, ids = [], earlier = []) {
+  const found = new Findings(earlier, {
+    accepted: ids.map((id) => ({ id, reason: 'known' })),
+    failOn: 'unrepaired-edit',
+    varies: () => false,
+  })
+  for (const [one, symptoms] of failures) found.add(one, symptoms, found.has(one, symptoms) ? undefined : evidence)
+  return found.list()
+}
+
+t.test('consequences do not change an id, and the id of 0.2.0 still accepts the finding', async (t) => {
+  const cause = whole('StatefulSet a', 'missing')
+  const effects = [whole('Pod a-0', 'missing'), field('Widget a', 'status.size'), field('Secret a', 'metadata.annotations.note')]
+  const all = [...symptomsOf([cause, ...effects], usual), checkSymptom('WorkloadFailed')]
+  t.equal(findingId(plan(), all), findingId(plan(), symptomsOf([cause])))
+  const released = 'interrupted-5e50261c4080'
+  t.equal(releasedId(plan(), all), released)
+  t.match(findingsOf([[plan(), all]], [released]), [{ id: released, accepted: 'known', aliases: [findingId(plan(), all)] }])
+})
+
+t.test('one cause gives one finding, in any order and after a resume', async (t) => {
+  const failures = [
+    [plan(), missing('b', 'c')],
+    [plan(), missing('c')],
+    [plan('conflict', 2), missing('b', 'c')],
+  ]
+  const [id, ...parts] = failures.map((one) => findingId(...one))
+  for (const found of [findingsOf(failures), findingsOf(failures.toReversed()), findingsOf(failures, [], findingsOf(failures))])
+    t.same(
+      found.map((one) => [one.id, one.partIds]),
+      [[id, parts.toSorted()]],
+    )
+  t.same(findingsOf(failures, [id]).filter(failsHunt), [])
+  t.match(findingsOf(failures, parts).filter(failsHunt), [{ id }], 'a part does not accept the whole')
+  for (const other of [plan('crash-after', 2), plan('stale-view')]) t.equal(findingsOf([failures[0], [other, missing('c')]]).length, 2)
+})
+
+t.test('the worst finding comes first, and fits on a screen', async (t) => {
+  const found = findingsOf([
+    [plan(), missing('a')],
+    [plan(), symptomsOf([whole('Secret b', 'recreated')])],
+  ])
+  t.same(
+    found.map(({ harm }) => harm),
+    ['data-loss', 'misconfiguration'],
+  )
+  const many = (item) => Array(50).fill(item)
+  const differences = many({ ...whole('Secret a', 'changed'), fields: many({ path: 'a', actual: '1' }) })
+  const large = {
+    ...found[0],
+    differences,
+    failures: many({ check: 'A', message: many('line').join('\n') }),
+    timeline: many({ source: 'fault' }),
+  }
+  t.ok(findingLines(large, 0).join('\n').split('\n').length <= 24)
+})
+
+t.test('a setting that varies only at a later stage is compared before it', async (t) => {
+  const state = (note) => ({ objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { note } }], deleted: [] })
+  const oracle = new Oracle(
+    ['x', 'y'].map((note) => ['same', note, 'same'].map(state)),
+    createFieldReader([]),
+  )
+  t.same(
+    [0, 1, 2].map((stage) => oracle.compare(stage, state('other')).length),
+    [1, 0, 0],
+  )
+})
+
+t.test('only the passes that were queued or running are awaited, and not for ever', async (t) => {
+  let [now, counts] = [0, [1, 5, 4]]
+  const names = ['depth', 'queue_duration_seconds_count', 'work_duration_seconds_count']
+  const scrape = async () => new Map([[1, names.map((name, i) => `workqueue_${name}{name="a"} ${counts[i]}`).join('\n')]])
+  const notes = new Set()
+  const queues = new WorkQueues({ clock: { monotonic: () => now }, limitMs: 100, notes, scrape })
+  const isPending = await queues.mark()
+  counts = [1, 6, 5]
+  t.equal(await isPending(), true)
+  counts = [1, 7, 6]
+  t.same([await isPending(), notes.size], [false, 0])
+  const isStuck = await queues.mark()
+  now = 100
+  t.same([await isStuck(), notes.size, await queues.mark()], [false, 1, undefined])
+})
+
+t.test('idle cores make room for one more run at a time', async (t) => {
+  let [now, idle] = [0, 0]
+  const load = new Load({ idleShare: () => idle }, { monotonic: () => now })
+  const roomAt = (moment) => {
+    ;[now, idle] = moment
+    return load.takeRoom()
+  }
+  t.same(
+    [
+      [0, 1],
+      [2_000, 0.9],
+      [2_100, 0.9],
+      [4_000, 0.1],
+      [6_000, 0.5],
+    ].map(roomAt),
+    [false, true, false, false, true],
+  )
+})
