@@ -69,6 +69,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   node: {
     may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
     parts: {
+      zone: ['dns/zone', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'],
       endpoints: ['proxy/endpoints'],
       simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
       launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],
@@ -185,6 +186,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'store:protocol',
       'apiserver:protocol',
       'apiserver:router',
+      'node:zone',
       'sim:variety',
       'client:files',
     ],
