@@ -1,8 +1,10 @@
 /** The files, processes and sockets that a hunt uses. The files in drivers/ supply them. */
+
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
+import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
   readDocument(path: string): Promise<unknown>
@@ -39,8 +41,12 @@ export interface Gateway {
   /** Breaks the connections of one pod, or all. */
   disconnect(pod?: string): void
   /** Also listens on a new loopback, at the same address. Rejects if the machine does not allow that. */
-  openLoopback(): Promise<Loopback>
+  openLoopback(simulated?: SimulatedNetwork): Promise<Loopback>
   close(): void
+}
+
+export interface SimulatedNetwork {
+  readonly view: ClusterView
 }
 
 /** A network of its own for a command, which can reach only its gateway. */
@@ -52,9 +58,9 @@ export interface Loopback {
 }
 
 export interface FailedConnections {
-  /** TCP connections to a port of the loopback. */
+  /** TCP connections to a port of the loopback that the machine's own would have accepted. */
   readonly refused: number
-  /** DNS queries, and connections to other IPv4 addresses. */
+  /** DNS queries, and connections to other IPv4 addresses. Those for simulated pods and their Services do not count. */
   readonly unreachable: number
 }
 

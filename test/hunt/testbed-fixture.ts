@@ -13,7 +13,12 @@ export async function openScripted(t, options) {
   const command = [process.execPath, '-e', '']
   const testbed = await openTestbed(resolveSettings({ command, ...options }), createSystemClock())
   const { operator, cluster } = testbed
-  t.teardown(() => cluster.stop().finally(() => operator.stop()))
+  t.teardown(() =>
+    cluster
+      .stop()
+      .finally(() => operator.stop())
+      .finally(() => testbed.network.share()),
+  )
   async function run(expression: string) {
     command[2] = `(async () => ${expression})().catch(String).then((value) => console.log(JSON.stringify(value ?? null))); setInterval(() => {}, 1e3)`
     await operator.start({ serve: (_, raw, send) => send(raw), onStart() {}, onExit() {} })
@@ -23,3 +28,7 @@ export async function openScripted(t, options) {
   }
   return { ...testbed, run }
 }
+
+/** An expression for what the peer sends, or the code of the error. */
+export const dial = (host: string, port: number): string =>
+  `await net.connect(${port}, '${host}').toArray().then((chunks) => chunks.join(''), (error) => error.code)`

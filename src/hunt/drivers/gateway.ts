@@ -70,7 +70,7 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
     kubeconfigPath,
     access: { host, port, token, ca },
     disconnect,
-    openLoopback: () => openLoopback(port, server),
+    openLoopback: (simulated) => openLoopback(port, server, `${directory}/${name}.etc`, simulated),
     close() {
       server.close()
       disconnect()

@@ -9,6 +9,7 @@ import { probePort } from '../../cluster/drivers/port.js'
 import { restingKinds, trySettling } from '../../cluster/handle/settle.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
+import { ClusterView } from '../operator/cluster-view.js'
 import { CommandHost } from '../operator/command-host.js'
 import { Installer } from '../operator/installer.js'
 import { accountOf, checkOperatorOptions, runsInPods } from '../operator/options.js'
@@ -89,11 +90,13 @@ async function installCommand(base: Base): Promise<Installed> {
   const pods = new OwnPods(cluster, settings, inheritedVariables())
   const { observer, read } = observe(base, (object) => pods.includes(object))
   await settings.setup?.(cluster)
-  const { account, home } = accountOf(settings)
+  const { account, home, namespace } = accountOf(settings)
   if (account) await cluster.client.get(`serviceaccount/${account}`, { namespace: home })
   const identities = settings.inCluster ? await pods.install(() => settleActors(base, system.signal)) : []
+  const view = new ClusterView(observer, system.settings, namespace)
   const host = new CommandHost({
     ...base,
+    simulated: cluster.runtime.name === 'sim' ? { view } : undefined,
     inCluster: (gateway, replica) => inCluster(gateway, identities[replica] as PodIdentity, pods.notes),
   })
   const operator = new Operator(cluster, system, settings, observer, host)

@@ -4,7 +4,7 @@ import { userOfActor } from '../../apiserver/protocol.js'
 import type { Started } from '../../cluster/lifecycle.js'
 import { operatorName } from '../operator.js'
 import type { Settings } from '../options.js'
-import type { Gateway, Launcher, ProcessOptions, RunningProcess } from '../ports.js'
+import type { Gateway, Launcher, ProcessOptions, RunningProcess, SimulatedNetwork } from '../ports.js'
 import type { OperatorHost, ServeReplica } from './host.js'
 import { OperatorNetwork } from './network.js'
 import { accountOf } from './options.js'
@@ -19,6 +19,7 @@ export interface CommandParts {
   readonly system: Started
   readonly settings: Settings
   readonly launcher: Launcher
+  readonly simulated: SimulatedNetwork | undefined
   inCluster(gateway: Gateway, replica: number): Promise<Wrapper>
 }
 
@@ -27,10 +28,11 @@ export class CommandHost implements OperatorHost {
   readonly #parts: CommandParts
   readonly #gateways: Gateway[] = []
   readonly #wrappers: Wrapper[] = []
-  readonly network = new OperatorNetwork(this.#gateways)
+  readonly network: OperatorNetwork
 
   constructor(parts: CommandParts) {
     this.#parts = parts
+    this.network = new OperatorNetwork(this.#gateways, parts.simulated)
     this.replicas = parts.settings.replicas ?? 1
   }
 

@@ -1,14 +1,16 @@
 /** Whether the next processes of an operator's command get the machine's network, or each replica a loopback of its own. */
 import { messageOf } from '../../base/errors.js'
-import type { FailedConnections, Gateway, Loopback } from '../ports.js'
+import type { FailedConnections, Gateway, Loopback, SimulatedNetwork } from '../ports.js'
 
 export class OperatorNetwork {
   readonly #gateways: readonly Gateway[]
+  readonly #simulated: SimulatedNetwork | undefined
   #loopbacks: Loopback[] = []
   #ofClosed: FailedConnections = { refused: 0, unreachable: 0 }
 
   /** One gateway for each replica. */
-  constructor(gateways: readonly Gateway[]) {
+  constructor(gateways: readonly Gateway[], simulated?: SimulatedNetwork) {
+    this.#simulated = simulated
     this.#gateways = gateways
   }
 
@@ -19,7 +21,7 @@ export class OperatorNetwork {
   /** Resolves with the cause if the machine does not allow it. */
   async isolate(): Promise<string | undefined> {
     try {
-      for (const gateway of this.#gateways) this.#loopbacks.push(await gateway.openLoopback())
+      for (const gateway of this.#gateways) this.#loopbacks.push(await gateway.openLoopback(this.#simulated))
       return undefined
     } catch (error) {
       this.share()

@@ -1,0 +1,51 @@
+/** The addresses and DNS names of a cluster with simulated pods, as a command's own network needs them. */
+import type { Service } from '../../api/types/core-v1.js'
+import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import type { ClusterSettings } from '../../cluster/config/options.js'
+import { type DnsResponse, emptyResponse, type Question } from '../../node/dns/message.js'
+import { lookUp, serviceNameLabel, type ZoneSource } from '../../node/dns/zone.js'
+import type { Observer } from '../observer.js'
+
+const simulatedPodRange = '10.244.0.0/16'
+
+export class ClusterView {
+  /** The IPv4 ranges of pods and Services. */
+  readonly ranges: readonly string[]
+  readonly searches: readonly string[]
+  readonly zone: ZoneSource
+  readonly #observer: Observer
+  readonly #domain: string
+  readonly #namespace: string
+
+  /** `namespace` is the operator's. */
+  constructor(observer: Observer, { serviceCidr, nodes, components }: ClusterSettings, namespace: string) {
+    this.#observer = observer
+    this.#namespace = namespace
+    this.#domain = (components?.kubelet.clusterDomain ?? 'cluster.local').replace(/\.$/, '')
+    this.searches = [`${namespace}.svc.`, 'svc.', ''].map((prefix) => prefix + this.#domain)
+    const ofPods = [simulatedPodRange, ...(components?.podRanges?.clusterCidr?.split(',') ?? []), ...nodes.map(({ podCidr }) => podCidr)]
+    this.ranges = [...new Set([serviceCidr, ...ofPods])].filter((range) => range.includes('.'))
+    const services = (): Service[] => this.list('v1', 'Service')
+    const slices = (): EndpointSlice[] => this.list('discovery.k8s.io/v1', 'EndpointSlice')
+    this.zone = {
+      hasNamespace: (name) => observer.objects().some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name),
+      service: (home, name) => services().find(({ metadata }) => metadata.namespace === home && metadata.name === name),
+      slices: (home, name) =>
+        slices().filter(({ metadata }) => metadata.namespace === home && metadata.labels?.[serviceNameLabel] === name),
+      servicesAt: (address) => services().filter(({ spec }) => spec?.clusterIP === address),
+      slicesAt: (address) => slices().filter(({ endpoints }) => endpoints?.some(({ addresses }) => addresses.includes(address))),
+    }
+  }
+
+  list<T>(apiVersion: string, kind: string): T[] {
+    return this.#observer.objects().filter((one) => one.kind === kind && one.apiVersion === apiVersion) as T[]
+  }
+
+  /** Undefined for a name outside the cluster. A short name arrives as it is when no search domain has matched. */
+  async lookUp(question: Question): Promise<DnsResponse | undefined> {
+    await this.#observer.catchUp()
+    const last = question.name.toLowerCase().split('.').at(-1) ?? ''
+    const isShort = last === 'svc' || this.zone.hasNamespace(last) || this.zone.service(this.#namespace, last)
+    return lookUp(this.#domain, this.zone, question) ?? (isShort ? emptyResponse('NXDOMAIN') : undefined)
+  }
+}
