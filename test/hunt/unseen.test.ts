@@ -38,7 +38,7 @@ t.test('crashes in one pass give one finding, which can be below the threshold',
   const result = await huntFor('trusts-first', { workload: [on], faults: ['crash-after'], failOn: 'leak' })
   t.match(
     textReport(result),
-    /^Milder finding 1: .*\n {2}Secret default.b is missing\n[^]*passed: 0 findings and 1 below --fail-on in 4 points \(2 failed/,
+    /^Milder finding 1: .*\n {2}Secret default.b is missing\n(.*\n)*passed: 0 findings and 1 below --fail-on in 4 points \(2 failed/,
   )
 })
 
