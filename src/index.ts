@@ -56,6 +56,7 @@ export { type Blocker, type CauseStep, type ChainCut, type Explanation, formatEx
 export { openImageStore } from './cluster/images.js'
 export { connectCluster } from './cluster/remote/connect.js'
 export type { ConnectedCluster, ConnectOptions } from './cluster/remote/types.js'
+export type { StandIn, StandInResponse } from './cluster/stand-ins/types.js'
 export type { Problem, Status } from './cluster/status/types.js'
 export { createStore, type Store, type StoreOptions } from './cluster/store/store-alone.js'
 export type { Cluster, ClusterEvent, Progress } from './cluster/types.js'

@@ -32,6 +32,7 @@ type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' |
 export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial<Record<Duration, number>>> {
   readonly workload?: string
   readonly workloadCommand?: string
+  readonly standIns?: string
   readonly check?: string
   readonly reset?: string
   readonly image?: readonly string[]
@@ -56,7 +57,7 @@ const needsCrds = ({ manifests = [], chart, workloadCommand }: HuntFlags): boole
 
 export function optionsOf(flags: HuntFlags, command: readonly string[], name: string, resultFile: string): HuntOptions {
   const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, json, quiet, name: _, ...rest } = flags
-  const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, ...same } = rest
+  const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, standIns, ...same } = rest
   const workload = workloadCommand ? { command: inShell(workloadCommand) } : flags.workload
   return {
     ...(needsCrds(flags) && existsSync('config/crd/bases') && { project: '.' }),
@@ -75,6 +76,12 @@ export function optionsOf(flags: HuntFlags, command: readonly string[], name: st
     timeoutMs: timeout,
     resetTimeoutMs: resetTimeout,
     installTimeoutMs: installTimeout,
-    cluster: { name, nodes, ...(runtime && { runtime }), ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }) },
+    cluster: {
+      name,
+      nodes,
+      ...(runtime && { runtime }),
+      ...(standIns !== undefined && { standIns }),
+      ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
+    },
   } as HuntOptions
 }

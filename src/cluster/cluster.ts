@@ -42,14 +42,16 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
 
 /**
  * A temporary cluster for many short runs. Its simulated pods skip their waits, its store does not sync, and its controllers keep
- * running between runs. Not public.
+ * running between runs. Clusters with the same `hunt` share the servers of their stand-ins. Not public.
  */
-export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolean): Promise<Cluster> {
-  const purpose: Purpose = { skipsSimulatedWaits: true, keepsControllersActive: true, sharesSchedulerThread: true, skipsMinReady }
+export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolean, hunt?: object): Promise<Cluster> {
+  const purpose: Purpose = { skipsSimulatedWaits: true, keepsControllersActive: true, sharesSchedulerThread: true, skipsMinReady, hunt }
   return startOnBestRuntime({ spares: 0, ...options }, purpose, () => {})
 }
 
-type Purpose = Pick<ClusterSettings, 'skipsSimulatedWaits' | 'keepsControllersActive' | 'sharesSchedulerThread' | 'skipsMinReady'>
+type Purpose = Pick<ClusterSettings, 'skipsSimulatedWaits' | 'keepsControllersActive' | 'sharesSchedulerThread' | 'skipsMinReady'> & {
+  readonly hunt?: object | undefined
+}
 
 async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
   checkOptions(given)
@@ -71,7 +73,7 @@ async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onPro
 
 async function startCluster(
   options: ClusterOptions,
-  purpose: Purpose,
+  { hunt, ...purpose }: Purpose,
   runtime: RuntimeChoice,
   onProgress: (progress: Progress) => void,
 ): Promise<Cluster> {
@@ -86,8 +88,8 @@ async function startCluster(
     signal?.throwIfAborted()
     onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
-    const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./handle/test-api.js')])
-    const cluster = withCheckedCalls(clusterOf(lifecycle, started, await createTestApi(started, manifests)))
+    const [started, { createTestApi }] = await Promise.all([lifecycle.start(hunt), import('./handle/test-api.js')])
+    const cluster = withCheckedCalls(clusterOf(lifecycle, started, await createTestApi(started, manifests), hunt !== undefined))
     await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
     signal?.throwIfAborted()
@@ -118,10 +120,16 @@ async function withArguments(settings: ClusterSettings, options: ClusterOptions)
   return withComponents(settings, componentSettings(options, around))
 }
 
-function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>): Cluster {
+function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>, isOfHunt: boolean): Cluster {
   const { supervisor, dataDir, etcd } = started
   return {
     ...testApi,
+    async reset(checkpoint, options) {
+      await testApi.reset(checkpoint, options)
+      await started.standIns?.reset()
+      // A hunt would only skip a point after a failed reset. Its run reports the failure instead.
+      if (!isOfHunt) started.standIns?.check()
+    },
     name: started.settings.name,
     server: started.server,
     servers: started.servers,

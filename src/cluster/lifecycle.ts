@@ -19,6 +19,7 @@ import { type ClusterStore, createClusterStore } from './handle/store.js'
 import type { UserKubeconfig } from './pki/drivers/kubeconfig-file.js'
 import { leave, untilReady } from './readiness.js'
 import { shutDownNodes } from './shutdown.js'
+import type { RunningStandIns } from './stand-ins/types.js'
 import { watchForLoss } from './store/lost-store.js'
 import { withRestoredReplicas } from './store/restored.js'
 import { type ScheduledBackups, startBackups } from './store/scheduled-backups.js'
@@ -35,6 +36,7 @@ export interface Started extends Prepared, ActorSystem {
   readonly dataDir: DataDir
   readonly runtime: ClusterRuntime
   readonly store: ClusterStore
+  readonly standIns: RunningStandIns | undefined
   readonly startTimeoutMs: number
   /** Aborted when the cluster begins to stop. */
   readonly signal: AbortSignal
@@ -63,6 +65,7 @@ export class Lifecycle {
   #loopback: LoopbackShare | undefined
   #actors: ActorSystem | undefined
   #runtime: RuntimeServer | undefined
+  #standIns: RunningStandIns | undefined
   #backups: ScheduledBackups | undefined
   #starting: Promise<Started> | undefined
   #stopped: Promise<void> | undefined
@@ -80,9 +83,9 @@ export class Lifecycle {
     return this.#stopping.signal
   }
 
-  /** After a failure, the caller must call stop(). */
-  start(): Promise<Started> {
-    this.#starting ??= this.#start()
+  /** After a failure, the caller must call stop(). Clusters with the same `owner` share the servers of their stand-ins. */
+  start(owner: object = this): Promise<Started> {
+    this.#starting ??= this.#start(owner)
     return this.#starting
   }
 
@@ -101,7 +104,7 @@ export class Lifecycle {
     return this.#stopped
   }
 
-  async #start(): Promise<Started> {
+  async #start(owner: object): Promise<Started> {
     const options = this.#options
     const { signal } = this.#stopping
     if (options.kubeconfig) {
@@ -122,6 +125,9 @@ export class Lifecycle {
     settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
     if (settings.externalEtcd)
       settings = await (await import('./store/drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
+    if (options.standIns !== undefined)
+      this.#standIns = await (await import('./stand-ins/drivers/group.js')).startStandIns(options.standIns, settings.runtime, owner, signal)
+    if (this.#standIns) settings = { ...settings, standIns: this.#standIns.config }
     this.#settings = settings
     signal.throwIfAborted()
     const prepared = await prepare(settings, options, dataDir, warn, signal)
@@ -156,6 +162,7 @@ export class Lifecycle {
       options,
       dataDir,
       store,
+      standIns: this.#standIns,
       startTimeoutMs: this.#startTimeoutMs(),
       signal,
       runtime: describeRuntime(this.#runtimeChoice, this.#runtime),
@@ -243,6 +250,7 @@ export class Lifecycle {
     await this.#backups?.stop()
     await this.#actors?.close()
     await this.#runtime?.stop()
+    await this.#standIns?.close()
     this.#loopback?.release()
     // The options of a first start that failed must not bind the next one. An external etcd has recorded this directory's keys.
     const isUnused = !this.#hasServed || this.#startFailed.signal.reason instanceof RuntimeStartError

@@ -4,6 +4,7 @@ import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
+import type { RunningStandIns } from '../cluster/stand-ins/types.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
@@ -47,13 +48,20 @@ export interface Gateway {
 
 export interface SimulatedNetwork {
   readonly view: ClusterView
+  readonly standIns: RunningStandIns | undefined
 }
 
-/** A network of its own for a command, which can reach only its gateway. */
+/** A network of its own for a command, which can reach only its gateway and the stand-ins. */
 export interface Loopback {
   /** The words to put before the command. */
   readonly prefix: readonly string[]
   failedConnections(): FailedConnections
+  readonly standIns?: {
+    /** Resolves when they answer for the pods that have been observed. */
+    sync(): Promise<void>
+    /** Whether the command is waiting for a response. */
+    isAwaited(): boolean
+  }
   close(): void
 }
 

@@ -9,9 +9,9 @@ const hasNamespaces = findTool('ip') && spawnSync('unshare', [process.getuid?.()
 export const needsNamespaces = { skip: !hasNamespaces && 'needs Linux namespaces and iproute2', timeout: 200_000 }
 
 /** `run` resolves with the value of an expression in each replica. */
-export async function openScripted(t, options) {
+export async function openScripted(t, options, secrets?) {
   const command = [process.execPath, '-e', '']
-  const testbed = await openTestbed(resolveSettings({ command, ...options }), createSystemClock())
+  const testbed = await openTestbed(resolveSettings({ command, ...options }), createSystemClock(), secrets)
   const { operator, cluster } = testbed
   t.teardown(() =>
     cluster

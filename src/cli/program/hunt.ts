@@ -18,6 +18,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--deployment <namespace/name>', "The operator's Deployment in the chart or manifests")
     .option('--image <file>', 'Image archive to import first (repeatable)', repeated)
     .option('--in-cluster', "Give the command a pod's environment, with /var/run/secrets")
+    .option('--stand-ins <file>', 'Replies and commands that answer for the ports and exec of simulated pods')
     .option('--replicas <n>', "Number of operator processes (default: 1, or the Deployment's)", integer)
     .option('--install-timeout <duration>', 'Limit for installing the chart or Deployment (default: 5m)', duration)
     .option('--sample <file>', 'Custom resource to create, change, delete and create again, instead of a workload')

@@ -2,6 +2,7 @@
  * The one description of the cluster's options. An entry gives the option's TypeScript type, default, validation, field in the
  * configuration file and flag of `troupe up`. Its doc comment appears in the declarations and in docs/reference/configuration.md.
  */
+
 import { historyMebibytesDefault } from '../../api/causes/history.js'
 import {
   anyArray,
@@ -25,6 +26,7 @@ import type { KubeProxyArguments } from '../../flags/kube-proxy.js'
 import type { KubeSchedulerArguments } from '../../flags/kube-scheduler.js'
 import type { KubeletArguments } from '../../flags/kubelet.js'
 import type { ManifestSource } from '../handle/options.js'
+import type { StandIn } from '../stand-ins/types.js'
 import {
   componentFlags,
   count,
@@ -324,6 +326,12 @@ export const clusterOptions = {
   federation: option(toggleOrGroup<FederationOptions>(federationOptions), {
     flag: '--federation',
     help: 'Start a federation hub, which runs no pods and propagates objects to member clusters',
+  }),
+  /** A file or list of fixed replies and commands that answer for the ports and exec of simulated pods; see docs/reference/stand-ins.md. */
+  standIns: option(typed<string | readonly StandIn[]>({ inCall: either(string, anyArray), inFile: either(string, anyArray) }), {
+    flag: '--stand-ins <file>',
+    format: 'absolutePath',
+    help: 'Replies and commands that answer for simulated pods',
   }),
   /** Applied before createCluster() resolves, and part of the state that reset() returns to. */
   manifests: option(typed<ManifestSource>({ inCall: either(string, either(anyObject, anyArray)), inFile: list(string) }), {

@@ -8,6 +8,7 @@ import { limits } from '../../base/limits.js'
 import { integer, matches, type Schema } from '../../base/schema.js'
 import type { ElectionSettings } from '../../client/leadership.js'
 import type { ComponentArguments } from '../../flags/catalog.js'
+import type { StandInsConfig } from '../../node/stand-ins/config.js'
 import { type ClusterOptions, clusterOptions, type ExternalEtcd } from './cluster-options.js'
 import type { KubeletSettings } from './kubelet-settings.js'
 import { requestedVersion } from './kubernetes-version.js'
@@ -49,6 +50,7 @@ export interface ClusterSettings {
   readonly retainsLogs?: boolean
   /** Simulated pods take short, fixed times, and skip the delays of their probes and hooks. */
   readonly skipsSimulatedWaits?: boolean
+  readonly standIns?: StandInsConfig
   /** A controller that is activated a second time keeps its thread. */
   readonly keepsControllersActive?: boolean
   /** Unless `sharedThreads` is set, the scheduler runs on the control plane's shared thread. */
@@ -170,6 +172,8 @@ export type ClusterErrorCode =
   | 'RuntimeUnavailable'
   /** The cluster did not become ready. */
   | 'StartFailed'
+  /** A stand-in's command did not start, or has died. */
+  | 'StandInFailed'
   /** The signal was aborted. */
   | 'Aborted'
   /** No actor of this name. */

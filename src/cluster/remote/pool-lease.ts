@@ -53,7 +53,11 @@ function isPortable(value: unknown, depth = 0): boolean {
 
 /** Whether a start reads files other than the manifests. They can name further files, so it is unknown whether any has changed since. */
 export function readsOtherFiles(options: ClusterOptions): boolean {
-  return options.pki !== undefined || Object.entries(options).some(([name, value]) => flagOptions.includes(name) && !isPortable(value))
+  return (
+    options.pki !== undefined ||
+    options.standIns !== undefined ||
+    Object.entries(options).some(([name, value]) => flagOptions.includes(name) && !isPortable(value))
+  )
 }
 
 /** Replaces the sources of the manifests with their objects, so that a file that was edited gets a new cluster. */

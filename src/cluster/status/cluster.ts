@@ -38,6 +38,7 @@ export async function clusterProblems(started: Started): Promise<Problem[]> {
   return [
     ...(await dataDirProblems(dataDir.path, ['pki', ...folders])),
     ...certificateProblems(certificates, clock.now(), 'Restart the cluster, which renews those that it issued'),
+    ...[started.standIns?.failure() ?? []].flat().map(({ message }) => ({ actor: 'stand-ins', message })),
     ...quorum,
     ...replicaProblems(replicas),
     ...stalled,

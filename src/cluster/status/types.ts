@@ -1,6 +1,6 @@
 /** Something that keeps a cluster or a joined node from working. */
 export interface Problem {
-  /** The actor's name, or the part that it concerns: `store`, `api`, `data-directory`, `certificates` or `node`. */
+  /** The actor's name, or the part that it concerns: `store`, `api`, `data-directory`, `certificates`, `stand-ins` or `node`. */
   readonly actor: string
   readonly message: string
 }

@@ -237,6 +237,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
             ...(settings.skipsSimulatedWaits ? { skipsSimulatedWaits: true } : {}),
+            ...(settings.standIns ? { standIns: settings.standIns } : {}),
             ...(hasZeroTtl ? { annotations: { [nodeTtlAnnotation]: '0' } } : {}),
             ...components?.kubelet,
             ...(own ? { labels: kubeletLabelsOf(own.labels, components?.kubelet.labels) } : {}),

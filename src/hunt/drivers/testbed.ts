@@ -29,11 +29,13 @@ import { startProcess } from './process.js'
 
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
+/** `standIns` gives sentences for the report, and throws 'StandInFailed'. */
+type Opened = Omit<Testbed, 'workload'> & { standIns(): string[] }
 
 const launcher: Launcher = { openGateway, startProcess }
 
-/** Stopping its cluster releases everything. Several testbeds can be open at once. */
-export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Omit<Testbed, 'workload'>> {
+/** Stopping its cluster releases everything. Several testbeds can be open at once, and those with the same `secrets` share stand-ins. */
+export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Opened> {
   const { manifests = [], signal } = settings
   checkOperatorOptions(settings)
   await importImages(settings)
@@ -51,15 +53,19 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
       ...(signal && { signal }),
     },
     simulatesPods(settings),
+    secrets,
   )
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
     await settings.onCluster?.(cluster, system.signal)
-    const base = { settings, cluster, system, clock, launcher, secrets }
+    // A checkpoint does not hold a server's state.
+    const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)
+    const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)
-    return { ...base, ...installed, settle, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
+    const standIns = (): string[] => installed.network?.describeStandIns() ?? []
+    return { ...base, ...installed, settle, standIns, checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }) }
   } catch (error) {
     await cluster.stop()
     throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
@@ -96,7 +102,7 @@ async function installCommand(base: Base): Promise<Installed> {
   const view = new ClusterView(observer, system.settings, namespace)
   const host = new CommandHost({
     ...base,
-    simulated: cluster.runtime.name === 'sim' ? { view } : undefined,
+    simulated: cluster.runtime.name === 'sim' ? { view, standIns: system.standIns } : undefined,
     inCluster: (gateway, replica) => inCluster(gateway, identities[replica] as PodIdentity, pods.notes),
   })
   const operator = new Operator(cluster, system, settings, observer, host)

@@ -9,7 +9,7 @@ import type { Observer } from '../observer.js'
 const simulatedPodRange = '10.244.0.0/16'
 
 export class ClusterView {
-  /** The IPv4 ranges of pods and Services. */
+  /** The IPv4 ranges of pods, nodes and Services. */
   readonly ranges: readonly string[]
   readonly searches: readonly string[]
   readonly zone: ZoneSource
@@ -23,7 +23,11 @@ export class ClusterView {
     this.#namespace = namespace
     this.#domain = (components?.kubelet.clusterDomain ?? 'cluster.local').replace(/\.$/, '')
     this.searches = [`${namespace}.svc.`, 'svc.', ''].map((prefix) => prefix + this.#domain)
-    const ofPods = [simulatedPodRange, ...(components?.podRanges?.clusterCidr?.split(',') ?? []), ...nodes.map(({ podCidr }) => podCidr)]
+    const ofPods = [
+      simulatedPodRange,
+      ...(components?.podRanges?.clusterCidr?.split(',') ?? []),
+      ...nodes.flatMap(({ podCidr, ip }) => [podCidr, `${ip}/32`]),
+    ]
     this.ranges = [...new Set([serviceCidr, ...ofPods])].filter((range) => range.includes('.'))
     const services = (): Service[] => this.list('v1', 'Service')
     const slices = (): EndpointSlice[] => this.list('discovery.k8s.io/v1', 'EndpointSlice')
@@ -35,6 +39,11 @@ export class ClusterView {
       servicesAt: (address) => services().filter(({ spec }) => spec?.clusterIP === address),
       slicesAt: (address) => slices().filter(({ endpoints }) => endpoints?.some(({ addresses }) => addresses.includes(address))),
     }
+  }
+
+  /** It changes with the objects. */
+  get version(): unknown {
+    return this.#observer.events.at(-1) ?? this.#observer.events
   }
 
   list<T>(apiVersion: string, kind: string): T[] {

@@ -1,6 +1,7 @@
 /** Runs the operator as a command on this machine. Each replica has its own gateway. */
 
-import { userOfActor } from '../../apiserver/protocol.js'
+import { type ApiFrame, userOfActor } from '../../apiserver/protocol.js'
+import type { Clock } from '../../base/clock.js'
 import type { Started } from '../../cluster/lifecycle.js'
 import { operatorName } from '../operator.js'
 import type { Settings } from '../options.js'
@@ -18,10 +19,13 @@ export interface Wrapper {
 export interface CommandParts {
   readonly system: Started
   readonly settings: Settings
+  readonly clock: Clock
   readonly launcher: Launcher
   readonly simulated: SimulatedNetwork | undefined
   inCluster(gateway: Gateway, replica: number): Promise<Wrapper>
 }
+
+const standInPollMs = 200
 
 export class CommandHost implements OperatorHost {
   readonly replicas: number
@@ -47,23 +51,54 @@ export class CommandHost implements OperatorHost {
         name: replica === 0 ? operatorName : `${operatorName}-${replica + 1}`,
         namespace,
         user,
-        serve: (raw, signal) => serve(replica, account && user.name, raw, signal),
+        serve: (raw, signal) => this.#afterStandIns(replica, serve(replica, account && user.name, raw, signal)),
       })
       this.#gateways.push(gateway)
       if (settings.inCluster) this.#wrappers.push(await inCluster(gateway, replica))
     }
+    await this.network.open()
+  }
+
+  /** A pod must answer as soon as the operator can know that it runs. */
+  async *#afterStandIns(replica: number, frames: AsyncIterable<ApiFrame>): AsyncGenerator<ApiFrame> {
+    for await (const frame of frames) {
+      await this.network.standIns(replica)?.sync()
+      yield frame
+    }
   }
 
   async start(replica: number, onOutput: ProcessOptions['onOutput']): Promise<RunningProcess> {
-    const { settings, launcher } = this.#parts
+    const { settings, launcher, system } = this.#parts
+    system.standIns?.check()
+    await this.network.standIns(replica)?.sync()
     const path = this.#gateways[replica]?.kubeconfigPath ?? ''
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
     const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
     const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
-    return launcher.startProcess([...this.network.prefix(replica), ...prefix, ...words], {
+    const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...words], {
       env: { ...settings.env, ...env, KUBECONFIG: path },
       onOutput,
     })
+    if (!system.standIns) return child
+    this.#endWithStandIns(child)
+    return { ...child, isRunnable: () => this.network.standIns(replica)?.isAwaited() || child.isRunnable() }
+  }
+
+  /** Otherwise the run would go on until its timeout. */
+  #endWithStandIns(child: RunningProcess): void {
+    const { clock, system } = this.#parts
+    const poll = (): void => {
+      if (system.standIns?.failure()) child.kill()
+      else timer = clock.after(standInPollMs, poll)
+    }
+    let timer = clock.after(standInPollMs, poll)
+    void child.exit.then(() => timer.cancel())
+  }
+
+  /** Every run ends here, so none has a result after a stand-in has failed. */
+  async untilStopped(): Promise<void> {
+    const { signal, standIns } = this.#parts.system
+    if (!signal.aborted) standIns?.check()
   }
 
   disconnect(replica: number): void {
@@ -75,6 +110,7 @@ export class CommandHost implements OperatorHost {
   }
 
   close(): void {
+    this.network.close()
     for (const gateway of this.#gateways) gateway.close()
   }
 }

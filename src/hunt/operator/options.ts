@@ -32,6 +32,10 @@ export function checkOperatorOptions(settings: Settings): void {
   refuse(['command'], 'cannot be used with a chart or a deployment')
   refuse(['serviceAccount', 'inCluster'], 'applies only to a command. An operator in pods has the service account of its Deployment')
   if (cluster?.nodes === 0 || cluster?.skipNodes) throw invalidOption('an operator in pods needs nodes of at least 1, and no skipNodes')
+  if (isGiven(cluster?.standIns))
+    throw invalidOption(
+      'standIns cannot be used with an operator in pods. Run it as a command, or run its application with the runtime oci',
+    )
   if (chart === '') throw invalidOption('chart must not be empty')
   if (chart === undefined && !isGiven(manifests)) throw invalidOption('deployment needs the chart or manifests that contain it')
   if (!['sim', 'oci'].includes(String(cluster?.runtime ?? 'sim')))

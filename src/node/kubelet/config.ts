@@ -3,6 +3,7 @@
 import type { Taint } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'
 import { defaultLogLimits, type LogLimits } from '../runtime/log-limits.js'
+import type { StandInsConfig } from '../stand-ins/config.js'
 
 export interface KubeletConfig extends Versioned {
   /** The node's name. */
@@ -55,6 +56,7 @@ export interface KubeletConfig extends Versioned {
   readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
   readonly skipsSimulatedWaits?: boolean
+  readonly standIns?: StandInsConfig
   /** Only Warning events are recorded. */
   readonly skipsNormalEvents?: boolean
   /** The node has no Lease and reports only changes. The node lifecycle controller then needs its port isKubeletRunning. */

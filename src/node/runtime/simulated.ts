@@ -124,7 +124,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
     exec: async (id) => silentSession(node.find(id)),
     attach: async (id) => silentSession(node.find(id)),
     dial: async (): Promise<Connection> => {
-      throw new CodedError('NotFound', 'Cannot dial a simulated pod: nothing listens in it')
+      throw new CodedError('NotFound', 'Cannot dial a simulated pod: nothing listens in it, and no stand-in matches')
     },
     readLog: (path, logOptions) => node.readLog(path, logOptions),
     removeLogs: (directory) => node.removeLogs(directory),

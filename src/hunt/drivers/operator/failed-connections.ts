@@ -23,14 +23,19 @@ const listenState = '0A'
 
 /** Returns a function that gives the totals. */
 export async function countFailures(holder: ChildProcess): Promise<() => FailedConnections> {
+  const path = `/proc/${holder.pid}/net/snmp`
+  // It throws if /proc does not show the holder.
+  readCounters(path)
   const newRefusals = await recordRefusals(holder).catch(() => undefined)
-  let [attempts, refused] = [0, 0]
+  let [attempts, refused, unreachable] = [0, 0, 0]
   return () => {
-    const count = readCounters(`/proc/${holder.pid}/net/snmp`)
+    if (!existsSync(path)) return { refused, unreachable }
+    const count = readCounters(path)
     const added = count('Tcp', 'AttemptFails') - attempts
     attempts += added
     if (added > 0) refused += newRefusals?.() ?? added
-    return { refused, unreachable: count('Ip', 'OutNoRoutes') + count('Udp', 'NoPorts') }
+    unreachable = count('Ip', 'OutNoRoutes') + count('Udp', 'NoPorts')
+    return { refused, unreachable }
   }
 }
 

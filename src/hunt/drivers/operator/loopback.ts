@@ -1,11 +1,15 @@
 /** A network namespace for a command, on whose loopback a gateway listens. No traffic goes through a helper process. */
+
 import { spawn } from 'node:child_process'
 import type { Server } from 'node:net'
 import { type DnsResponse, emptyResponse, type Question } from '../../../node/dns/message.js'
+import { hasPorts } from '../../operator/network.js'
 import type { FailedConnections, Loopback, SimulatedNetwork } from '../../ports.js'
 import { countFailures } from './failed-connections.js'
 import { serveNames, useNameServer } from './names.js'
 import { configure, inside, isRoot, run, tool, untilEntered } from './namespace.js'
+import { openPodNamespace } from './pod-namespace.js'
+import { StandInRelay } from './stand-in-relay.js'
 
 const nameServer = '127.0.0.153'
 /** A socket stays in the namespace where it was made, so this program makes them and passes them on. */
@@ -26,12 +30,18 @@ export async function openLoopback(port: number, gateway: Server, folder: string
   const listen = [process.execPath, '-e', listenScript, String(port), simulated ? nameServer : '']
   const args = [isRoot() ? '-n' : '-Urn', '/bin/sh', '-c', holdScript, tool('ip'), ...listen]
   const holder = spawn(tool('unshare'), args, { detached: true, env: {}, stdio: ['pipe', 'pipe', 'pipe', 'ipc'] })
-  const close = (): void => void holder.kill('SIGKILL')
+  let relay: StandInRelay | undefined
+  function close(): void {
+    relay?.close()
+    holder.kill('SIGKILL')
+  }
   let foreignNames = 0
   async function answer(question: Question): Promise<DnsResponse> {
     const response = await simulated?.view.lookUp(question)
     if (!response) foreignNames++
-    return emptyResponse(response ? 'NXDOMAIN' : 'REFUSED')
+    await relay?.sync()
+    // Without stand-ins, a cluster name fails as it does on the machine's network.
+    return (relay && response) ?? emptyResponse(response ? 'NXDOMAIN' : 'REFUSED')
   }
   holder.on('message', (name, listener: Server) => {
     if (name === 'done') return
@@ -46,7 +56,11 @@ export async function openLoopback(port: number, gateway: Server, folder: string
     await run([...prefix, ...nothing])
     return prefix
   }
-  async function joinCluster({ view }: SimulatedNetwork): Promise<string[]> {
+  async function joinCluster({ view, standIns }: SimulatedNetwork): Promise<string[]> {
+    if (hasPorts(standIns)) {
+      relay = new StandInRelay(await openPodNamespace(holder, view.ranges), view, standIns.config)
+      return tryPrefix(await useNameServer(folder, nameServer, view.searches))
+    }
     // The kernel does not count these among the missing routes.
     await configure(
       holder,
@@ -64,8 +78,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
       const { refused, unreachable } = count()
       return { refused, unreachable: unreachable + foreignNames }
     }
-    failedConnections()
-    return { prefix, failedConnections, close }
+    return { prefix, failedConnections, close, ...(relay && { standIns: relay }) }
   } catch (error) {
     close()
     throw error

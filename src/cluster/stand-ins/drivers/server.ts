@@ -1,0 +1,62 @@
+/** The process of a stand-in that has ports and a command. Failures go to the record, and are not thrown. */
+import { mkdir, rm } from 'node:fs/promises'
+import { connect } from 'node:net'
+import type { StandIn, StandInsConfig } from '../../../node/stand-ins/config.js'
+import { type RunningCommand, startCommand } from '../../../node/stand-ins/drivers/command.js'
+import { readFailure, recordFailure } from '../../../node/stand-ins/drivers/record.js'
+
+const pollMs = 50
+const startSecondsDefault = 120
+/** Many servers log their errors to standard output. */
+const mergingOutput = ['/bin/sh', '-c', 'exec "$@" >&2', 'sh']
+
+export function isListening(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
+  return new Promise<boolean>((resolve) => socket.once('connect', () => resolve(true)).on('error', () => resolve(false))).finally(() =>
+    socket.destroy(),
+  )
+}
+
+export class ServerCommand {
+  readonly port: number
+  readonly #standIn: StandIn
+  readonly #place: Omit<StandInsConfig, 'list'>
+  #command: RunningCommand | undefined
+
+  constructor(standIn: StandIn, port: number, place: Omit<StandInsConfig, 'list'>) {
+    this.port = port
+    this.#standIn = standIn
+    this.#place = place
+  }
+
+  /** Starts it with an empty folder, and waits until it listens. */
+  async restart(signal: AbortSignal): Promise<void> {
+    const { name, command: words = [], startSeconds = startSecondsDefault } = this.#standIn
+    const { directory, cwd } = this.#place
+    const folder = `${directory}/${name}-${this.port}`
+    const fail = (problem: string): void => recordFailure(directory, this.#standIn, problem)
+    await this.stop()
+    await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+    await mkdir(folder)
+    signal.throwIfAborted()
+    const filled = words.map((word) => word.replace(/(?<!\$)\{(port|dir)\}/g, (_, key) => (key === 'dir' ? folder : String(this.port))))
+    const command = startCommand([...mergingOutput, ...filled], cwd)
+    this.#command = command
+    void command.exit.then(({ message }) => this.#command === command && fail(`must keep running, but ${message}`))
+    const deadline = performance.now() + 1_000 * startSeconds
+    while (!readFailure(directory) && !(await isListening(this.port))) {
+      signal.throwIfAborted()
+      if (performance.now() > deadline)
+        fail(`did not listen on 127.0.0.1:${this.port} within ${startSeconds} s (startSeconds)\n${command.lastErrors()}`)
+      await new Promise((resolve) => setTimeout(resolve, pollMs))
+    }
+  }
+
+  async stop(): Promise<void> {
+    const command = this.#command
+    this.#command = undefined
+    command?.kill()
+    await command?.exit
+    command?.child.stderr.destroy()
+  }
+}

@@ -1,0 +1,48 @@
+/** Stand-ins answer for the ports and exec calls of simulated pods. See docs/reference/stand-ins.md. */
+
+/** It needs `ports` or `exec`. In the patterns, `*` matches any text. */
+export interface StandIn {
+  readonly name: string
+  /** Patterns that a running container must match. */
+  readonly namespace?: string
+  readonly pod?: string
+  readonly container?: string
+  readonly image?: string
+  /** The pod's TCP ports. */
+  readonly ports?: readonly number[]
+  /** A pattern for the words of an exec, joined by spaces. */
+  readonly exec?: string
+  /** What a port sends before it closes the connection, or the output of an exec. */
+  readonly reply?: string
+  readonly stderr?: string
+  readonly exitCode?: number
+  /** The first match responds. Other requests get 404. */
+  readonly http?: readonly StandInResponse[]
+  /** For ports, a server that listens on 127.0.0.1:{port}. For exec, a program that gets the exec's words as further arguments. */
+  readonly command?: readonly string[]
+  /** A server that already listens on 127.0.0.1. */
+  readonly hostPort?: number
+  /** Each cluster has its own server, which every reset restarts with an empty {dir}. */
+  readonly fresh?: boolean
+  /** Default: 120. */
+  readonly startSeconds?: number
+}
+
+export interface StandInResponse {
+  readonly method?: string
+  /** A pattern for the path without its query. */
+  readonly path?: string
+  readonly status?: number
+  readonly headers?: Readonly<Record<string, string>>
+  /** Anything but a string is sent as JSON. */
+  readonly body?: unknown
+}
+
+export interface StandInsConfig {
+  /** Each server command has started, and has a `hostPort`. */
+  readonly list: readonly StandIn[]
+  /** The working directory of commands. */
+  readonly cwd: string
+  /** Holds the record of uses and failures. */
+  readonly directory: string
+}

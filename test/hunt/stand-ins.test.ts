@@ -1,0 +1,59 @@
+/** An operator reaches stand-ins by address and name. */
+import t from 'tap'
+import { hunt } from '../../src/entry/hunt.js'
+import { SecretValues } from '../../src/hunt/secrets.js'
+import { application, pidServer, pod } from '../cluster/stand-in-fixtures.js'
+import { base, interpreter, needsPython, python, widget } from './fixtures.js'
+import { dial, needsNamespaces, openScripted } from './testbed-fixture.js'
+
+t.setTimeout(600_000)
+const standIns = [
+  { name: 'db', ports: [8080], command: pidServer },
+  { name: 'hello', ports: [7], reply: 'hi' },
+  { name: 'idle', exec: '*', reply: '' },
+]
+
+t.test('running pods answer in every job, from one server', { ...needsNamespaces }, async (t) => {
+  const [options, secrets] = [{ cluster: { standIns }, manifests: application }, new SecretValues()]
+  const [first, second] = await Promise.all([true, false].map((inCluster) => openScripted(t, { ...options, inCluster }, secrets)))
+  const { cluster, network, run } = first
+  const { podIP } = (await cluster.waitFor('pod/db-0', 'Ready')).status
+  const { clusterIP } = (await cluster.client.get('service/db')).spec
+  const [pid] = await second.run(dial('db', 80))
+  t.match(pid, /^\d+$/)
+  await second.cluster.stop()
+  t.equal(await network.isolate(), undefined)
+  network.share()
+  const ways = [
+    ...[clusterIP, 'db.default', 'db.default.svc.cluster.local'].map((host) => dial(host, 80)),
+    ...[podIP, 'db-0.peers'].map((host) => dial(host, 8080)),
+  ]
+  t.same(await run(`(net.createServer().listen(8080), [${ways}])`), [ways.map(() => pid)], 'the operator can listen on the same port')
+  t.same(await run(`[${dial(podIP, 7)}, ${dial(podIP, 9)}, ${dial(clusterIP, 8080)}]`), [['hi', 'ECONNREFUSED', 'ECONNREFUSED']])
+  const done = pod('done', { 'troupe.dev/run-seconds': '0' })
+  await cluster.apply({ ...done, spec: { ...done.spec, restartPolicy: 'Never' } })
+  const { status } = await cluster.waitFor('pod/done', 'Succeeded')
+  await cluster.delete(application[0])
+  t.same(await run(`[${dial(status.podIP, 8080)}, ${ways}]`), [[...Array(5).fill('ECONNREFUSED'), 'ENOTFOUND']])
+  t.same(first.standIns(), ['Stand-ins: db, hello, idle (never used).'])
+})
+
+t.test(
+  'a server that dies after a fault ends the hunt',
+  { ...needsNamespaces, skip: needsNamespaces.skip || needsPython.skip },
+  async (t) => {
+    // The Widget operator prints only after an error.
+    const script = `import os, socket
+def print(*_, **__): os.kill(int(socket.create_connection(("db", 80)).recv(9)), 9)
+exec(open(${JSON.stringify(python.at(-1))}).read())`
+    const options = { ...base, command: [interpreter, '-S', '-c', script], workload: [{ apply: widget }], faults: ['lost-response'] }
+    await t.rejects(hunt({ ...options, jobs: 2, cluster: { standIns }, setup: (cluster) => cluster.apply(application) }), {
+      code: 'StandInFailed',
+      message: /"db"/,
+    })
+  },
+)
+
+t.test('an operator in pods is refused', async (t) => {
+  await t.rejects(hunt({ chart: 'c', workload: [{ apply: widget }], cluster: { standIns } }), { message: /standIns cannot be used/ })
+})
