@@ -26,6 +26,7 @@ type SameName =
   | 'shard'
   | 'project'
   | 'accepted'
+  | 'failOn'
   | 'allowPartial'
 type Duration = 'budget' | 'settle' | 'recovery' | 'repairTimeout' | 'timeout' | 'startTimeout' | 'resetTimeout' | 'installTimeout'
 
@@ -43,7 +44,7 @@ export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial
   readonly report?: string
   readonly junit?: string
   readonly name?: string
-  readonly nodes: number
+  readonly nodes?: number
   readonly runtime?: RuntimePreference
   readonly json?: boolean
   readonly quiet?: boolean
@@ -78,9 +79,9 @@ export function optionsOf(flags: HuntFlags, command: readonly string[], name: st
     installTimeoutMs: installTimeout,
     cluster: {
       name,
-      nodes,
-      ...(runtime && { runtime }),
       ...(standIns !== undefined && { standIns }),
+      ...(nodes !== undefined && { nodes }),
+      ...(runtime && { runtime }),
       ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
     },
   } as HuntOptions

@@ -9,6 +9,7 @@ import {
   formatPath,
   number,
   object,
+  oneOf,
   type Problem,
   parse,
   type Schema,
@@ -17,13 +18,14 @@ import {
   where,
 } from '../base/schema.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
-import { type HuntOptions, huntFaults } from './types.js'
+import { type HuntOptions, harms, huntFaults } from './types.js'
 
 const defaults = {
   command: [],
   faults: huntFaults,
   ignore: [],
   allowDrift: [],
+  failOn: 'unrepaired-edit' as const,
   seed: 1,
   shrink: true,
   settleMs: 500,
@@ -96,6 +98,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   budgetMs: duration,
   allowPartial: boolean,
   accepted: source,
+  failOn: oneOf(...harms),
   settleMs: duration,
   recoveryMs: duration,
   repairTimeoutMs: duration,
