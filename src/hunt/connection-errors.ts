@@ -24,7 +24,7 @@ const hostAndPort = /[\w.-]+(:\d+)?/g
 
 /** What to tell the user if the operator has failed to reach its application. */
 export function applicationAdvice(testbed: Testbed): string | undefined {
-  const line = connectionErrorsOf(testbed).at(-1)
+  const line = connectionErrorsOf(testbed).at(-1) ?? testbed.network?.unansweredName()
   if (!line) return undefined
   const known = ['.svc', ...(testbed.observer.objects() as Unstructured[]).flatMap(addressesOf)]
   const words = [...(line.match(hostAndPort) ?? []), ...(line.match(/lookup [\w.-]+/g) ?? [])].filter((word) =>

@@ -23,6 +23,8 @@ export interface State {
   readonly driftedKinds?: readonly string[]
   /** See connectionErrorsOf(). */
   readonly connectionErrors?: readonly string[]
+  /** See Loopback. Not every operator logs the address that it failed to reach. */
+  readonly unansweredName?: string | undefined
   /** The operator's updates so far. Absent if generated values may change. */
   readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
@@ -77,7 +79,7 @@ export class Oracle {
 
   /** Whether the operator cannot reach its application even without faults. */
   get missesApplication(): boolean {
-    return this.#runs.some((states) => states.some((state) => state.connectionErrors?.length))
+    return this.#runs.some((states) => states.some((state) => state.connectionErrors?.length || state.unansweredName))
   }
 
   /** `excuses` receives the reasons of the exceptions that applied. */
@@ -116,7 +118,9 @@ export class Oracle {
 
   #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>, excuses?: Set<string>): Difference[] {
     const samples = this.#expected(stage, state, excuses)
-    const cutOff = state.connectionErrors?.length && this.missesApplication ? state.objects.filter(isCustom).map(describeObject) : []
+    const isUnlogged = this.#runs.some((states) => states[stage]?.unansweredName && states.every((one) => !one.connectionErrors?.length))
+    const cutOff =
+      isUnlogged || (state.connectionErrors?.length && this.missesApplication) ? state.objects.filter(isCustom).map(describeObject) : []
     const isExcused = (id: string, field: Difference['fields'][number]): boolean => {
       const hasHad = (value: string): boolean => this.#samples.flat().some((sample) => sample.get(id)?.fields.get(field.path) === value)
       const reason = excuseFor({ ...field, ...state.detour, isCutOff: cutOff.includes(id), hasHad })

@@ -5,7 +5,7 @@ import { connectionErrorsOf } from './connection-errors.js'
 import { type Judgement, judge } from './judgement.js'
 import type { State } from './oracle.js'
 import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
-import { outlastPauses } from './pauses.js'
+import { hasWorkedIn, outlastPauses } from './pauses.js'
 import type { Recording } from './recording.js'
 import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
@@ -65,8 +65,9 @@ export class StateChecker {
     const wasActive = this.#run.isFaultActive()
     await this.#untilRest(wasActive, signal)
     if (wasActive) return false
+    const restedAt = this.#testbed.clock.monotonic()
     await this.#outlastPauses(signal)
-    if (await this.#awaitRepair(signal)) await this.#untilRest(false, signal)
+    if (await this.#awaitRepair(restedAt, signal)) await this.#untilRest(false, signal)
     this.isRecovering = false
     this.recordDifferences()
     return !this.isWrong
@@ -92,18 +93,20 @@ export class StateChecker {
       const differences = this.compare()
       return differences.length > 0 ? differences.some(isRepairable) : this.isRecovering && run.faultOffset !== undefined
     }
-    if (this.#options.test && !mayChange()) return
+    // Without a fault, an operator that always has a pass is awaited only until it has acted on the change.
+    const mayBeUnfinished = (): boolean => !this.#testbed.queues?.isNeverEmpty || !hasWorkedIn(run, run.changes.length, this.#testbed.read)
+    if (!(this.#options.test ? mayChange() : mayBeUnfinished())) return
     const work = { pauseMs: run.pauseMsIn(run.changes.length), idleMs: run.settleMs, untilIdle: () => this.#untilRest(false, signal) }
     await outlastPauses(this.#testbed, run, work, signal)
   }
 
   /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */
-  async #awaitRepair(signal: AbortSignal): Promise<boolean> {
+  async #awaitRepair(began: number, signal: AbortSignal): Promise<boolean> {
     const { clock, observer, settings } = this.#testbed
     if (this.#run.failures.length > 0) return false
     const differences = this.compare()
     if (differences.length === 0 || this.#run.faultOffset === undefined || !differences.every(isRepairable)) return false
-    const [symptoms, began, lastChange] = [this.symptoms(), clock.monotonic(), observer.lastChange]
+    const [symptoms, lastChange] = [this.symptoms(), observer.lastChange]
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
       await sleep(clock, settings.settleMs, signal)
@@ -206,7 +209,11 @@ export class StateChecker {
   }
 
   state(): State {
-    const state = { ...this.#run.state(), connectionErrors: connectionErrorsOf(this.#testbed) }
+    const state = {
+      ...this.#run.state(),
+      connectionErrors: connectionErrorsOf(this.#testbed),
+      unansweredName: this.#testbed.network?.unansweredName(),
+    }
     return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
   }
 }

@@ -31,13 +31,11 @@ import { startProcess } from './process.js'
 
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
-/** `standIns` gives sentences for the report, and throws 'StandInFailed'. */
-type Opened = Omit<Testbed, 'workload'> & { standIns(): string[] }
 
 const launcher: Launcher = { openGateway, startProcess }
 
 /** Stopping its cluster releases everything. Several testbeds can be open at once, and those with the same `secrets` share stand-ins. */
-export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Opened> {
+export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Omit<Testbed, 'workload'>> {
   const { manifests = [], signal } = settings
   checkOperatorOptions(settings)
   await importImages(settings)
@@ -66,7 +64,6 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)
-    const standIns = (): string[] => installed.network?.describeStandIns() ?? []
     const notes = new Set<string>()
     return {
       ...base,
@@ -74,7 +71,6 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
       notes,
       queues: openQueues(base, installed, notes),
       settle,
-      standIns,
       checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }),
     }
   } catch (error) {

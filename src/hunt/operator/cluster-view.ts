@@ -16,6 +16,7 @@ export class ClusterView {
   readonly #observer: Observer
   readonly #domain: string
   readonly #namespace: string
+  #catchingUp: Promise<unknown> | undefined
 
   /** `namespace` is the operator's. */
   constructor(observer: Observer, { serviceCidr, nodes, components }: ClusterSettings, namespace: string) {
@@ -50,9 +51,14 @@ export class ClusterView {
     return this.#observer.objects().filter((one) => one.kind === kind && one.apiVersion === apiVersion) as T[]
   }
 
+  /** A client sends many queries at once, which share one read of the store. */
+  catchUp(): Promise<unknown> {
+    this.#catchingUp ??= this.#observer.catchUp().finally(() => (this.#catchingUp = undefined))
+    return this.#catchingUp
+  }
+
   /** Undefined for a name outside the cluster. A short name arrives as it is when no search domain has matched. */
-  async lookUp(question: Question): Promise<DnsResponse | undefined> {
-    await this.#observer.catchUp()
+  lookUp(question: Question): DnsResponse | undefined {
     const last = question.name.toLowerCase().split('.').at(-1) ?? ''
     const isShort = last === 'svc' || this.zone.hasNamespace(last) || this.zone.service(this.#namespace, last)
     return lookUp(this.#domain, this.zone, question) ?? (isShort ? emptyResponse('NXDOMAIN') : undefined)

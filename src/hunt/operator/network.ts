@@ -83,6 +83,11 @@ export class OperatorNetwork {
     ]
   }
 
+  /** See Loopback. On the machine's network, hunt does not see lookups. */
+  unansweredName(): string | undefined {
+    return this.#loopbacks.map((loopback) => loopback.unansweredName()).find(Boolean)
+  }
+
   /** The words to put before the replica's command. */
   prefix(replica: number): readonly string[] {
     return this.#loopbacks[replica]?.prefix ?? []

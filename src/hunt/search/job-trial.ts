@@ -15,6 +15,8 @@ import { isReferenceFailure, type Runner } from './runner.js'
 /** A failure can be the machine's, and a random value can disagree by chance. */
 const attemptsMax = { failure: 2, disagreement: 3 }
 const pollMs = 20
+/** Longer runs are not repeated for a disagreement, unless a connection failed that could explain it. */
+const repeatMsMax = 30_000
 
 /** The runs, or why they cannot be used. */
 export type Trial = Run[] | string
@@ -58,6 +60,7 @@ export async function tryIsolation(runners: Runners, onRun: () => void): Promise
   const own: Run[] = []
   const isolated: Run[] = []
   for (let attempt = 1; ; attempt++) {
+    const began = first.testbed.clock.monotonic()
     const runs = await recordTogether(runners, (runner) => {
       onRun()
       return runner === first ? recordFirst(runner) : runner.record()
@@ -73,7 +76,11 @@ export async function tryIsolation(runners: Runners, onRun: () => void): Promise
       isolated.push(run)
     }
     const symptom = disagreement(own, isolated, first.testbed.read)
-    if (!symptom) return [...own, ...isolated]
+    const isChance =
+      first.testbed.clock.monotonic() - began > repeatMsMax && !runners.some(({ testbed }) => testbed.network?.hasFailed('unreachable'))
+    if (symptom && isChance)
+      first.testbed.notes.add(`${symptom} differed between job 1 and the others, so it counts as varying. --jobs 1 may compare it.`)
+    if (!symptom || isChance) return [...own, ...isolated]
     if (attempt === attemptsMax.disagreement) return `the operator acts differently without the machine's network (${symptom})`
   }
 }

@@ -70,7 +70,8 @@ export class Job {
       const [ownCrash, before] = [watchOwnCrashes(testbed), unreachable()]
       const tested = await this.#test(plan, context)
       const crash = ownCrash()
-      if (!crash) return { ...tested, needsNetwork: unreachable() > before && !baseline.missesNetwork }
+      // If the runs without faults miss the network too and are right, only a new finding is in doubt.
+      if (!crash) return { ...tested, needsNetwork: unreachable() > before && (!baseline.missesNetwork || tested.evidence !== undefined) }
       if (attempt === attemptsMax) return { outcome: 'not-reached', reasons: [`${crash} in each of ${attemptsMax} attempts`] }
     }
   }

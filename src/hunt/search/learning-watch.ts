@@ -1,4 +1,5 @@
 /** Follows the first job's runs without faults. It reports their steps and what holds them up, while the user can still act on it. */
+
 import { blockerLines, formatExplanation } from '../../api/causes/format.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -8,6 +9,7 @@ import { checkNodes } from '../node-count.js'
 import type { Testbed } from '../testbed.js'
 import type { HuntProgress } from '../types.js'
 import type { Step } from '../workload.js'
+import type { JobPool } from './job-pool.js'
 import type { Runner } from './runner.js'
 
 const pollMs = 250
@@ -16,10 +18,11 @@ const linesMax = 8
 
 /** Never resolves. Rejects when `signal` aborts, or with TooFewNodes if `mayAddNodes`. */
 export async function watchLearning(
-  firstRunner: () => Runner,
+  pool: JobPool,
   { mayAddNodes, report }: { readonly mayAddNodes: boolean; report(news: Pick<HuntProgress, 'step' | 'notice'>): void },
   signal: AbortSignal,
 ): Promise<never> {
+  const firstRunner = (): Runner => pool.jobs[0].runner
   const { testbed } = firstRunner()
   const { clock, notes } = testbed
   const explained = new Set<Step>()
@@ -33,7 +36,7 @@ export async function watchLearning(
       shownAt = clock.monotonic()
       if (place) report(place)
     }
-    const notice = advice ? undefined : (advice = applicationAdvice(testbed))
+    const notice = advice ? undefined : (advice = pool.jobs.map(({ runner }) => applicationAdvice(runner.testbed)).find(Boolean))
     if (notice) notes.add(notice)
     if (notice) report({ ...place, notice })
     if (!step || explained.has(step) || clock.monotonic() - shownAt < explainAfterMs) continue

@@ -95,7 +95,7 @@ export class Search {
       done = runs
       report()
     })
-    const watching = watchLearning(() => this.#pool.jobs[0].runner, { mayAddNodes, report }, learned.signal)
+    const watching = watchLearning(this.#pool, { mayAddNodes, report }, learned.signal)
     await Promise.race([learning, Promise.all([watching, early.run(learned.signal)])]).finally(() => learned.abort())
     return early
   }
@@ -167,6 +167,7 @@ export class Search {
       notes: [
         ...choices,
         ...testbed.operator.notes,
+        ...new Set(this.#pool.jobs.flatMap(({ runner }) => runner.testbed.network?.describeStandIns() ?? [])),
         ...new Set(this.#pool.jobs.flatMap(({ runner }) => [...runner.testbed.notes])),
         ...this.#pool.notes,
         ...notes,
@@ -212,13 +213,16 @@ export class Search {
     if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
     if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
       this.#ledger.notes.add(
-        "After a fault, the operator tried to reach a host. Job 1, which has the machine's network, repeated those points.",
+        "Job 1, which has the machine's network, repeated the points whose result may have been due to a host that was out of reach.",
       )
       if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
       this.#forFirstJob.push(plan)
       return void this.#queue.unshift(...this.#suspects.release(plan).map((other) => other.plan))
     }
-    this.#record(plan, tested)
+    const isInDoubt = tested.needsNetwork && tested.outcome === 'failed'
+    if (isInDoubt)
+      this.#ledger.notes.add('A point failed while the operator tried to reach a host. Free its port, so that job 1 has a network.')
+    this.#record(plan, isInDoubt ? { ...tested, outcome: 'unconfirmed' } : tested)
     const waiting = { plan, symptoms: tested.symptoms ?? [] }
     if (tested.isWaiting && !this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)
     for (const other of this.#suspects.release(plan)) this.#joinOrRequeue(other)

@@ -150,7 +150,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
     settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
     ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
-    ...(missesApplication ? ['the status of custom resources while the operator logs failed connections to those pods'] : []),
+    ...(missesApplication ? ['the status of custom resources while the operator fails to reach those pods'] : []),
     ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
     ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
   ]

@@ -36,8 +36,11 @@ export async function openLoopback(port: number, gateway: Server, folder: string
     holder.kill('SIGKILL')
   }
   let foreignNames = 0
+  let unansweredName: string | undefined
   async function answer(question: Question): Promise<DnsResponse> {
-    const response = await simulated?.view.lookUp(question)
+    if (relay) await simulated?.view.catchUp()
+    const response = simulated?.view.lookUp(question)
+    if (!relay && response?.answers.length && !question.name.startsWith('kubernetes.default')) unansweredName ??= question.name
     if (!response) foreignNames++
     await relay?.sync()
     // Without stand-ins, a cluster name fails as it does on the machine's network.
@@ -78,7 +81,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
       const { refused, unreachable } = count()
       return { refused, unreachable: unreachable + foreignNames }
     }
-    return { prefix, failedConnections, close, ...(relay && { standIns: relay }) }
+    return { prefix, failedConnections, unansweredName: () => unansweredName, close, ...(relay && { standIns: relay }) }
   } catch (error) {
     close()
     throw error
