@@ -35,7 +35,8 @@ export class OwnPods {
   readonly #settings: Settings
   readonly #given: Variables
   readonly #namespace: string
-  readonly #uids = new Set<string | undefined>()
+  /** KIND/NAME. Uids would not do, because one job's reader also reads the objects of the others. */
+  readonly #created = new Set<string>()
 
   constructor(cluster: Cluster, settings: Settings, inherited: Variables) {
     this.#cluster = cluster
@@ -45,9 +46,9 @@ export class OwnPods {
   }
 
   /** Also true for the lock and the metrics Service that operator-sdk creates once, when it starts. */
-  includes({ kind, metadata: { uid, name, ownerReferences: [owner] = [] } }: KubeObject): boolean {
+  includes({ kind, metadata: { namespace, name, ownerReferences: [owner] = [] } }: KubeObject): boolean {
     const isOfStart = (kind === 'ConfigMap' && owner?.kind === 'Pod') || (kind === 'Service' && name.endsWith('-metrics'))
-    return this.#uids.has(isOfStart ? owner?.uid : uid)
+    return namespace === this.#namespace && this.#created.has(isOfStart ? `${owner?.kind}/${owner?.name}` : `${kind}/${name}`)
   }
 
   /** One identity for each replica. `settle` waits for the controllers. */
@@ -131,7 +132,7 @@ export class OwnPods {
       await settle()
       owners.push(...(await cluster.apply(owner)))
     }
-    for (const object of [...pods, ...owners]) this.#uids.add(object.metadata.uid)
+    for (const object of [...pods, ...owners]) this.#created.add(`${object.kind}/${object.metadata.name}`)
   }
 
   async #variablesOf(name: string, deployment: Unstructured): Promise<Record<string, string>> {
