@@ -42,6 +42,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   images: { may: ['base', 'pki', 'kernel:host'] },
   http: { may: ['base', 'pki', 'api:status', 'kernel:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
+  'stand-ins': { may: ['base', 'kernel'] },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
 
   // The store knows nothing of Kubernetes. The etcd API runs in a replica's thread and calls its service directly.
@@ -67,17 +68,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   scheduler: { may: [...apiClient, 'pki'] },
   node: {
-    may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api'],
+    may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api', 'stand-ins'],
     parts: {
       zone: ['dns/zone', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'],
-      'stand-ins': [
-        'stand-ins/config',
-        'stand-ins/match',
-        'stand-ins/parse',
-        'stand-ins/drivers/command',
-        'stand-ins/drivers/record',
-        'stand-ins/drivers/servers',
-      ],
       endpoints: ['proxy/endpoints'],
       simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
       launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],
@@ -117,7 +110,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'addons:definitions',
         'federation:hub',
         'node:launchers',
-        'node:stand-ins',
+        'stand-ins',
         'etcd:client',
         'http:listener',
         'http:websocket',
@@ -196,7 +189,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'apiserver:protocol',
       'apiserver:router',
       'node:zone',
-      'node:stand-ins',
+      'stand-ins',
       'sim:variety',
       'client:files',
     ],
