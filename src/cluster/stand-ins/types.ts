@@ -1,8 +1,8 @@
 /** The stand-ins of a running cluster. */
 import type { CodedError } from '../../base/errors.js'
-import type { StandInsConfig } from '../../node/stand-ins/config.js'
+import type { StandInsConfig } from '../../stand-ins/config.js'
 
-export type { StandIn, StandInResponse } from '../../node/stand-ins/config.js'
+export type { StandIn, StandInResponse } from '../../stand-ins/config.js'
 
 /** Uses and failures include those of the clusters that share its servers. */
 export interface RunningStandIns {

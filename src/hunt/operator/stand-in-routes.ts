@@ -1,7 +1,7 @@
 /** The addresses of pods and Services at which a stand-in answers now. */
 import type { Pod, Service } from '../../api/types/core-v1.js'
-import type { StandIn } from '../../node/stand-ins/config.js'
-import { standInForPort } from '../../node/stand-ins/match.js'
+import type { StandIn } from '../../stand-ins/config.js'
+import { standInForPort } from '../../stand-ins/match.js'
 import type { ClusterView } from './cluster-view.js'
 
 export interface Route {

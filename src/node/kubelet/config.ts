@@ -2,8 +2,8 @@
 
 import type { Taint } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'
+import type { StandInsConfig } from '../../stand-ins/config.js'
 import { defaultLogLimits, type LogLimits } from '../runtime/log-limits.js'
-import type { StandInsConfig } from '../stand-ins/config.js'
 
 export interface KubeletConfig extends Versioned {
   /** The node's name. */

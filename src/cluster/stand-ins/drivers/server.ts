@@ -1,9 +1,9 @@
 /** The process of a stand-in that has ports and a command. Failures go to the record, and are not thrown. */
 import { mkdir, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
-import type { StandIn, StandInsConfig } from '../../../node/stand-ins/config.js'
-import { type RunningCommand, startCommand } from '../../../node/stand-ins/drivers/command.js'
-import { readFailure, recordFailure } from '../../../node/stand-ins/drivers/record.js'
+import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
+import { type RunningCommand, startCommand } from '../../../stand-ins/drivers/command.js'
+import { readFailure, recordFailure } from '../../../stand-ins/drivers/record.js'
 
 const pollMs = 50
 const startSecondsDefault = 120

@@ -1,9 +1,9 @@
 /** Listens at each address that has a stand-in, and relays the operator's connections. The kernel refuses all others. */
 import { connect, type Server, type Socket } from 'node:net'
 import { messageOf } from '../../../base/errors.js'
-import type { StandInsConfig } from '../../../node/stand-ins/config.js'
-import { recordFailure } from '../../../node/stand-ins/drivers/record.js'
-import { StandInServers } from '../../../node/stand-ins/drivers/servers.js'
+import type { StandInsConfig } from '../../../stand-ins/config.js'
+import { recordFailure } from '../../../stand-ins/drivers/record.js'
+import { StandInServers } from '../../../stand-ins/drivers/servers.js'
 import type { ClusterView } from '../../operator/cluster-view.js'
 import { type Route, standInRoutes } from '../../operator/stand-in-routes.js'
 import type { PodNamespace } from './pod-namespace.js'

@@ -21,7 +21,7 @@ import { createFileVolumes } from './volumes.js'
 export const kubeletPorts: KubeletPorts = {
   async runtime(config, context) {
     const runtime = await openRuntime(config, context)
-    if (config.standIns) return (await import('../../stand-ins/drivers/runtime.js')).withStandIns(runtime, config.standIns)
+    if (config.standIns) return (await import('../../runtime/drivers/stand-ins.js')).withStandIns(runtime, config.standIns)
     return config.portMap ? withPortMap(runtime, config.portMap) : runtime
   },
   volumes({ runtime }) {

@@ -1,6 +1,6 @@
 /** The uses and the first failure of stand-ins. They are files, because the kubelets of several clusters add to them. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { CodedError } from '../../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import type { StandIn } from '../config.js'
 
 /** The directory is gone once the clusters have stopped. */

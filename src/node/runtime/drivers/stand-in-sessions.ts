@@ -1,10 +1,10 @@
 /** An exec that a stand-in answers. */
 import { PassThrough, type Readable } from 'node:stream'
-import type { Session, SessionOutput } from '../../runtime/runtime.js'
-import type { StandIn, StandInsConfig } from '../config.js'
-import type { RunningContainer } from '../match.js'
-import { startCommand } from './command.js'
-import { recordFailure } from './record.js'
+import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
+import { startCommand } from '../../../stand-ins/drivers/command.js'
+import { recordFailure } from '../../../stand-ins/drivers/record.js'
+import type { RunningContainer } from '../../../stand-ins/match.js'
+import type { Session, SessionOutput } from '../runtime.js'
 
 /** A signal, and the shell's codes for a program that cannot be run. */
 const failureCodes = [null, 126, 127]

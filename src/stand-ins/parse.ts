@@ -16,7 +16,7 @@ import {
   strings,
   trueOrFalse,
   where,
-} from '../../base/schema.js'
+} from '../base/schema.js'
 import type { StandIn } from './config.js'
 
 /** {port:NAME}, in the command of an exec. */

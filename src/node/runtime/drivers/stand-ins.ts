@@ -1,11 +1,12 @@
 /** The sim runtime with stand-ins behind dial and exec. Probes and hooks do not use them. */
-import { dialTcp } from '../../runtime/drivers/client.js'
-import type { Container, Runtime } from '../../runtime/runtime.js'
-import type { StandInsConfig } from '../config.js'
-import { type RunningContainer, standInForExec, standInForPort } from '../match.js'
-import { recordUse } from './record.js'
-import { StandInServers } from './servers.js'
-import { commandSession, fixedOutput } from './sessions.js'
+
+import type { StandInsConfig } from '../../../stand-ins/config.js'
+import { recordUse } from '../../../stand-ins/drivers/record.js'
+import { StandInServers } from '../../../stand-ins/drivers/servers.js'
+import { type RunningContainer, standInForExec, standInForPort } from '../../../stand-ins/match.js'
+import type { Container, Runtime } from '../runtime.js'
+import { dialTcp } from './client.js'
+import { commandSession, fixedOutput } from './stand-in-sessions.js'
 
 export function withStandIns(runtime: Runtime, config: StandInsConfig): Runtime {
   const servers = new StandInServers(config.directory)
