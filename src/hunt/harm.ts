@@ -8,7 +8,7 @@ type Field = Difference['fields'][number]
 export interface Circumstances {
   /** Whether the workload's objects name this annotation. */
   isAskedFor(annotation: string): boolean
-  /** Whether the object was deleted more often than without faults. */
+  /** Whether the object was deleted more often than without faults. A deletion that has only begun counts too. */
   wasDeleted(object: string): boolean
   /** The kinds of the objects that the drift fault edited or deleted. */
   readonly driftedKinds: readonly string[]
@@ -36,6 +36,7 @@ const servingKinds = [...workloadKinds, 'Pod', 'Service', 'Ingress']
 /** Load balancers, cloud identities and injectors take their settings from the annotations of these. */
 const annotatedKinds =
   /^(Service|ServiceAccount|Ingress|Gateway|Pod|Node|Namespace|StorageClass|PersistentVolume(Claim)?|\w+WebhookConfiguration)$/
+export const deletionMark = 'metadata.deletionTimestamp'
 const annotationPrefix = 'metadata.annotations.'
 const readiness = /^status\.(conditions\.(Ready|Available)|ready)$/
 
@@ -65,6 +66,7 @@ function harmOfField(object: string, field: Field, run: Circumstances | undefine
     const isAskedFor = run?.isAskedFor(path.slice(annotationPrefix.length)) ?? true
     return isAskedFor || (annotatedKinds.test(kindOf(object)) && !isRecordOnly(field)) ? 'misconfiguration' : 'no-effect'
   }
+  if (path === deletionMark && dataKinds.includes(kindOf(object)) && run?.wasDeleted(object)) return 'data-loss'
   if (path.startsWith('metadata.deletion') || (readiness.test(path) && /true/i.test(expected ?? ''))) return 'outage'
   if (/^metadata\.(ownerReferences|finalizers)\./.test(path) && !actual) return 'leak'
   return kindOf(object) === 'Secret' && path.startsWith('data.') && !actual ? 'data-loss' : 'misconfiguration'

@@ -35,7 +35,7 @@ export function judge(
     )
   const symptoms = symptomsOf(differences, {
     isAskedFor: (annotation) => workloadWritesOf(run, read).some((event) => sets(event, annotation)),
-    wasDeleted: (object) => oracle.hasExtraDeletion(stage, state, object),
+    wasDeleted: (object) => oracle.hasExtraDeletion(stage, { ...state, deleted: [...state.deleted, ...(state.terminating ?? [])] }, object),
     driftedKinds: state.driftedKinds ?? [],
   })
   return { differences, symptoms }
@@ -50,7 +50,7 @@ export function inOrderOfCause(
 ): Difference[] {
   const [roots, since, usual] = [rootsOf(symptoms), run.events.slice(run.faultOffset), eventsOf(reference, run.changes.length)]
   function placeOf({ object, type }: Difference): readonly [number, number] {
-    const isRoot = roots.some((one) => one.subject === object && one.type === type)
+    const isRoot = roots.some((one) => one.subject === object && (one.type === type || one.isLost))
     const isLoss = type === 'recreated' || type === 'missing'
     const written = since.findIndex((event) => isAbout(object, event) && (!isLoss || isDeletion(event)))
     // An object that lacks a write went wrong at the fault itself, so it comes before those that got a wrong write later.

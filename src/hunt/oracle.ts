@@ -15,6 +15,8 @@ export interface State {
   readonly objects: readonly KubeObject[]
   /** Objects deleted so far; see deletionsOf(). */
   readonly deleted: readonly KubeObject[]
+  /** The objects from before the fault whose deletion has begun, apart from pods. */
+  readonly terminating?: readonly KubeObject[]
   readonly created?: readonly Creation[]
   /** See transientsOf(). */
   readonly transient?: readonly Creation[]

@@ -111,7 +111,10 @@ export class RunLog implements Recording {
     const updates = this.writes.flatMap(({ event: { type, previous, object } }) =>
       type === 'MODIFIED' && previous ? [{ before: previous, after: object }] : [],
     )
-    return { objects, deleted, updates, detour, created: creationsOf(this), transient: this.#transients() }
+    const isOld = (uid: string | undefined): boolean =>
+      !this.events.slice(this.faultOffset).some(({ type, object }) => type === 'ADDED' && object.metadata.uid === uid)
+    const terminating = objects.filter(({ kind, metadata }) => metadata.deletionTimestamp && kind !== 'Pod' && isOld(metadata.uid))
+    return { objects, deleted, terminating, updates, detour, created: creationsOf(this), transient: this.#transients() }
   }
 
   /** An operator rightly creates what an outdated state asks for. After a skip, that work goes on in the next change. */

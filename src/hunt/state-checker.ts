@@ -104,8 +104,7 @@ export class StateChecker {
   async #awaitRepair(began: number, signal: AbortSignal): Promise<boolean> {
     const { clock, observer, settings } = this.#testbed
     if (this.#run.failures.length > 0) return false
-    const differences = this.compare()
-    if (differences.length === 0 || this.#run.faultOffset === undefined || !differences.every(isRepairable)) return false
+    if (this.#run.faultOffset === undefined || !this.#isRepairable()) return false
     const [symptoms, lastChange] = [this.symptoms(), observer.lastChange]
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
@@ -121,8 +120,7 @@ export class StateChecker {
 
   /** A new process reconciles everything, so a timer is unlikely to repair what it does not. `compared` stays as it is. */
   async isRepairedByRestart(signal: AbortSignal): Promise<boolean> {
-    const differences = this.compare()
-    if (differences.length === 0 || !differences.every(isRepairable) || this.#run.isFaultActive()) return false
+    if (!this.#isRepairable() || this.#run.isFaultActive()) return false
     const symptoms = this.symptoms()
     await this.#testbed.operator.crash('killed to see whether a restart repairs the state')
     await this.#untilRest(false, signal)
@@ -130,8 +128,14 @@ export class StateChecker {
     return !this.#showsAny(symptoms)
   }
 
+  /** Whether the state is wrong, but later writes could make it right. */
+  #isRepairable(): boolean {
+    const symptoms = this.symptoms()
+    return symptoms.length > 0 && symptoms.every((one) => one.harm === 'no-effect' || isRepairable(one))
+  }
+
   #showsAny(symptoms: readonly Symptom[]): boolean {
-    return this.symptoms().some((symptom) => isAmong(symptom, symptoms))
+    return this.symptoms().some((symptom) => isAmong(symptom, symptoms) && matter([symptom], this.#testbed.settings.failOn))
   }
 
   noteLateRepair(overdueAt: number): void {

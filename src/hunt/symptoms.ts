@@ -1,6 +1,6 @@
 /** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
 import { orderKey } from './fields.js'
-import { type Circumstances, harmOf, harmOfCheck, kindOf, workloadKinds } from './harm.js'
+import { type Circumstances, deletionMark, harmOf, harmOfCheck, kindOf, workloadKinds } from './harm.js'
 import type { Difference, Harm } from './types.js'
 
 export interface Symptom {
@@ -10,6 +10,8 @@ export interface Symptom {
   /** The path of a changed field, or the name of a check. Otherwise empty. */
   readonly detail: string
   readonly harm: Harm
+  /** The object is missing or terminating because of a wrong deletion. At best, it will be 'recreated'. */
+  readonly isLost?: boolean
 }
 
 /** The form in results and in `varying`. Finding ids are digests of it, so it must never change. */
@@ -24,7 +26,13 @@ export function symptomsOf(differences: readonly Difference[], run?: Circumstanc
   const symptoms = differences.flatMap((difference) => {
     const { object: subject, type, fields } = difference
     return (type === 'changed' ? fields : [undefined]).map(
-      (field): Symptom => ({ type, subject, detail: field?.path ?? '', harm: harmOf(difference, field, run) }),
+      (field): Symptom => ({
+        type,
+        subject,
+        detail: field?.path ?? '',
+        harm: harmOf(difference, field, run),
+        ...((type === 'missing' || field?.path === deletionMark) && run?.wasDeleted(subject) && { isLost: true }),
+      }),
     )
   })
   const hasDrifted = ({ subject, harm }: Symptom): boolean => harm !== 'no-effect' && run?.driftedKinds.includes(kindOf(subject)) === true
@@ -40,7 +48,8 @@ export const matter = (symptoms: readonly Symptom[], failOn: Harm): boolean =>
   symptoms.some(({ harm }) => harm !== 'no-effect' || failOn === 'no-effect')
 
 /** The other types record damage that no later write undoes. */
-export const isRepairable = ({ type }: Difference): boolean => ['missing', 'extra', 'changed', 'inconsistent'].includes(type)
+export const isRepairable = ({ type, isLost }: Pick<Symptom, 'type' | 'isLost'>): boolean =>
+  !isLost && ['missing', 'extra', 'changed', 'inconsistent'].includes(type)
 
 const statusKinds = [
   'Pod',
@@ -67,7 +76,8 @@ const sources: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** The symptoms from which the others follow. A wrong StatefulSet makes its pods wrong, then its owner's status, and then a wait fails. */
-export function rootsOf(all: readonly Symptom[]): readonly Symptom[] {
+export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
+  const all = symptoms.map((one): Symptom => (one.isLost ? { ...one, type: 'recreated', detail: '' } : one))
   const keep = (some: readonly Symptom[], isKept: (one: Symptom) => boolean): readonly Symptom[] =>
     some.some(isKept) ? some.filter(isKept) : some
   const harmful = keep(all, ({ harm }) => harm !== 'no-effect')

@@ -58,6 +58,13 @@ t.test('consequences do not change an id, and the id of 0.2.0 still accepts the 
   t.match(findingsOf([[plan(), all]], [released]), [{ id: released, accepted: 'known', aliases: [findingId(plan(), all)] }])
 })
 
+t.test('a wrong deletion has one id, however far it has got', async (t) => {
+  const claim = 'PersistentVolumeClaim a'
+  const stages = [field(claim, 'metadata.deletionTimestamp'), whole(claim, 'missing'), whole(claim, 'recreated')]
+  const ids = (isWrong) => new Set(stages.map((one) => findingId(plan(), symptomsOf([one], { ...usual, wasDeleted: () => isWrong }))))
+  t.same([ids(true).size, ids(false).size], [1, 3])
+})
+
 t.test('one cause gives one finding, in any order and after a resume', async (t) => {
   const failures = [
     [plan(), missing('b', 'c')],

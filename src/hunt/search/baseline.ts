@@ -117,7 +117,7 @@ export class Baseline {
   /** A line of output which shows that the operator needs its application, which is simulated, to repair what is wrong. */
   blockedRepair(run: Run): string | undefined {
     const isFinal =
-      !run.judge(this.oracle).differences.every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
+      !run.judge(this.oracle).symptoms.every(isRepairable) || this.failures(run).some(({ check }) => check !== 'WorkloadFailed')
     if (isFinal || !run.compared) return undefined
     const { stage, state } = run.compared
     // An error that only a later change causes without faults can block the work that a fault has deferred until then.

@@ -2,7 +2,7 @@
 
 import { blockerLines, formatExplanation } from '../../api/causes/format.js'
 import { sleep } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { applicationAdvice } from '../connection-errors.js'
 import { checkNodes } from '../node-count.js'
@@ -68,7 +68,7 @@ async function explain(
         why.blockers?.length
           ? blockerLines(why).map(({ depth, text }) => '  '.repeat(depth) + text)
           : formatExplanation(why).split('\n').slice(-2),
-      (error) => [messageOf(error)],
+      (error) => [codeOf(error) === 'NotFound' ? 'Nothing has created it yet.' : messageOf(error)],
     )
     lines.push(
       `  troupe why ${subject}${namespace && namespace !== 'default' ? ` -n ${namespace}` : ''}`,

@@ -6,7 +6,7 @@ import { RunCheckpoints } from '../checkpoints.js'
 import { Run } from '../run.js'
 import { operatorError, symptomCodes } from '../run-errors.js'
 import type { Moment, RunOptions } from '../run-options.js'
-import { isAmong, type Symptom, symptomsOf } from '../symptoms.js'
+import { isAmong, matter, rootsOf, type Symptom, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import { type Step, stepsThrough } from '../workload.js'
 import type { Baseline } from './baseline.js'
@@ -108,7 +108,7 @@ export class Runner {
     return this.learnAgain({ ...moment, afterMs: 1.25 * moment.afterMs })
   }
 
-  /** Whether a run without faults, from the same checkpoint and as long as this one, lacks all of its symptoms. False if none can be made. */
+  /** Whether a run without faults, from the same checkpoint and as long as this one, lacks its root symptoms. False if none can be made. */
   async isRightWithoutFault(run: Run, moment: Moment | undefined): Promise<boolean> {
     const { workload } = this.testbed
     if (!this.#checkpoints || !moment?.stage || !('steps' in workload)) return false
@@ -117,8 +117,8 @@ export class Runner {
     const alike = this.baseline.controls.filter((one) => one.stage === stage && one.start === start?.change)
     if (alike.length >= controlsEnough && alike.some(({ afterMs }) => afterMs >= moment.afterMs)) return true
     const shown = await this.#symptomsAfter(stepsThrough(workload.steps, stage), stage, { start, lingerUntil: moment })
-    if (!shown || this.baseline.symptoms(run).some((symptom) => isAmong(symptom, shown))) return false
-    this.baseline.controls.push({ stage, afterMs: moment.afterMs, start: start?.change })
+    if (!shown || rootsOf(this.baseline.symptoms(run)).some((symptom) => isAmong(symptom, shown))) return false
+    if (!matter(shown, this.testbed.settings.failOn)) this.baseline.controls.push({ stage, afterMs: moment.afterMs, start: start?.change })
     return true
   }
 

@@ -215,7 +215,7 @@ export class Tester {
 
   #isRepeated(first: Run, other: Run): boolean {
     const symptoms = rootsOf(this.#runner.baseline.symptoms(first))
-    return this.#hasActed(other) && this.#runner.baseline.symptoms(other).some((symptom) => isAmong(symptom, symptoms))
+    return this.#hasActed(other) && rootsOf(this.#runner.baseline.symptoms(other)).some((symptom) => isAmong(symptom, symptoms))
   }
 
   #distrust(change: number): void {
