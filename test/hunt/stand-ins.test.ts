@@ -35,7 +35,7 @@ t.test('running pods answer in every job, from one server', { ...needsNamespaces
   const { status } = await cluster.waitFor('pod/done', 'Succeeded')
   await cluster.delete(application[0])
   t.same(await run(`[${dial(status.podIP, 8080)}, ${ways}]`), [[...Array(5).fill('ECONNREFUSED'), 'ENOTFOUND']])
-  t.same(first.standIns(), ['Stand-ins: db, hello, idle (never used).'])
+  t.same(network.describeStandIns(), ['Stand-ins: db, hello, idle (never used).'])
 })
 
 t.test(
