@@ -60,8 +60,8 @@ interface Inputs {
 
 /**
  * Tests an operator on temporary clusters. Findings are part of the result. If a run without faults does not work, it rejects with
- * 'OperatorFailed', 'NotSettled', 'NoWrites', 'WorkloadFailed', 'CheckFailed' or 'ResetFailed'. After an abort, the error's
- * `details.result` is the result so far, if the points were known.
+ * 'OperatorFailed', 'NotSettled', 'NoWrites', 'WorkloadFailed', 'CheckFailed' or 'ResetFailed'. A stand-in that ends gives 'StandInFailed'.
+ * After an abort, the error's `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
   requireNode(process.versions)
@@ -71,9 +71,11 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const { resume } = settings
   const inputs = await readInputs(settings)
   const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
-  const fingerprint = fingerprintOf(given, [workloadFile, inputs.sample])
+  const { standIns } = settings.cluster ?? {}
+  const contents = [workloadFile, inputs.sample, ...(typeof standIns === 'string' ? [await readDocument(standIns)] : [])]
+  const fingerprint = fingerprintOf(given, contents)
   // The command of 0.2.0 always passed a number of nodes.
-  const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, [workloadFile, inputs.sample])
+  const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, contents)
   const earlier = resume === undefined ? undefined : await readEarlier(resume, [fingerprint, released], readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const clock = createSystemClock()
