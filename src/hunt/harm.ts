@@ -10,6 +10,8 @@ export interface Circumstances {
   isAskedFor(annotation: string): boolean
   /** Whether the object was deleted more often than without faults. A deletion that has only begun counts too. */
   wasDeleted(object: string): boolean
+  /** Whether the object's conditions record the way to its state, and not only the state. */
+  hasConditionLog(object: string): boolean
   /** The kinds of the objects that the drift fault edited or deleted. */
   readonly driftedKinds: readonly string[]
 }
@@ -33,6 +35,8 @@ export const kindOf = (object: string): string => object.split(' ', 1)[0] ?? ''
 export const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'Job', 'CronJob']
 const dataKinds = ['PersistentVolumeClaim', 'PersistentVolume', 'VolumeSnapshot', 'Secret', 'Namespace']
 const servingKinds = [...workloadKinds, 'Pod', 'Service', 'Ingress']
+/** These hold nothing that a new object would lack. */
+const policyKinds = /^(PodDisruptionBudget|HorizontalPodAutoscaler|NetworkPolicy|Endpoints|EndpointSlice|(Cluster)?Role(Binding)?)$/
 /** Load balancers, cloud identities and injectors take their settings from the annotations of these. */
 const annotatedKinds =
   /^(Service|ServiceAccount|Ingress|Gateway|Pod|Node|Namespace|StorageClass|PersistentVolume(Claim)?|\w+WebhookConfiguration)$/
@@ -53,10 +57,13 @@ const checkHarms: Readonly<Record<string, Harm>> = {
 
 export const harmOfCheck = (check: string): Harm => checkHarms[check] ?? 'misconfiguration'
 
+export const isDigestAnnotation = (path: string): boolean =>
+  path.includes(annotationPrefix) && /(hash|digest)$|checksum|last-applied/i.test(path)
+
 /** Whether both values are a time, a digest or an encoded copy of an object. Such a value records something, and configures nothing. */
 export function isRecordOnly({ path, expected, actual }: Field): boolean {
   const looksRecorded = (value = '<time>'): boolean => /<time>|^"(?=.*\d)[A-Za-z0-9+/]{32,}=*"$/.test(value)
-  return /(hash|digest)$|checksum|last-applied/i.test(path) || [expected, actual].every(looksRecorded)
+  return isDigestAnnotation(path) || [expected, actual].every(looksRecorded)
 }
 
 function harmOfField(object: string, field: Field, run: Circumstances | undefined): Harm {
@@ -68,6 +75,8 @@ function harmOfField(object: string, field: Field, run: Circumstances | undefine
   }
   if (path === deletionMark && dataKinds.includes(kindOf(object)) && run?.wasDeleted(object)) return 'data-loss'
   if (path.startsWith('metadata.deletion') || (readiness.test(path) && /true/i.test(expected ?? ''))) return 'outage'
+  const isOneSided = path.startsWith('status.conditions.') && !(expected && actual)
+  if (isOneSided && run?.hasConditionLog(object)) return 'no-effect'
   if (/^metadata\.(ownerReferences|finalizers)\./.test(path) && !actual) return 'leak'
   return kindOf(object) === 'Secret' && path.startsWith('data.') && !actual ? 'data-loss' : 'misconfiguration'
 }
@@ -79,6 +88,6 @@ export function harmOf({ object, type, fields }: Difference, field: Field | unde
   if (type === 'regenerated' || type === 'inconsistent')
     return fields.every((one) => isRecordOnly(one) && harmOfField(object, one, run) === 'no-effect') ? 'no-effect' : 'data-loss'
   if (servingKinds.includes(kindOf(object))) return 'outage'
-  if (type === 'recreated') return 'data-loss'
+  if (type === 'recreated') return policyKinds.test(kindOf(object)) ? 'misconfiguration' : 'data-loss'
   return run?.wasDeleted(object) && dataKinds.includes(kindOf(object)) ? 'data-loss' : 'misconfiguration'
 }

@@ -36,6 +36,7 @@ export function judge(
   const symptoms = symptomsOf(differences, {
     isAskedFor: (annotation) => workloadWritesOf(run, read).some((event) => sets(event, annotation)),
     wasDeleted: (object) => oracle.hasExtraDeletion(stage, { ...state, deleted: [...state.deleted, ...(state.terminating ?? [])] }, object),
+    hasConditionLog: (object) => oracle.hasConditionLog(object),
     driftedKinds: state.driftedKinds ?? [],
   })
   return { differences, symptoms }

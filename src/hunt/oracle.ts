@@ -153,6 +153,18 @@ export class Oracle {
     return deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
   }
 
+  /** Whether the object has a condition twice without faults, or in only some of those runs. */
+  hasConditionLog(id: string): boolean {
+    const typesIn = ({ objects }: State): string[] | undefined => {
+      const conditions = (objects.find((object) => describeObject(object) === id) as Unstructured | undefined)?.status?.conditions
+      return Array.isArray(conditions) ? conditions.map((one) => String(one?.type)).sort() : undefined
+    }
+    return this.#samples.some((_, stage) => {
+      const lists = this.#runs.map(({ [stage]: state }) => state && typesIn(state)).filter((types) => types !== undefined)
+      return new Set(lists.map(String)).size > 1 || lists.some((types) => new Set(types).size < types.length)
+    })
+  }
+
   /** The values that hold a pod's or Service's address. New clusters can agree on those, but a second run on one of them does not. */
   copiedAddresses(): string[] {
     return (this.#runs[0] ?? []).flatMap((state, stage) => {

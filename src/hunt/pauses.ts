@@ -35,10 +35,14 @@ export interface PausedWork {
 /** Call it when the operator looks idle. It waits until the pause has passed without a write, and the queued passes have ended. */
 export async function outlastPauses(testbed: Testbed, run: Recording, work: PausedWork, signal: AbortSignal): Promise<void> {
   const { clock, observer, operator, queues, read } = testbed
+  // Some operators make the same write in every pass.
+  const shapeOf = ({ event }: Write): string => `${event.type} ${event.key} ${editedPaths(event, read)}`
+  const start = run.writes.length
   for (let round = 0; round < roundsMax; round++) {
     if (work.isEnough?.()) return
     const [offset, lastChange, deadline] = [run.writes.length, observer.lastChange, clock.monotonic() + margin * work.pauseMs - work.idleMs]
-    const hasWorked = (): boolean => run.writes.slice(offset).some((write) => isWork(write, read))
+    const repeated = new Set(run.writes.slice(start, offset).map(shapeOf))
+    const hasWorked = (): boolean => run.writes.slice(offset).some((write) => isWork(write, read) && !repeated.has(shapeOf(write)))
     const isPending = await queues?.mark()
     while (!hasWorked() && !work.isEnough?.() && (clock.monotonic() < deadline || (await isPending?.()))) await sleep(clock, pollMs, signal)
     if (lastChange !== observer.lastChange || operator.isBusy()) await work.untilIdle()

@@ -1,6 +1,6 @@
 /** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
 import { orderKey } from './fields.js'
-import { type Circumstances, deletionMark, harmOf, harmOfCheck, kindOf, workloadKinds } from './harm.js'
+import { type Circumstances, deletionMark, harmOf, harmOfCheck, isDigestAnnotation, kindOf, workloadKinds } from './harm.js'
 import type { Difference, Harm } from './types.js'
 
 export interface Symptom {
@@ -84,5 +84,6 @@ export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
   const lasting = keep(harmful, (one) => !isPassing(one, all))
   const kinds = new Set(lasting.map(({ subject }) => kindOf(subject)))
   const direct = keep(lasting, ({ subject }) => !sources[kindOf(subject)]?.some((kind) => kinds.has(kind)))
-  return keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
+  const objects = keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
+  return keep(objects, ({ detail }) => !isDigestAnnotation(detail))
 }

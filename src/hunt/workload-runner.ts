@@ -69,12 +69,17 @@ export class WorkloadRunner {
       )
     if (!this.#options.test) return
     await this.#injector.afterWorkload?.()
+    const { watchMs, harmless } = this.#options.test
+    if (await this.#checkAgain(watchMs)) for (const key of this.#checker.harmless) harmless.add(key)
+    this.isComplete = true
+  }
+
+  /** Checks the last stage once more, after this time. */
+  async #checkAgain(watchMs: number): Promise<boolean> {
     this.#run.states.pop()
-    const { watchMs } = this.#options.test
     await sleep(this.#testbed.clock, watchMs, this.#signal)
     this.#checker.isRecovering ||= watchMs > 0
-    if (await this.#checkStage()) for (const key of this.#checker.harmless) this.#options.test.harmless.add(key)
-    this.isComplete = true
+    return this.#checkStage()
   }
 
   /** False if the run ends before the step: the state is wrong, or a short run has converged. */
@@ -89,6 +94,7 @@ export class WorkloadRunner {
     if (this.#run.changes.length > 0 && !(await this.#checkStage())) return false
     if (this.#hasConverged()) {
       this.isShortened = true
+      if (this.#options.test?.watchMs) await this.#checkAgain(this.#options.test.watchMs)
       this.isComplete = true
       return false
     }

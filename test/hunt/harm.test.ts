@@ -12,7 +12,7 @@ import { WorkQueues } from '../../src/hunt/work-queues.js'
 
 const whole = (object, type) => ({ object, type, fields: [] })
 const field = (object, path, expected = '"a"', actual = undefined) => ({ object, type: 'changed', fields: [{ path, expected, actual }] })
-const usual = { isAskedFor: () => false, wasDeleted: () => false, driftedKinds: [] }
+const usual = { isAskedFor: () => false, wasDeleted: () => false, hasConditionLog: () => false, driftedKinds: [] }
 const drifted = { driftedKinds: ['StatefulSet'], wasDeleted: () => true }
 
 for (const [harm, differences, run] of [
@@ -21,6 +21,10 @@ for (const [harm, differences, run] of [
   ['misconfiguration', [whole('Secret a', 'missing')]],
   ['outage', [whole('Secret a', 'missing'), field('Pod a', 'status.conditions.Ready', '"True"', '"False"')]],
   ['outage', [whole('StatefulSet a', 'recreated')]],
+  ['misconfiguration', [whole('PodDisruptionBudget a', 'recreated')]],
+  ['misconfiguration', [field('Widget a', 'status.conditions.Synced', '"True"')]],
+  ['no-effect', [field('Widget a', 'status.conditions.Starting', '"True"')], { hasConditionLog: () => true }],
+  ['outage', [field('Widget a', 'status.conditions.Ready', '"True"')], { hasConditionLog: () => true }],
   ['leak', [whole('Secret a', 'extra')]],
   ['leak', [field('Secret a', 'metadata.ownerReferences.0.name')]],
   ['no-effect', [field('StatefulSet a', 'metadata.annotations.note')]],

@@ -1,4 +1,5 @@
 /** Several jobs: operators with fixed ports, and operators that cannot run isolated or side by side. */
+
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readlinkSync, writeFileSync } from 'node:fs'
@@ -7,8 +8,16 @@ import { join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'
 import { readMachine } from '../../src/hunt/drivers/machine.js'
+import { openTestbed } from '../../src/hunt/drivers/testbed.js'
+import { resolveSettings } from '../../src/hunt/options.js'
+import { Job } from '../../src/hunt/search/job.js'
 import { jobsFor } from '../../src/hunt/search/job-count.js'
+import { JobPool } from '../../src/hunt/search/job-pool.js'
+import { Search } from '../../src/hunt/search/search.js'
+import { readWorkload } from '../../src/hunt/workload.js'
 import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { until } from '../support/cluster.js'
 import { base, interpreter, needsPython, operators, python, widget } from './fixtures.js'
 
 t.setTimeout(900_000)
@@ -22,7 +31,7 @@ async function huntWith(t, prelude, options) {
   const command = [interpreter, '-S', '-c', script]
   const result = await hunt({ ...base, jobs: undefined, workload: [{ apply: widget }], faults: ['lost-response'], command, ...options })
   t.equal(result.verdict, 'passed', 'the hunt passes', { report: textReport(result) })
-  return { jobs: result.jobs, notes: result.notes.filter((note) => /job/.test(note)).join('\n') }
+  return { jobs: result.jobs, notes: result.notes.filter((note) => /job/i.test(note)).join('\n') }
 }
 
 async function listen(t) {
@@ -63,6 +72,46 @@ t.test('an operator that calls a mock keeps the network, even if it ignores erro
 t.test('a point at which only a fault leads to the mock is tested by job 1', { ...needs }, async (t) => {
   const prelude = `def print(*_, **__):\n  if socket.socket().connect_ex(${(await listen(t)).address}): time.sleep(600)`
   t.match(await huntWith(t, prelude, { jobs: 2 }), { notes: /Job 1 took over/ })
+})
+
+t.test('a point that fails for the lack of a network is repeated by job 1', { ...needs }, async (t) => {
+  const prelude = `def print(*_, **__):
+  if os.readlink("/proc/self/ns/net") == "${readlinkSync('/proc/self/ns/net')}": return
+  socket.socket(type=socket.SOCK_DGRAM).sendto(b"", ("127.0.0.1", 53))
+  time.sleep(600)`
+  t.match(await huntWith(t, prelude, { jobs: 2 }), { jobs: 2, notes: /repeated the points/ })
+})
+
+t.test('idle cores test the first change while the runs without faults wait in the second', { ...needs }, async (t) => {
+  const marker = (name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
+  const steps = [{ apply: widget }, { apply: marker('second') }, { wait: 'configmap/go', for: 'exists', timeout: '5m' }]
+  const progress = []
+  const stop = new AbortController()
+  const settings = resolveSettings({
+    ...{ ...base, jobs: undefined, workload: steps, faults: ['crash-after'], command: [...python, 'half-created'], signal: stop.signal },
+    onProgress: (one) => progress.push(one),
+  })
+  const [clock, testbeds] = [createSystemClock(), []]
+  const workload = await readWorkload(steps, { readManifests: (objects) => objects })
+  const pool = new JobPool({
+    settings,
+    machine: { cores: 1, freeBytes: 1_700 * 2 ** 20, idleShare: () => 1 },
+    openTestbed: async (job) => (testbeds[job - 1] = { ...(await openTestbed(settings, clock)), workload }),
+    createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
+  })
+  t.teardown(() => pool.close())
+  const search = new Search(pool, { settings, clock, began: clock.monotonic(), accepted: [], choices: [] })
+  const ended = Promise.allSettled([search.run()])
+  await until('a fourth job has begun a point', () => testbeds[3]?.operator.isConnected, 300_000)
+  for (const { cluster } of testbeds.slice(0, 3)) await cluster.apply(marker('go'))
+  const found = () => search.result().findings.find(({ symptoms }) => symptoms.includes('ConfigMap default/demo: missing'))
+  await until('the bug is found', found, 300_000)
+  t.notOk(
+    progress.some(({ description }) => description === found().description),
+    'its point is not tested again',
+  )
+  stop.abort()
+  await ended
 })
 
 t.test('an operator that writes something else when it is isolated keeps the network', { ...needs }, async (t) => {

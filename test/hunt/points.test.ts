@@ -170,3 +170,10 @@ t.test('the likely points of a long workload come first, and every fault and cha
   const covered = (some) => [...new Set(some.flatMap(({ fault, change }) => [fault, change]))].sort()
   t.same(covered(points.slice(0, 30)), covered(points))
 })
+
+t.test('a crash between two creations comes early, wherever they are in the pass', async (t) => {
+  const run = new Script().send('widgets?resourceVersion=0').send(`widgets?${informerQuery}`).change({})
+  for (let i = 0; i < 20; i++) run.write('ConfigMap/progress', { data: { i } })
+  run.write('Secret/tls').write('Secret/internal-tls')
+  t.has(derive(run, Object.keys(faults)).points[0], { fault: 'crash-after', request: 'create secrets', occurrence: 1 })
+})

@@ -18,12 +18,19 @@ const faultWeights: Readonly<Partial<Record<HuntFault, number>>> = {
 interface ChangeTraits {
   /** Whether the operator deletes something in it. */
   readonly deletes: boolean
+  /** Whether it also creates such an object again. */
+  readonly replaces: boolean
+  /** Whether the workload only edits objects in it. */
+  readonly isEdit: boolean
   /** The first later change that sets one of its fields again, or 0. */
   readonly undoneBy: number
 }
 
 /** It deletes an object, or lets a deletion finish. */
 const isDeletion = ({ request, event }: Write): boolean => request.verb.startsWith('delete') || event.type === 'DELETED'
+
+const isReplacedBy = (write: Write, later: readonly Write[]): boolean =>
+  isDeletion(write) && later.some(({ change, event }) => change === write.change && event.type === 'ADDED' && event.key === write.event.key)
 
 export function createLikelihood(learned: Learned): (point: Point) => number {
   const [run] = learned.runs
@@ -43,6 +50,8 @@ function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): Chang
   })
   return fields.map((own, i) => ({
     deletes: run.writes.some((write) => write.change === i + 1 && isDeletion(write)),
+    replaces: run.writes.some((write, j) => write.change === i + 1 && isReplacedBy(write, run.writes.slice(j))),
+    isEdit: targetsOf(run, i + 1, testbed.read).every(({ type, object }) => type === 'MODIFIED' && !object.metadata.deletionTimestamp),
     undoneBy: 1 + fields.findIndex((later, j) => j > i && [...later].some((field) => own.has(field))),
   }))
 }
@@ -52,31 +61,35 @@ function ofWrite(write: Write | undefined, substantial: readonly Write[], fault:
   if (!write || !substantial.includes(write)) return 0.5
   const sequence = substantial.filter(({ change }) => change === write.change)
   const index = sequence.indexOf(write)
-  const isReplaced = (one: Write): boolean =>
-    isDeletion(one) && sequence.slice(index).some(({ event }) => event.type === 'ADDED' && event.key === one.event.key)
-  const isInReplacement = sequence.slice(0, index + 1).some(isReplaced)
+  const isInReplacement = sequence.slice(0, index + 1).some((one) => isReplacedBy(one, sequence.slice(index)))
   return (
     (isDeletion(write) ? 2.5 : 1) *
     (isInReplacement ? 2 : 1) *
     (index < sequence.length - 1 ? 1.5 : 1) *
-    (fault === 'crash-after' ? ofCreations(write, sequence[index + 1], substantial) : 1)
+    (fault === 'crash-after' ? ofPair(write, sequence[index + 1], substantial) : 1)
   )
 }
 
-/** An operator often takes the first of two objects as proof that the second exists too, above all where it generates both together. */
-function ofCreations(write: Write, next: Write | undefined, all: readonly Write[]): number {
+/**
+ * An operator often takes the first of two objects as proof that the second exists too, above all where it generates both together. It
+ * likewise takes a workload's absence as proof that its claims are gone.
+ */
+function ofPair(write: Write, next: Write | undefined, all: readonly Write[]): number {
+  const [kind, nextKind] = [write.event.object.kind, next?.event.object.kind]
+  if (next && isDeletion(write) && isDeletion(next)) return nextKind === 'PersistentVolumeClaim' && kind !== nextKind ? 2.5 : 1
   const isFirstTime = all.find(({ event }) => event.key === write.event.key) === write
   if (write.event.type !== 'ADDED' || next?.event.type !== 'ADDED' || !isFirstTime) return 1
-  const [kind, nextKind] = [write.event.object.kind, next.event.object.kind]
-  return 2 * (kind === nextKind ? 2 : 1) * (kind === 'Secret' ? 2 : 1)
+  return kind === 'Secret' ? (nextKind === kind ? 8 : 4) : nextKind === kind ? 2.5 : 2
 }
 
 function ofChange(point: Point, changes: readonly ChangeTraits[]): number {
-  const { deletes = false, undoneBy = 0 } = changes[point.change - 1] ?? {}
+  const { deletes = false, replaces = false, isEdit = false, undoneBy = 0 } = changes[point.change - 1] ?? {}
   // A state that the operator never sees, or a deletion whose event it needs.
-  if (point.fault === 'missed-event') return point.through === undoneBy ? 3 : deletes ? 1 : 0.5
+  if (point.fault === 'missed-event')
+    return point.through === undoneBy ? (isEdit && changes[undoneBy - 1]?.isEdit ? 3 : 1.5) : deletes ? 1 : 0.5
   if (point.fault !== 'stale-view') return 1
   // The old state makes it delete again, or go back the way it came. It deletes only what its other caches show.
   const isOutdated = point.view === 'before' || undoneBy > 0
-  return (isOutdated ? (deletes ? 4 : 1) : 0.5) * (point.resources === 'changed' ? 1 : 0.4)
+  const deletesAgain = point.view === 'before' ? replaces : deletes
+  return (isOutdated ? (deletesAgain ? 6 : 1) : 0.5) * (point.resources === 'changed' ? 1 : 0.4)
 }

@@ -15,6 +15,7 @@ import { RepairTimer } from './repair-timer.js'
 /** The first runs wait longer, to discover an operator that pauses between its writes. */
 const firstRunFactor = 4
 export const referenceRuns = 3
+export const longRunMs = 30_000
 const pauseMargin = 1.5
 /** Each failure adds a reference until there are this many, since a few runs can agree on a random choice. */
 const referencesEnough = 6
@@ -67,6 +68,11 @@ export class Baseline {
 
   settleMsAt(stage: number): number {
     return Math.max(this.#config.settings.settleMs, pauseMargin * (this.#pausesMs.get(stage) ?? 0))
+  }
+
+  /** Whether a whole run is too costly to be made only for its better coverage. */
+  get isLong(): boolean {
+    return this.references.every(({ events }) => (events.at(-1)?.timeMs ?? 0) - (events[0]?.timeMs ?? 0) > longRunMs)
   }
 
   get hasEnoughReferences(): boolean {

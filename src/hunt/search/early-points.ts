@@ -5,7 +5,7 @@
 import { sleep } from '../../base/clock.js'
 import type { Settings } from '../options.js'
 import type { Run } from '../run.js'
-import { keyOf } from '../symptoms.js'
+import { keyOf, rootsOf } from '../symptoms.js'
 import type { HuntFault } from '../types.js'
 import { stepsThrough } from '../workload.js'
 import { Baseline, type Reference, referenceRuns } from './baseline.js'
@@ -46,7 +46,7 @@ export class EarlyPoints {
   readonly #settings: Settings
   readonly #contextOf: (plan: AnyPlan) => TestContext
   /** By the point's id. */
-  readonly #begun = new Map<string, { readonly runs: readonly Run[]; readonly tested: Promise<Tested | undefined> }>()
+  readonly #begun = new Map<string, { readonly prefix: Prefix; readonly tested: Promise<Tested | undefined> }>()
   #prefix: Prefix | undefined
 
   constructor(pool: JobPool, settings: Settings, contextOf: (plan: AnyPlan) => TestContext) {
@@ -65,10 +65,12 @@ export class EarlyPoints {
 
   /** Undefined if the point has not begun. It resolves with undefined if the point must be tested again. */
   resultOf(plan: AnyPlan, baseline: Baseline): Promise<Tested | undefined> | undefined {
-    const { runs = [], tested } = this.#begun.get(titleOf(plan).id) ?? {}
+    const { prefix, tested } = this.#begun.get(titleOf(plan).id) ?? {}
     return tested?.then((result) => {
-      if (!result || !isSettled(result) || result.needsNetwork || !runs.every((run) => baseline.references.includes(run))) return undefined
-      const isExplained = result.symptoms?.some((one) => baseline.oracle.varying.has(keyOf(one)) || baseline.broken.has(one.detail))
+      if (!result || !isSettled(result) || result.needsNetwork || !prefix?.runs.every((run) => baseline.references.includes(run)))
+        return undefined
+      const variesLater = (key: string): boolean => baseline.oracle.varying.has(key) && !prefix.baseline.oracle.varying.has(key)
+      const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
       return isExplained ? undefined : { ...result, isShort: true }
     })
   }
@@ -83,7 +85,7 @@ export class EarlyPoints {
         .test(plan, context)
         .then((result) => (this.#pool.isUsable(job) && !job.runner.testbed.system.signal.aborted ? result : undefined))
         .catch(() => undefined)
-      this.#begun.set(titleOf(plan).id, { runs: prefix.runs, tested })
+      this.#begun.set(titleOf(plan).id, { prefix, tested })
       if (!(await tested)) return
     }
   }

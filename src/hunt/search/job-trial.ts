@@ -8,15 +8,13 @@ import { Oracle } from '../oracle.js'
 import type { Run } from '../run.js'
 import { isAmong, keyOf, symptomsOf } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
-import { referenceRuns } from './baseline.js'
+import { longRunMs, referenceRuns } from './baseline.js'
 import { findCallback } from './job-count.js'
 import { isReferenceFailure, type Runner } from './runner.js'
 
 /** A failure can be the machine's, and a random value can disagree by chance. */
 const attemptsMax = { failure: 2, disagreement: 3 }
 const pollMs = 20
-/** Longer runs are not repeated for a disagreement, unless a connection failed that could explain it. */
-const repeatMsMax = 30_000
 
 /** The runs, or why they cannot be used. */
 export type Trial = Run[] | string
@@ -76,8 +74,9 @@ export async function tryIsolation(runners: Runners, onRun: () => void): Promise
       isolated.push(run)
     }
     const symptom = disagreement(own, isolated, first.testbed.read)
+    // Long runs are not repeated for a disagreement, unless a connection failed that could explain it.
     const isChance =
-      first.testbed.clock.monotonic() - began > repeatMsMax && !runners.some(({ testbed }) => testbed.network?.hasFailed('unreachable'))
+      first.testbed.clock.monotonic() - began > longRunMs && !runners.some(({ testbed }) => testbed.network?.hasFailed('unreachable'))
     if (symptom && isChance)
       first.testbed.notes.add(`${symptom} differed between job 1 and the others, so it counts as varying. --jobs 1 may compare it.`)
     if (!symptom || isChance) return [...own, ...isolated]

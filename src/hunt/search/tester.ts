@@ -77,7 +77,7 @@ export class Tester {
     return { ...tested, notes: [...this.#notes, ...(tested.notes ?? [])] }
   }
 
-  /** Tries again, in whole runs, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
+  /** Tries again, at last in a whole run, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
   async #test(): Promise<Tested> {
     let tested: Tested = { outcome: 'not-reached' }
     let idleRuns = 0
@@ -119,7 +119,7 @@ export class Tester {
     const triesRestart = (): boolean => this.#hasAwaitedRepair && this.#runner.baseline.timer.slowTimeoutMs > 0
     this.#hasAwaitedRepair = false
     return this.#runner.attempt(this.#plan, {
-      mayBeShort: round === 0 && watchMs === 0,
+      mayBeShort: this.#runner.baseline.isLong ? round < attemptsMax - 1 : round === 0 && watchMs === 0,
       isPatient: round > 0,
       watchMs,
       isNew,

@@ -34,7 +34,10 @@ export function areTraces(symptoms: readonly Symptom[], differences: readonly Di
     const field = differences.find((one) => one.object === subject && one.type === 'changed')?.fields.find(({ path }) => path === detail)
     if (!field) return false
     if (detail.includes('metadata.annotations.') && isRecordOnly(field)) return true
-    if (!written.some((event) => isAbout(subject, event)) || edits.some(({ path }) => path === detail)) return false
+    if (!written.some((event) => isAbout(subject, event))) return false
+    // A Go operator that writes the object back drops its zero values.
+    if ([field.expected, field.actual].every((value = '0') => ['false', '0', '""'].includes(value))) return true
+    if (edits.some(({ path }) => path === detail)) return false
     // A status that shows one of the user's values is wrong in one of the two runs.
     return (
       !field.actual || (detail.startsWith('status.') && !edits.some(({ value }) => value && [field.expected, field.actual].includes(value)))
