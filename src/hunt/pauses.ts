@@ -13,9 +13,6 @@ const roundsMax = 10
 const isWork = ({ event }: Write, read: FieldReader): boolean =>
   event.type !== 'MODIFIED' || editedPaths(event, read).some((path) => !path.startsWith('metadata.annotations.'))
 
-export const hasWorkedIn = ({ writes }: Recording, change: number, read: FieldReader): boolean =>
-  writes.some((write) => write.change === change && isWork(write, read))
-
 /** The longest time that the operator took in this change to make its next write. */
 export function longestPauseMs(run: Recording, change: number, read: FieldReader): number {
   const writes = run.writes.filter((write) => write.change === change && isWork(write, read)).map(({ event }) => event)

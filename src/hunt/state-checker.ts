@@ -5,7 +5,7 @@ import { connectionErrorsOf } from './connection-errors.js'
 import { type Judgement, judge } from './judgement.js'
 import type { State } from './oracle.js'
 import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
-import { hasWorkedIn, outlastPauses } from './pauses.js'
+import { outlastPauses } from './pauses.js'
 import type { Recording } from './recording.js'
 import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
@@ -93,9 +93,7 @@ export class StateChecker {
       const differences = this.compare()
       return differences.length > 0 ? differences.some(isRepairable) : this.isRecovering && run.faultOffset !== undefined
     }
-    // Without a fault, an operator that always has a pass is awaited only until it has acted on the change.
-    const mayBeUnfinished = (): boolean => !this.#testbed.queues?.isNeverEmpty || !hasWorkedIn(run, run.changes.length, this.#testbed.read)
-    if (!(this.#options.test ? mayChange() : mayBeUnfinished())) return
+    if (this.#options.test && !mayChange()) return
     const work = { pauseMs: run.pauseMsIn(run.changes.length), idleMs: run.settleMs, untilIdle: () => this.#untilRest(false, signal) }
     await outlastPauses(this.#testbed, run, work, signal)
   }

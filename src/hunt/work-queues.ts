@@ -17,8 +17,6 @@ export interface QueueParts {
 const sample = /^workqueue_(depth|queue_duration_seconds_count|work_duration_seconds_count)\{(?:.*,)?name="([^"]*)".*\} (\S+)/gm
 
 export class WorkQueues {
-  /** Whether a new pass has been waiting when those of a mark had ended. */
-  isNeverEmpty = false
   readonly #parts: QueueParts
   readonly #stuck = new Set<string>()
 
@@ -38,7 +36,6 @@ export class WorkQueues {
     return async () => {
       const now = await this.#read()
       const pending = open.filter(([queue, { begun }]) => (now.get(queue)?.ended ?? begun) < begun)
-      if (pending.length === 0) this.isNeverEmpty = [...now.values()].some(({ begun, ended }) => begun > ended)
       if (pending.length === 0 || clock.monotonic() < deadline) return pending.length > 0
       for (const [queue] of pending) this.#stuck.add(queue)
       notes.add(

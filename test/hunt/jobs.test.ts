@@ -77,8 +77,8 @@ t.test('a point at which only a fault leads to the mock is tested by job 1', { .
 t.test('a point that fails for the lack of a network is repeated by job 1', { ...needs }, async (t) => {
   const prelude = `def print(*_, **__):
   if os.readlink("/proc/self/ns/net") == "${readlinkSync('/proc/self/ns/net')}": return
-  socket.socket(type=socket.SOCK_DGRAM).sendto(b"", ("127.0.0.1", 53))
-  time.sleep(600)`
+  try: socket.gethostbyname("cloud.invalid.")
+  finally: time.sleep(600)`
   t.match(await huntWith(t, prelude, { jobs: 2 }), { jobs: 2, notes: /repeated the points/ })
 })
 

@@ -11,7 +11,6 @@ import { stepsThrough } from '../workload.js'
 import { Baseline, type Reference, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import type { JobPool } from './job-pool.js'
-import { isSettled } from './ledger.js'
 import { type AnyPlan, isInShard, titleOf } from './plans.js'
 import { allowsShortRuns } from './short-runs.js'
 import type { TestContext, Tested } from './tested.js'
@@ -63,15 +62,15 @@ export class EarlyPoints {
       if (this.#next()) await this.#pool.lend((job) => this.#work(job, learned))
   }
 
-  /** Undefined if the point has not begun. It resolves with undefined if the point must be tested again. */
+  /** Undefined if the point has not begun. Unless the result is 'passed' or 'failed', the point must be tested again. */
   resultOf(plan: AnyPlan, baseline: Baseline): Promise<Tested | undefined> | undefined {
     const { prefix, tested } = this.#begun.get(titleOf(plan).id) ?? {}
     return tested?.then((result) => {
-      if (!result || !isSettled(result) || result.needsNetwork || !prefix?.runs.every((run) => baseline.references.includes(run)))
-        return undefined
+      if (!result || !prefix?.runs.every((run) => baseline.references.includes(run))) return undefined
       const variesLater = (key: string): boolean => baseline.oracle.varying.has(key) && !prefix.baseline.oracle.varying.has(key)
       const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
-      return isExplained ? undefined : { ...result, isShort: true }
+      if (isExplained || result.needsNetwork) return result.symptoms && { outcome: 'unconfirmed', symptoms: result.symptoms }
+      return { ...result, isShort: result.outcome === 'passed' }
     })
   }
 

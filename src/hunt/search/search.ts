@@ -11,7 +11,7 @@ import { failsHunt } from './findings.js'
 import { isObstacle, type Job } from './job.js'
 import type { JobPool } from './job-pool.js'
 import { watchLearning } from './learning-watch.js'
-import { Ledger } from './ledger.js'
+import { isSettled, Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
@@ -104,10 +104,17 @@ export class Search {
   #adopt(early: EarlyPoints): Promise<unknown> {
     this.#queue = this.#queue.filter((plan) => {
       const result = early.resultOf(plan, this.#pool.jobs[0].runner.baseline)
-      if (result) void this.#track(result.then((tested) => (tested ? this.#record(plan, tested) : void this.#queue.unshift(plan))))
+      if (result) void this.#track(result.then((tested) => this.#recordEarly(plan, tested)))
       return !result
     })
     return Promise.all(this.#running)
+  }
+
+  /** Symptoms stay listed until the point is tested again, so that a partial hunt cannot pass over them. */
+  #recordEarly(plan: AnyPlan, tested: Tested | undefined): void {
+    if (tested && isSettled(tested)) return this.#record(plan, tested)
+    if (tested?.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
+    this.#queue.unshift(plan)
   }
 
   #track(work: Promise<void>): Promise<void> {

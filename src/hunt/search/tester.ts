@@ -207,6 +207,8 @@ export class Tester {
   async #control(first: Run, second: Run): Promise<boolean> {
     const runner = this.#runner
     if (this.#isRepeated(first, second) && !(await runner.control(shorterOf(first, second).compared))) return false
+    const wentFurther = second.compared?.stage !== shorterOf(first, second).compared?.stage && second.checker.isWrong
+    if (wentFurther && !(await runner.control(second.compared))) return false
     const isOnlyInFirst = !this.#isRepeated(first, second) && runner.baseline.symptoms(first).length > 0
     if (isOnlyInFirst && !(await runner.control(first.compared))) return false
     await this.#learnRandomValues(first, second)
@@ -239,7 +241,8 @@ export class Tester {
           .filter((symptom) => !isAmong(symptom, again))
           .map(keyOf),
       )
-      if (round > 0 && suspects().length > 0) await this.#runner.learnAgain()
+      if (!suspects().some((symptom) => isAmong(symptom, again))) return
+      if (round > 0) await this.#runner.learnAgain()
     }
   }
 

@@ -21,8 +21,11 @@ const rules = `table inet hunt {
 }`
 const listenState = '0A'
 
-/** Returns a function that gives the totals. */
-export async function countFailures(holder: ChildProcess): Promise<() => FailedConnections> {
+/**
+ * Returns a function that gives the totals. A datagram to a closed port stands for a DNS query, unless the namespace has a name server,
+ * whose late replies are such datagrams too.
+ */
+export async function countFailures(holder: ChildProcess, hasNameServer: boolean): Promise<() => FailedConnections> {
   const path = `/proc/${holder.pid}/net/snmp`
   // It throws if /proc does not show the holder.
   readCounters(path)
@@ -34,7 +37,7 @@ export async function countFailures(holder: ChildProcess): Promise<() => FailedC
     const added = count('Tcp', 'AttemptFails') - attempts
     attempts += added
     if (added > 0) refused += newRefusals?.() ?? added
-    unreachable = count('Ip', 'OutNoRoutes') + count('Udp', 'NoPorts')
+    unreachable = count('Ip', 'OutNoRoutes') + (hasNameServer ? 0 : count('Udp', 'NoPorts'))
     return { refused, unreachable }
   }
 }

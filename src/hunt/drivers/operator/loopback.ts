@@ -36,6 +36,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
     holder.kill('SIGKILL')
   }
   let foreignNames = 0
+  let hasNameServer = false
   let unansweredName: string | undefined
   async function answer(question: Question): Promise<DnsResponse> {
     if (relay) await simulated?.view.catchUp()
@@ -57,6 +58,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
     const asUser = isRoot() ? [] : [tool('unshare'), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`, '--']
     const prefix = [...inside(holder), ...mounts, ...asUser]
     await run([...prefix, ...nothing])
+    hasNameServer = mounts.length > 0
     return prefix
   }
   async function joinCluster({ view, standIns }: SimulatedNetwork): Promise<string[]> {
@@ -76,7 +78,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
   try {
     await untilEntered(holder)
     const prefix = await (simulated ? joinCluster(simulated) : tryPrefix([]))
-    const count = await countFailures(holder)
+    const count = await countFailures(holder, hasNameServer)
     const failedConnections = (): FailedConnections => {
       const { refused, unreachable } = count()
       return { refused, unreachable: unreachable + foreignNames }
