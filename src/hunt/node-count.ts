@@ -1,6 +1,7 @@
 /** Recognises a workload whose anti-affinity needs more nodes. Nodes are part of the state that runs share, so the hunt then starts again. */
-import { labelSelectorQuery, matchesLabels } from '../api/meta/labels.js'
+
 import type { KubeObject } from '../api/meta/object.js'
+import { podInfoOf } from '../api/scheduling/pod-info.js'
 import type { Pod } from '../api/types/core-v1.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import { ofKind } from '../chaos/invariants/kinds.js'
@@ -21,13 +22,8 @@ export class TooFewNodes extends Error {
   }
 }
 
-function repels({ metadata, spec }: Pod, other: Pod): boolean {
-  return (spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).some(
-    ({ labelSelector, namespaceSelector, namespaces = [metadata.namespace] }) =>
-      (namespaceSelector !== undefined || namespaces.includes(other.metadata.namespace)) &&
-      matchesLabels(labelSelectorQuery(labelSelector), other.metadata.labels),
-  )
-}
+const repels = (pod: Pod, other: Pod): boolean =>
+  podInfoOf(pod).requiredAntiAffinity.some((term) => term.matches(podInfoOf(other), undefined))
 
 /** Throws TooFewNodes if every node has a pod that an unschedulable pod must avoid. */
 export function checkNodes(objects: readonly KubeObject[]): void {

@@ -79,7 +79,7 @@ t.test('a point that fails for the lack of a network is repeated by job 1', { ..
   if os.readlink("/proc/self/ns/net") == "${readlinkSync('/proc/self/ns/net')}": return
   try: socket.gethostbyname("cloud.invalid.")
   finally: time.sleep(600)`
-  t.match(await huntWith(t, prelude, { jobs: 2 }), { jobs: 2, notes: /repeated the points/ })
+  t.match(await huntWith(t, prelude, { jobs: 2 }), { jobs: 2, notes: /took over the points/ })
 })
 
 t.test('idle cores test the first change while the runs without faults wait in the second', { ...needs }, async (t) => {

@@ -220,7 +220,7 @@ export class Search {
     if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
     if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
       this.#ledger.notes.add(
-        "Job 1, which has the machine's network, repeated the points whose result may have been due to a host that was out of reach.",
+        "Job 1, which has the machine's network, took over the points whose result may have been due to a host that was out of reach.",
       )
       if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
       this.#forFirstJob.push(plan)
