@@ -4,7 +4,8 @@ import t from 'tap'
 import { readDocument } from '../../src/client/drivers/user-file.js'
 import { htmlReport, junitReport, textReport } from '../../src/entry/hunt.js'
 import { readAccepted } from '../../src/hunt/search/accepted.js'
-import { findingId } from '../../src/hunt/search/finding-id.js'
+import { symptomOfKey } from '../../src/hunt/search/finding-id.js'
+import { Findings } from '../../src/hunt/search/findings.js'
 import { readPlan } from '../../src/hunt/search/plans.js'
 import { interpreter, needsPython } from '../hunt/fixtures.js'
 import { huntIn } from './run-hunt.js'
@@ -57,7 +58,9 @@ t.test('the symptoms and plans of 86567b78 give the ids in its file of accepted 
     for (const [i, old] of json(`${bug}/hunt-result.json`).findings.entries()) {
       const plan = await readPlan(join(dir, bug, `finding-${i + 1}.yaml`), { readDocument })
       t.strictSame(plan, old.plan, bug)
-      ids.push(findingId(plan, old.symptoms))
+      const found = new Findings([], { accepted: entries, failOn: 'unrepaired-edit', varies: () => false })
+      found.add(plan, old.symptoms.map(symptomOfKey), {})
+      ids.push(found.list().find(({ accepted }) => accepted)?.id)
     }
   t.strictSame(ids.sort(), entries.map(({ id }) => id).sort())
 })
