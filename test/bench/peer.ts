@@ -41,7 +41,7 @@ export async function startPeer({ controllers = '*', bin = peerDirectory, member
     const child = spawn(resolve(bin, program), args, { stdio: ['ignore', log, log] })
     children.push({ child, exited: once(child, 'exit') })
   }
-  const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200, 120_000)
+  const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200, 30_000)
   const logTail = () => readFileSync(path('log'), 'utf8').slice(-2000)
   const stop = async () => {
     api.close()
