@@ -1,5 +1,6 @@
 /** An operator that sleeps, or waits for a connection, looks idle. This measures such pauses, and waits until a paused pass has ended. */
 import { sleep } from '../base/clock.js'
+import { formatDuration } from '../chaos/plan/duration.js'
 import { editedPaths } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
 import { eventsOf, type Recording, type Write } from './recording.js'
@@ -29,23 +30,28 @@ export interface PausedWork {
   isEnough?(): boolean
 }
 
-/** Call it when the operator looks idle. It waits until the pause has passed without a write, and the queued passes have ended. */
-export async function outlastPauses(testbed: Testbed, run: Recording, work: PausedWork, signal: AbortSignal): Promise<void> {
-  const { clock, observer, operator, queues, read } = testbed
+/**
+ * Call it when the operator looks idle. It waits until the pause has passed without a write, and the queued passes have ended. If it gives
+ * up, it returns the reason.
+ */
+export async function outlastPauses(testbed: Testbed, run: Recording, work: PausedWork, signal: AbortSignal): Promise<string | undefined> {
+  const { clock, observer, operator, queues, read, settings } = testbed
   // Some operators make the same write in every pass.
   const shapeOf = ({ event }: Write): string => `${event.type} ${event.key} ${editedPaths(event, read)}`
   const start = run.writes.length
   for (let round = 0; round < roundsMax; round++) {
-    if (work.isEnough?.()) return
+    if (work.isEnough?.()) return undefined
     const [offset, lastChange, deadline] = [run.writes.length, observer.lastChange, clock.monotonic() + margin * work.pauseMs - work.idleMs]
     const repeated = new Set(run.writes.slice(start, offset).map(shapeOf))
     const hasWorked = (): boolean => run.writes.slice(offset).some((write) => isWork(write, read) && !repeated.has(shapeOf(write)))
     const isPending = await queues?.mark()
-    while (!hasWorked() && !work.isEnough?.() && (clock.monotonic() < deadline || (await isPending?.()))) await sleep(clock, pollMs, signal)
+    while (!hasWorked() && !work.isEnough?.() && (clock.monotonic() < deadline || (await isPending?.()))) {
+      if (clock.monotonic() > deadline + settings.timeoutMs)
+        return `the operator's work queue metrics showed a pass that did not end within ${formatDuration(settings.timeoutMs)} (--timeout)`
+      await sleep(clock, pollMs, signal)
+    }
     if (lastChange !== observer.lastChange || operator.isBusy()) await work.untilIdle()
-    if (!hasWorked()) return
+    if (!hasWorked()) return undefined
   }
-  testbed.notes.add(
-    `The operator still wrote after ${roundsMax} pauses in a row, so hunt went on without waiting for the end of that work.`,
-  )
+  return `the operator still changed objects after ${roundsMax} pauses in a row (add a wait step, or --ignore those objects)`
 }

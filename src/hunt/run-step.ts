@@ -4,7 +4,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import type { RunControl } from './faults/fault.js'
 import type { RunOptions } from './run-options.js'
 import type { StateChecker } from './state-checker.js'
-import { checkSymptom } from './symptoms.js'
+import { withChecks } from './symptoms.js'
 import type { Step } from './workload.js'
 
 export type StepRun = Pick<RunControl, 'testbed' | 'settleMs' | 'track'> & {
@@ -24,7 +24,7 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
   async function giveUp({ recoveryMs, stepMs, repairMs }: NonNullable<typeof test>): Promise<void> {
     await checker.untilIdle(() => recoveryMs + stepMs + 2 * run.settleMs, signal)
     overdueAt = clock.monotonic()
-    if (run.faultOffset !== undefined) await sleep(clock, repairMs([...checker.symptoms(), checkSymptom('WorkloadFailed')]), signal)
+    if (run.faultOffset !== undefined) await sleep(clock, repairMs(withChecks(checker.symptoms(), ['WorkloadFailed'])), signal)
     over.abort()
   }
   if (test && 'point' in test.plan) run.track(giveUp(test))

@@ -43,6 +43,8 @@ export class StateChecker {
   /** The reasons of the exceptions that applied. */
   readonly excuses = new Set<string>()
   outside: OutsideState | undefined
+  /** Why a wait for the operator's work was given up. A right state then shows nothing. */
+  unfinished: string | undefined
   isWrong = false
   /** When the latest change began. */
   changedAt = 0
@@ -95,7 +97,7 @@ export class StateChecker {
     }
     if (this.#options.test && !mayChange()) return
     const work = { pauseMs: run.pauseMsIn(run.changes.length), idleMs: run.settleMs, untilIdle: () => this.#untilRest(false, signal) }
-    await outlastPauses(this.#testbed, run, work, signal)
+    this.unfinished ??= await outlastPauses(this.#testbed, run, work, signal)
   }
 
   /** Waits for a timer of the operator, which need not be idle meanwhile. True if anything changed. */

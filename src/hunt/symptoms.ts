@@ -1,6 +1,6 @@
 /** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
 import { orderKey } from './fields.js'
-import { type Circumstances, deletionMark, harmOf, harmOfCheck, isDigestAnnotation, kindOf, workloadKinds } from './harm.js'
+import { type Circumstances, deletionMark, harmOf, harmOfCheck, isDigestAnnotation, kindOf, workloadKinds, worstOf } from './harm.js'
 import type { Difference, Harm } from './types.js'
 
 export interface Symptom {
@@ -21,6 +21,13 @@ export const isAmong = (symptom: Symptom, others: readonly Symptom[]): boolean =
   others.some(({ type, subject, detail }) => type === symptom.type && subject === symptom.subject && detail === symptom.detail)
 
 export const checkSymptom = (check: string, subject = ''): Symptom => ({ type: 'check', subject, detail: check, harm: harmOfCheck(check) })
+
+/** Adds the checks that failed. Where the only harm is a leak, a step fails because it waits for the deletion, which is no outage. */
+export function withChecks(symptoms: readonly Symptom[], checks: readonly string[]): Symptom[] {
+  const isLeak = worstOf(symptoms) === 'leak' && symptoms.every(({ type, harm }) => type === 'extra' || harm === 'no-effect')
+  const symptomOf = (check: string): Symptom => ({ ...checkSymptom(check), ...(isLeak && check === 'WorkloadFailed' && { harm: 'leak' }) })
+  return [...symptoms, ...checks.map(symptomOf)]
+}
 
 export function symptomsOf(differences: readonly Difference[], run?: Circumstances): Symptom[] {
   const symptoms = differences.flatMap((difference) => {
@@ -83,7 +90,10 @@ export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
   const harmful = keep(all, ({ harm }) => harm !== 'no-effect')
   const lasting = keep(harmful, (one) => !isPassing(one, all))
   const kinds = new Set(lasting.map(({ subject }) => kindOf(subject)))
-  const direct = keep(lasting, ({ subject }) => !sources[kindOf(subject)]?.some((kind) => kinds.has(kind)))
+  // A workload can be replaced with or without its pods, and different code does each.
+  const hasNewWorkload = lasting.some(({ type, subject }) => type === 'recreated' && workloadKinds.includes(kindOf(subject)))
+  const isReplacedPod = ({ type, subject }: Symptom): boolean => hasNewWorkload && type === 'recreated' && kindOf(subject) === 'Pod'
+  const direct = keep(lasting, (one) => isReplacedPod(one) || !sources[kindOf(one.subject)]?.some((kind) => kinds.has(kind)))
   const objects = keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
   return keep(objects, ({ detail }) => !isDigestAnnotation(detail))
 }

@@ -7,7 +7,7 @@ import { findingLines } from '../../src/hunt/report-text.js'
 import { findingId, releasedId } from '../../src/hunt/search/finding-id.js'
 import { Findings, failsHunt } from '../../src/hunt/search/findings.js'
 import { Load } from '../../src/hunt/search/load.js'
-import { checkSymptom, symptomsOf } from '../../src/hunt/symptoms.js'
+import { checkSymptom, symptomsOf, withChecks } from '../../src/hunt/symptoms.js'
 import { WorkQueues } from '../../src/hunt/work-queues.js'
 
 const whole = (object, type) => ({ object, type, fields: [] })
@@ -37,6 +37,13 @@ for (const [harm, differences, run] of [
   ['outage', [whole('Service a', 'missing')], drifted],
 ])
   t.equal(worstOf(symptomsOf(differences, { ...usual, ...run })), harm, JSON.stringify(differences))
+
+t.test('a step that waits for the deletion of a leaked object is no outage', async (t) => {
+  const harm = (differences, check = 'WorkloadFailed') => worstOf(withChecks(symptomsOf(differences, usual), [check]))
+  const leaked = whole('PersistentVolumeClaim a', 'extra')
+  t.equal(harm([leaked]), 'leak')
+  t.same([harm([]), harm([leaked, field('Widget a', 'status.phase')]), harm([leaked], 'OperatorFailed')], ['outage', 'outage', 'outage'])
+})
 
 const plan = (fault = 'crash-after', change = 1) => ({ kind: 'HuntPlan', description: fault, point: { fault, change } })
 const missing = (...names) => symptomsOf(names.map((name) => whole(`Secret ${name}`, 'missing')))
@@ -86,6 +93,21 @@ t.test('one cause gives one finding, in any order and after a resume', async (t)
   for (const other of [plan('crash-after', 2), plan('stale-view')]) t.equal(findingsOf([failures[0], [other, missing('c')]]).length, 2)
 })
 
+t.test('stale views of different states are different findings, even if each replaces the same workload', async (t) => {
+  const stale = (change, view, ...objects) => [
+    { ...plan(), point: { fault: 'stale-view', change, view, through: 3 } },
+    symptomsOf(['StatefulSet a', ...objects].map((object) => whole(object, 'recreated'))),
+  ]
+  const [resizing, deleting] = [stale(1, 'before'), stale(2, 'after', 'Pod a-0')]
+  t.equal(findingsOf([resizing, deleting, stale(2, 'before', 'Pod a-0', 'Secret a')]).length, 3)
+  t.equal(findingsOf([deleting, stale(2, 'after', 'Pod a-0', 'Secret a')]).length, 1)
+})
+
+t.test('a lagging cache that ends a pass like a crash joins its finding, but only in the same change', async (t) => {
+  const count = (other) => findingsOf([plan(), other].map((one) => [one, missing('a')])).length
+  t.same([plan('lagging-cache'), plan('lagging-cache', 2), plan('stale-view')].map(count), [1, 2, 2])
+})
+
 t.test('the worst finding comes first, and fits on a screen', async (t) => {
   const found = findingsOf([
     [plan(), missing('a')],
@@ -118,20 +140,16 @@ t.test('a setting that varies only at a later stage is compared before it', asyn
   )
 })
 
-t.test('only the passes that were queued or running are awaited, and not for ever', async (t) => {
-  let [now, counts] = [0, [1, 5, 4]]
+t.test('only the passes that were queued or running are awaited', async (t) => {
+  let counts = [1, 5, 4]
   const names = ['depth', 'queue_duration_seconds_count', 'work_duration_seconds_count']
   const scrape = async () => new Map([[1, names.map((name, i) => `workqueue_${name}{name="a"} ${counts[i]}`).join('\n')]])
-  const notes = new Set()
-  const queues = new WorkQueues({ clock: { monotonic: () => now }, limitMs: 100, notes, scrape })
+  const queues = new WorkQueues(scrape)
   const isPending = await queues.mark()
   counts = [1, 6, 5]
   t.equal(await isPending(), true)
   counts = [1, 7, 6]
-  t.same([await isPending(), notes.size], [false, 0])
-  const isStuck = await queues.mark()
-  now = 100
-  t.same([await isStuck(), notes.size, await queues.mark()], [false, 1, undefined])
+  t.equal(await isPending(), false)
 })
 
 t.test('idle cores make room for one more run at a time', async (t) => {

@@ -21,6 +21,14 @@ for (const behaviour of ['pauses', 'serves-metrics'])
     t.match(findings, [{ harm: 'data-loss', symptoms: ['Secret default/extra: recreated'] }])
   })
 
+t.test('a pass that never ends prevents a pass of the hunt', { skip: process.platform !== 'linux' && 'It needs Linux' }, async (t) => {
+  const options = { ...crash, workload: [on], timeoutMs: 5_000 }
+  const [afterFault, always] = await Promise.all([huntFor('hangs-on-retry', options), huntFor('hangs', options)])
+  t.match(afterFault, { verdict: 'inconclusive', points: [{ outcome: 'not-reached', symptoms: [/pass that did not end within 5 ?s/] }] })
+  t.notMatch(textReport(afterFault), /In a run without faults/)
+  t.match(textReport(always), /In a run without faults, .*pass that did not end.*\ninconclusive/s)
+})
+
 t.test('the traces of an unseen change are a note', async (t) => {
   t.match(textReport(await huntFor('writes-defaults', missed)), /without effect .*unseen change.*data.mode; Secret default.kept.*\npassed/s)
 })

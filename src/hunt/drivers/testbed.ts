@@ -64,12 +64,11 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)
-    const notes = new Set<string>()
     return {
       ...base,
       ...installed,
-      notes,
-      queues: openQueues(base, installed, notes),
+      notes: new Set(),
+      queues: openQueues(base, installed),
       settle,
       checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }),
     }
@@ -80,13 +79,13 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
 }
 
 /** A standby's queues are never worked off, and the ports of an operator in pods are out of reach. */
-function openQueues({ system, clock, settings }: Base, { operator, network }: Installed, notes: Set<string>): WorkQueues {
+function openQueues({ system }: Base, { operator, network }: Installed): WorkQueues {
   const reader = new MetricsReader(system.signal)
   async function scrape(): Promise<Map<number, string>> {
     const { index = 0, process } = (operator.replicas.length > 1 ? operator.leader() : operator.replicas[0]) ?? {}
     return new Map(network && process?.pid ? [[process.pid, await reader.read(process.pid, network.prefix(index))]] : [])
   }
-  return new WorkQueues({ clock, limitMs: settings.timeoutMs, notes, scrape })
+  return new WorkQueues(scrape)
 }
 
 async function settleActors({ system, clock }: Base, signal: AbortSignal): Promise<boolean> {

@@ -7,7 +7,7 @@ import { longestPauseMs } from '../pauses.js'
 import type { Recording } from '../recording.js'
 import type { Run } from '../run.js'
 import type { Moment } from '../run-options.js'
-import { checkSymptom, isRepairable, matter, type Symptom } from '../symptoms.js'
+import { isRepairable, matter, type Symptom, withChecks } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Evidence, Failure } from '../types.js'
 import { RepairTimer } from './repair-timer.js'
@@ -99,6 +99,7 @@ export class Baseline {
     if (lingered && !this.hasLingered(lingered)) this.#lingeredMs.set(lingered.stage, lingered.afterMs)
     this.references.push(run)
     this.addVarying([])
+    if (run.checker.unfinished) this.broken.set('unfinished', `In a run without faults, ${run.checker.unfinished}.`)
     for (const { check, message } of run.failures)
       this.broken.set(check, `${check} is violated even without faults, so it was not checked (--ignore ${check} accepts that): ${message}`)
   }
@@ -115,8 +116,8 @@ export class Baseline {
 
   /** By what the oracle knows now, which may be more than it knew during the run. */
   symptoms(run: Run): Symptom[] {
-    const checks = [...new Set(this.failures(run).map(({ check }) => check))].map((check) => checkSymptom(check))
-    const symptoms = [...run.judge(this.oracle).symptoms, ...checks]
+    const checks = [...new Set(this.failures(run).map(({ check }) => check))]
+    const symptoms = withChecks(run.judge(this.oracle).symptoms, checks)
     return matter(symptoms, this.#config.settings.failOn) ? symptoms : []
   }
 

@@ -1,7 +1,7 @@
 /** Groups the failures of points into one finding for each cause, and decides which findings fail the hunt. */
 import { isAtLeast, worstOf } from '../harm.js'
 import { keyOf, rootsOf, type Symptom } from '../symptoms.js'
-import { type AcceptedFinding, type Evidence, type Finding, type Harm, harms } from '../types.js'
+import { type AcceptedFinding, type Evidence, type Finding, type Harm, harms, type Point } from '../types.js'
 import { classOfId, findingId, keysWithoutPlace, releasedId, symptomOfKey } from './finding-id.js'
 import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
 
@@ -20,7 +20,8 @@ interface Sighting {
   harm: Harm
   /** The keys of its root symptoms. Empty if it cannot be compared with others by them. */
   readonly roots: readonly string[]
-  readonly changes: Set<number>
+  /** See placeOf(). */
+  readonly places: Set<string>
 }
 
 interface Entry extends Sighting {
@@ -29,14 +30,25 @@ interface Entry extends Sighting {
 }
 
 /** These classes of fault show the same bugs. A finding has the id of the first one that showed it. */
-const families = [['interrupted', 'conflict'], ['missed-event', 'early-change', 'unready-pods'], ['cache']]
+const families = [
+  ['interrupted', 'conflict', 'cache'],
+  ['missed-event', 'early-change', 'unready-pods'],
+]
+
+/** The change that the operator was working on. Under a stale view, that is the old state that it was shown. */
+function placeOf(point: Point): string {
+  if (point.fault === 'stale-view') return `${point.view ?? 'after'} ${point.change}`
+  return String(('through' in point && point.through) || point.change)
+}
 
 /** A fault later in a pass leaves a part of the damage that one at its start does. */
 function isPartOf(part: Sighting, whole: Sighting): boolean {
   const family = families.find((names) => [part, whole].every(({ id }) => names.includes(classOfId(id) ?? '')))
   if (!family || part.roots.length === 0 || !part.roots.every((key) => whole.roots.includes(key))) return false
   if (!isAtLeast(whole.harm, part.harm)) return false
-  if (part.roots.length < whole.roots.length) return [...part.changes].some((change) => whole.changes.has(change))
+  const isAtSamePlace = [...part.places].some((place) => whole.places.has(place))
+  if (part.roots.length < whole.roots.length) return isAtSamePlace
+  if (classOfId(part.id) === 'cache' && !isAtSamePlace) return false
   return family.indexOf(classOfId(whole.id) ?? '') < family.indexOf(classOfId(part.id) ?? '')
 }
 
@@ -53,7 +65,7 @@ export class Findings {
     // Only this hunt's options decide what fails it.
     this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
       const [id, harm] = [idOfSaved(finding), finding.harm ?? harms[0]]
-      return { id, ids: new Set([id, ...aliases]), harm, roots: [], changes: new Set(), partIds: new Set(partIds), finding }
+      return { id, ids: new Set([id, ...aliases]), harm, roots: [], places: new Set(), partIds: new Set(partIds), finding }
     })
   }
 
@@ -100,7 +112,7 @@ export class Findings {
     const finding = evidence && { fault, description, harm: seen.harm, ...evidence, symptoms: [...new Set(symptoms.map(keyOf))], plan }
     if (same) {
       for (const id of seen.ids) same.ids.add(id)
-      for (const change of seen.changes) same.changes.add(change)
+      for (const place of seen.places) same.places.add(place)
       if (finding && !isAtLeast(same.harm, seen.harm)) Object.assign(same, { finding, harm: seen.harm })
     } else if (finding) this.#entries.push({ ...seen, finding, partIds: new Set() })
     else this.#wholeOf(seen)?.partIds.add(seen.id)
@@ -147,7 +159,7 @@ export class Findings {
       ids: new Set([id, releasedId(plan, symptoms), ...(steady.length > 0 ? [releasedId(plan, steady)] : [])]),
       harm: worstOf(symptoms),
       roots: roots.some(({ subject }) => subject) ? keysWithoutPlace(roots) : [],
-      changes: new Set(point && [('through' in point && point.through) || point.change]),
+      places: new Set(point && [placeOf(point)]),
     }
   }
 }

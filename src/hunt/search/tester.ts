@@ -2,6 +2,7 @@
  * Tests one plan against a baseline, and confirms what fails. The first row that applies to a run decides:
  *
  *   the fault did not act, or had nothing to act on       another run, and at last not-reached
+ *   no symptom, but the operator's work did not end       not-reached
  *   no symptom, or only traces of an unseen change        passed
  *   the symptoms of a finding                             failed
  *   another point is confirming the same symptoms         waits for that point
@@ -31,6 +32,7 @@ const attemptsMax = 3
 const randomRounds = 5
 const namesShown = 3
 
+/** The order of a Go map, or the choice among pods with generated names. */
 const mayBeRandom = ({ subject, detail }: Symptom): boolean =>
   detail.endsWith(orderKey) || (kindOf(subject) === 'Pod' && subject.endsWith('*') && /^(metadata|spec)\./.test(detail))
 
@@ -43,6 +45,7 @@ function harmlessNote(keys: readonly string[], why: string): string {
 
 /** A run without symptoms passes only if its faults had an effect. A random run needs one, as a fault can remove another's place. */
 export function outcomeByEffects({ effects, testbed, workload, checker }: Run): Tested {
+  if (checker.unfinished) return { outcome: 'not-reached', reasons: [checker.unfinished], symptoms: [] }
   const optional = testbed.settings.random !== undefined
   const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
   const { outcome, reasons } = decide([], obligations)
@@ -104,9 +107,14 @@ export class Tester {
   /** A run went wrong before its fault. Either something varies without faults, or the start from a checkpoint is the cause. */
   async #learnFromEarlyFailure(run: Run): Promise<void> {
     const { start, changes, compared } = run
+    const { baseline } = this.#runner
+    // Another run would seldom show a rare order again, and this one has shown it without a fault.
+    const orders = baseline.symptoms(run).filter(({ detail }) => detail.endsWith(orderKey))
+    if (orders.length > 0) baseline.addVarying(orders.map(keyOf))
+    if (baseline.symptoms(run).length === 0) return
     if (!start || changes.length >= start.change) return void (await this.#runner.learnAgain(compared))
     await this.#runner.control(compared)
-    if (this.#runner.baseline.symptoms(run).length > 0) this.#distrust(start.change)
+    if (baseline.symptoms(run).length > 0) this.#distrust(start.change)
   }
 
   #firstRun(round: number): Promise<Run> {

@@ -20,7 +20,8 @@ const create = (name, annotations) => succeeds('POST', 'secrets', { metadata: { 
 const passes = { queue: 0, work: 0 }
 const metrics = () =>
   Object.entries(passes).map(([kind, count]) => `workqueue_${kind}_duration_seconds_count{controller="a",name="a"} ${count}\n`)
-if (behaviour === 'serves-metrics') createServer((_, response) => response.end(metrics().join(''))).listen(0, '127.0.0.1')
+if (['serves-metrics', 'hangs', 'hangs-on-retry'].includes(behaviour))
+  createServer((_, response) => response.end(metrics().join(''))).listen(0, '127.0.0.1')
 
 let hasRelisted = false
 async function reconcile({ extra, mode }) {
@@ -31,6 +32,7 @@ async function reconcile({ extra, mode }) {
   if (behaviour === 'annotates' && isOn && (await create('extra')))
     await succeeds('PATCH', 'secrets/extra', { metadata: { annotations: { seen: 'yes' } } })
   if (behaviour === 'trusts-first' && (await create('a'))) for (const name of ['b', 'c']) await create(name)
+  if (behaviour.startsWith('hangs') && (!(await create('extra')) || behaviour === 'hangs')) await sleep(3_600_000)
   if (isOn) return create('extra')
   if (!(await succeeds('GET', 'secrets/extra'))) return
   // Only a stale view makes the first pass delete, so runs without faults do not show that pause.
