@@ -36,6 +36,8 @@ export function deletionsOf(run: Recording, faultOffset = run.events.length, rol
   return run.events.flatMap(({ type, object }, i) => {
     const { uid, deletionTimestamp, ownerReferences: [owner] = [] } = object.metadata
     if (type === 'DELETED' || deletionTimestamp) gone.add(uid)
+    // A race decides how many of these there are, with or without a fault.
+    if (type === 'ADDED' && exceptions.lateDependent.applies(object, (one) => gone.has(one))) brief.add(uid)
     const isRolled = exceptions.rolledPod.applies(object, { operator: byOperator.has(uid), ownersDeletion: gone.has(owner?.uid) })
     return type !== 'DELETED' || brief.has(uid) || (isRolled && i >= rollbackOffset) ? [] : [object]
   })

@@ -100,7 +100,7 @@ t.test('stale views of different states are different findings, even if each rep
   ]
   const [resizing, deleting] = [stale(1, 'before'), stale(2, 'after', 'Pod a-0')]
   t.equal(findingsOf([resizing, deleting, stale(2, 'before', 'Pod a-0', 'Secret a')]).length, 3)
-  t.equal(findingsOf([deleting, stale(2, 'after', 'Pod a-0', 'Secret a')]).length, 1)
+  t.equal(findingsOf([deleting, stale(3, 'before', 'Pod a-0', 'Secret a')]).length, 1)
 })
 
 t.test('a lagging cache that ends a pass like a crash joins its finding, but only in the same change', async (t) => {

@@ -61,6 +61,10 @@ const stamp = put(set, { annotations: { restartedAt: '2026-01-01T00:00:00Z' } })
 const stamped = [`${set}: metadata.annotations.restartedAt`]
 const lost = ['PersistentVolume v: missing', `${claim}: missing`]
 const rolled = [remove('Pod db-1'), pod]
+const dependent = create('Secret s', { owner: set })
+const owned = [start, dependent]
+const raced = [remove('Secret s'), dependent]
+const again = [remove('Secret s'), large, create(set), dependent]
 const generated = (log) => {
   for (const step of brief(`Secret s${serial++}`).flat()) step(log)
 }
@@ -101,6 +105,13 @@ for (const [title, reference, actual, symptoms] of [
   ['what the operator creates at each start', [brief('Secret s'), start], [brief('Secret s'), start, fault(), brief('Secret s')], []],
   ['what a stale view asks for', start, [start, fault('rollback'), brief('Secret s')], []],
   ['a race with the garbage collector', [start, remove(set)], [start, fault(), remove(set), brief('Secret s', { owner: set })], []],
+  ['that race before the fault', [owned, remove(set), again], [owned, remove(set), raced, again, fault()], []],
+  [
+    'a lost object, although that race happens without faults',
+    [owned, remove(set), raced, again],
+    [owned, remove(set), again, fault(), raced],
+    ['Secret s: recreated'],
+  ],
   [
     'an object from after the fault that a later change replaces',
     [start, large],

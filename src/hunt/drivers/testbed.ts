@@ -1,5 +1,6 @@
 /** Starts a temporary cluster and installs the operator in it. */
 
+import { setMaxListeners } from 'node:events'
 import type { KubeObject } from '../../api/meta/object.js'
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
@@ -50,7 +51,8 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
       ...settings.cluster,
       manifests,
       ...(port !== undefined && podClusterOptions(settings, port)),
-      ...(signal && { signal }),
+      // Node would warn about one listener for each job on the caller's signal.
+      ...(signal && { signal: AbortSignal.any([signal]) }),
     },
     simulatesPods(settings),
     secrets,
@@ -58,6 +60,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
   try {
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
+    setMaxListeners(0, system.signal)
     await settings.onCluster?.(cluster, system.signal)
     // A checkpoint does not hold a server's state.
     const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)

@@ -40,12 +40,21 @@ function prefixOf({ requests, writes, changes, events, states, testbed, checker,
   }
 }
 
+/** What remains of a result, now that the whole baseline is known. */
+function review(result: Tested, prefix: Prefix, baseline: Baseline): Tested | undefined {
+  if (!prefix.runs.every((run) => baseline.references.includes(run))) return undefined
+  const variesLater = (key: string): boolean => baseline.oracle.varying.has(key) && !prefix.baseline.oracle.varying.has(key)
+  const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
+  if (isExplained || result.needsNetwork) return result.symptoms && { outcome: 'unconfirmed', symptoms: result.symptoms }
+  return { ...result, isShort: result.outcome === 'passed' }
+}
+
 export class EarlyPoints {
   readonly #pool: JobPool
   readonly #settings: Settings
   readonly #contextOf: (plan: AnyPlan) => TestContext
   /** By the point's id. */
-  readonly #begun = new Map<string, { readonly prefix: Prefix; readonly tested: Promise<Tested | undefined> }>()
+  readonly #begun = new Map<string, { readonly plan: AnyPlan; readonly prefix: Prefix; readonly tested: Promise<Tested | undefined> }>()
   #prefix: Prefix | undefined
 
   constructor(pool: JobPool, settings: Settings, contextOf: (plan: AnyPlan) => TestContext) {
@@ -62,16 +71,12 @@ export class EarlyPoints {
       if (this.#next()) await this.#pool.lend((job) => this.#work(job, learned))
   }
 
-  /** Undefined if the point has not begun. Unless the result is 'passed' or 'failed', the point must be tested again. */
-  resultOf(plan: AnyPlan, baseline: Baseline): Promise<Tested | undefined> | undefined {
-    const { prefix, tested } = this.#begun.get(titleOf(plan).id) ?? {}
-    return tested?.then((result) => {
-      if (!result || !prefix?.runs.every((run) => baseline.references.includes(run))) return undefined
-      const variesLater = (key: string): boolean => baseline.oracle.varying.has(key) && !prefix.baseline.oracle.varying.has(key)
-      const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
-      if (isExplained || result.needsNetwork) return result.symptoms && { outcome: 'unconfirmed', symptoms: result.symptoms }
-      return { ...result, isShort: result.outcome === 'passed' }
-    })
+  /** The points that have begun. One that neither passes, fails nor waits for another must be tested again. */
+  results(baseline: Baseline): { readonly plan: AnyPlan; readonly result: Promise<Tested | undefined> }[] {
+    return [...this.#begun.values()].map(({ plan, prefix, tested }) => ({
+      plan,
+      result: tested.then((result) => result && review(result, prefix, baseline)),
+    }))
   }
 
   async #work(job: Job, learned: AbortSignal): Promise<void> {
@@ -84,7 +89,7 @@ export class EarlyPoints {
         .test(plan, context)
         .then((result) => (this.#pool.isUsable(job) && !job.runner.testbed.system.signal.aborted ? result : undefined))
         .catch(() => undefined)
-      this.#begun.set(titleOf(plan).id, { prefix, tested })
+      this.#begun.set(titleOf(plan).id, { plan, prefix, tested })
       if (!(await tested)) return
     }
   }

@@ -35,9 +35,9 @@ const families = [
   ['missed-event', 'early-change', 'unready-pods'],
 ]
 
-/** The change that the operator was working on. Under a stale view, that is the old state that it was shown. */
+/** The change that the operator was working on. Under a stale view, that is the last change that it was shown. */
 function placeOf(point: Point): string {
-  if (point.fault === 'stale-view') return `${point.view ?? 'after'} ${point.change}`
+  if (point.fault === 'stale-view') return `stale ${point.view === 'before' ? point.change - 1 : point.change}`
   return String(('through' in point && point.through) || point.change)
 }
 

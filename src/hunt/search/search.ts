@@ -45,6 +45,8 @@ export class Search {
   readonly #forFirstJob: AnyPlan[] = []
   #total = 0
   #tested = 0
+  /** These began during the learning, so they say nothing about the rate since. */
+  #testedEarly = 0
   #inOtherShards = 0
   #testingBegan: number | undefined
   #testingEnded: number | undefined
@@ -68,12 +70,8 @@ export class Search {
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
     const adopted = this.#adopt(early)
-    await this.#save()
-    await this.#pool.each(
-      (job) => this.#testPoints(job),
-      () => (this.#isOver() ? 0 : this.#queue.length),
-    )
-    await adopted
+    const waiting = (): number => (this.#isOver() ? 0 : this.#queue.length)
+    await Promise.all([adopted, this.#save().then(() => this.#pool.each((job) => this.#testPoints(job), waiting))])
     this.#testingEnded = clock.monotonic()
     const unshrunk =
       settings.shrink && !only ? [...this.#ledger.findings.entries()].filter(([, one]) => !one.isShrunk && failsHunt(one)) : []
@@ -85,9 +83,7 @@ export class Search {
     const { settings, mayAddNodes } = this.#options
     await this.#pool.open()
     const learned = new AbortController()
-    // An early point may be discarded, so no other point waits for it.
-    const suspects = new Suspects()
-    const early = new EarlyPoints(this.#pool, settings, (plan) => this.#contextOf(plan, suspects, () => {}))
+    const early = new EarlyPoints(this.#pool, settings, (plan) => this.#contextOf(plan, () => {}))
     let done = 0
     const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void =>
       this.#progress('learning', 'Run without faults', done, referenceRuns, news)
@@ -102,17 +98,18 @@ export class Search {
 
   /** Takes the points that began during the learning out of the queue. Resolves when each has a result or is back in it. */
   #adopt(early: EarlyPoints): Promise<unknown> {
-    this.#queue = this.#queue.filter((plan) => {
-      const result = early.resultOf(plan, this.#pool.jobs[0].runner.baseline)
-      if (result) void this.#track(result.then((tested) => this.#recordEarly(plan, tested)))
-      return !result
-    })
+    for (const { plan: begun, result } of early.results(this.#pool.jobs[0].runner.baseline)) {
+      const plan = this.#queue.find((one) => titleOf(one).id === titleOf(begun).id)
+      this.#queue = this.#queue.filter((one) => one !== plan)
+      void this.#track(result.then((tested) => plan && this.#recordEarly(plan, tested)).then(() => this.#release(begun)))
+    }
     return Promise.all(this.#running)
   }
 
   /** Symptoms stay listed until the point is tested again, so that a partial hunt cannot pass over them. */
   #recordEarly(plan: AnyPlan, tested: Tested | undefined): void {
-    if (tested && isSettled(tested)) return this.#record(plan, tested)
+    if (tested && isSettled(tested)) this.#testedEarly++
+    if (tested && (isSettled(tested) || tested.isWaiting)) return this.#record(plan, tested)
     if (tested?.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
     this.#queue.unshift(plan)
   }
@@ -123,11 +120,11 @@ export class Search {
     return running
   }
 
-  #contextOf(plan: AnyPlan, suspects: Suspects, onConfirming: () => void): TestContext {
+  #contextOf(plan: AnyPlan, onConfirming: () => void): TestContext {
     return {
       begun: this.#begun,
       isKnown: (symptoms) => this.#ledger.found.has(plan, symptoms),
-      claim: (symptoms) => suspects.claim(plan, symptoms),
+      claim: (symptoms) => this.#suspects.claim(plan, symptoms),
       onConfirming,
       budgetLeftMs: () => this.#budgetLeftMs(),
     }
@@ -202,9 +199,11 @@ export class Search {
   /** A job stays while others work, because the points that wait for those may return to the queue. */
   async #testPoints(job: Job): Promise<void> {
     const own = job === this.#pool.jobs[0] ? this.#forFirstJob : []
-    const hasWork = (): boolean => !this.#isOver() && this.#pool.isUsable(job) && own.length + this.#queue.length + this.#running.size > 0
+    // A point that began within the budget is finished, also if another job hands it over.
+    const queue = (): AnyPlan[] => (own.length > 0 || this.#isOver() ? own : this.#queue)
+    const hasWork = (): boolean => this.#pool.isUsable(job) && queue().length + this.#running.size > 0
     for (; hasWork(); await this.#pool.untilRoom(() => (hasWork() ? this.#running.size : 0))) {
-      const plan = own.shift() ?? this.#queue.shift()
+      const plan = queue().shift()
       await (plan ? this.#track(this.#testPoint(job, plan)) : Promise.race(this.#running))
     }
   }
@@ -214,7 +213,7 @@ export class Search {
     const position = this.#total - this.#queue.length - 1
     this.#progress('testing', description, position, this.#total)
     const onConfirming = (): void => this.#progress('confirming', description, position, this.#total)
-    const tested = await job.test(plan, this.#contextOf(plan, this.#suspects, onConfirming))
+    const tested = await job.test(plan, this.#contextOf(plan, onConfirming))
     // Stopping the cluster can look like any outcome.
     job.runner.testbed.system.signal.throwIfAborted()
     if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
@@ -230,8 +229,11 @@ export class Search {
     if (isInDoubt)
       this.#ledger.notes.add('A point failed while the operator tried to reach a host. Free its port, so that job 1 has a network.')
     this.#record(plan, isInDoubt ? { ...tested, outcome: 'unconfirmed' } : tested)
-    const waiting = { plan, symptoms: tested.symptoms ?? [] }
-    if (tested.isWaiting && !this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)
+    await this.#release(plan)
+  }
+
+  /** Decides the points that waited for this one, and saves the result. */
+  async #release(plan: AnyPlan): Promise<void> {
     for (const other of this.#suspects.release(plan)) this.#joinOrRequeue(other)
     await this.#save()
   }
@@ -245,7 +247,9 @@ export class Search {
   #record(plan: AnyPlan, tested: Tested): void {
     if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
     else this.#ledger.add(plan, tested)
+    const waiting = { plan, symptoms: tested.symptoms ?? [] }
     if (!tested.isWaiting) this.#tested++
+    else if (!this.#suspects.wait(waiting)) this.#joinOrRequeue(waiting)
   }
 
   async #shrinkFindings({ runner }: Job, queue: [number, Finding][]): Promise<void> {
@@ -291,9 +295,11 @@ export class Search {
   /** By the budget, or by the rate so far if that ends sooner. Infinite if neither is known. */
   #remainingMs(): number {
     const now = this.#options.clock.monotonic()
-    const hasRate = this.#tested > 0 && this.#testingEnded === undefined
+    const hasRate = this.#tested > this.#testedEarly && this.#testingEnded === undefined
     const done = this.#tested + this.#running.size / 2
-    const byRate = hasRate ? ((now - (this.#testingBegan ?? now)) / done) * (this.#total - done) : Number.POSITIVE_INFINITY
+    const byRate = hasRate
+      ? ((now - (this.#testingBegan ?? now)) / (done - this.#testedEarly)) * (this.#total - done)
+      : Number.POSITIVE_INFINITY
     return Math.max(0, Math.round(Math.min(byRate, this.#budgetLeftMs())))
   }
 }

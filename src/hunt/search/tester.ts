@@ -164,7 +164,7 @@ export class Tester {
     const isCut = repairTimeoutMs < neededMs
     if (isCut && repairTimeoutMs <= usualMs) return this.#cutShort(first)
     const patience = repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {}
-    const second = await this.#repeat({ ...patience, mayBeShort: losesMemory(this.#plan) })
+    const second = await this.#repeat({ ...patience, mayBeShort: losesMemory(this.#plan) || this.#isSelfEvident(first) })
     if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && this.#hasPassed(second)) return outcomeByEffects(second)
     if (isCut) return this.#cutShort(first)
     if (await this.#isPlainFailure(first, second)) return this.#outcomeOfRepeated(second)
@@ -174,8 +174,14 @@ export class Tester {
   /** Whether both runs have a symptom that chance cannot explain, and a short run without faults has none of theirs. */
   async #isPlainFailure(first: Run, second: Run): Promise<boolean> {
     if (first.doubt || second.doubt || !this.#isRepeated(first, second) || first.compared?.stage !== second.compared?.stage) return false
+    if (this.#isSelfEvident(second)) return true
     if (rootsOf(this.#runner.baseline.symptoms(second)).some(mayBeRandom)) return false
     return this.#runner.isRightWithoutFault(second, shorterOf(first, second).compared)
+  }
+
+  /** What one pass does after finalizing is wrong whatever the runs without faults do, and wherever the run began. */
+  #isSelfEvident(run: Run): boolean {
+    return rootsOf(this.#runner.baseline.symptoms(run)).every(({ detail }) => detail === 'CreatedAfterFinalizing')
   }
 
   async #confirmByWholeRuns(first: Run, second: Run): Promise<Tested | undefined> {
@@ -203,8 +209,10 @@ export class Tester {
     return { outcome: 'unconfirmed', symptoms: baseline.symptoms(run) }
   }
 
-  #outcomeOfRepeated(run: Run): Tested {
+  /** Undefined if another job has learned meanwhile that the symptoms also occur without faults. */
+  #outcomeOfRepeated(run: Run): Tested | undefined {
     const { baseline, testbed } = this.#runner
+    if (baseline.symptoms(run).length === 0) return undefined
     const error = baseline.blockedRepair(run)
     if (!error) return { outcome: 'failed', symptoms: baseline.symptoms(run), evidence: baseline.evidence(run) }
     const reason = `the repair may need real pods, because the operator logged: ${testbed.observer.secrets.mask(error).slice(0, 400)}`
