@@ -22,8 +22,20 @@ export function connectionErrorsOf({ cluster, operator, observer }: Testbed): st
 
 const hostAndPort = /[\w.-]+(:\d+)?/g
 
-/** What to tell the user if the operator has failed to reach its application. */
-export function applicationAdvice(testbed: Testbed): string | undefined {
+const commandLengthMax = 240
+
+/** Each returns what to tell the user if the operator has failed to reach its application in one way. */
+export const applicationAdvice = [connectionAdvice, execAdvice]
+
+function execAdvice({ network, observer }: Testbed): string | undefined {
+  const command = observer.secrets.mask(network?.unansweredExec() ?? '').replace(/\s+/g, ' ')
+  if (!command) return undefined
+  const half = commandLengthMax / 2
+  const shown = command.length > commandLengthMax ? `${command.slice(0, half)} ... ${command.slice(-half)}` : command
+  return `The operator ran ${JSON.stringify(shown)} in a simulated pod, where every command succeeds without output. If it needs another result, give one with --stand-ins.`
+}
+
+function connectionAdvice(testbed: Testbed): string | undefined {
   const line = connectionErrorsOf(testbed).at(-1) ?? testbed.network?.unansweredName()
   if (!line) return undefined
   const known = ['.svc', ...(testbed.observer.objects() as Unstructured[]).flatMap(addressesOf)]

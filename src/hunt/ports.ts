@@ -37,6 +37,8 @@ export interface GatewayClient {
 }
 
 export interface Gateway {
+  /** The command of the client's latest exec in a pod. */
+  lastExec(): string | undefined
   readonly kubeconfigPath: string
   readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
   /** Breaks the connections of one pod, or all. */

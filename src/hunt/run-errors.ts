@@ -23,7 +23,7 @@ export function operatorError(testbed: Testbed, code: string, message: string): 
   const { output, forbidden } = testbed.operator
   const lines = [
     message,
-    ...[applicationAdvice(testbed) ?? []].flat(),
+    ...applicationAdvice.flatMap((adviceFor) => adviceFor(testbed) ?? []),
     ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
     ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
   ]

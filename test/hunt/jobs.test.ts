@@ -34,6 +34,21 @@ async function huntWith(t, prelude, options) {
   return { jobs: result.jobs, notes: result.notes.filter((note) => /job/i.test(note)).join('\n') }
 }
 
+/** A search on a machine whose cores are always idle. */
+async function openSearch(t, settings, steps) {
+  const [clock, testbeds] = [createSystemClock(), []]
+  const workload = await readWorkload(steps, { readManifests: (objects) => objects })
+  const pool = new JobPool({
+    settings,
+    machine: { cores: 1, freeBytes: 1_700 * 2 ** 20, idleShare: () => 1 },
+    openTestbed: async (job) => (testbeds[job - 1] = { ...(await openTestbed(settings, clock)), workload }),
+    createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
+  })
+  t.teardown(() => pool.close())
+  const search = new Search(pool, { settings, clock, began: clock.monotonic(), accepted: [], choices: [] })
+  return { search, testbeds }
+}
+
 async function listen(t) {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
@@ -74,12 +89,30 @@ t.test('a point at which only a fault leads to the mock is tested by job 1', { .
   t.match(await huntWith(t, prelude, { jobs: 2 }), { notes: /Job 1 took over/ })
 })
 
-t.test('a point that fails for the lack of a network is repeated by job 1', { ...needs }, async (t) => {
-  const prelude = `def print(*_, **__):
+const failsWithoutNetwork =
+  canIsolate &&
+  `def print(*_, **__):
   if os.readlink("/proc/self/ns/net") == "${readlinkSync('/proc/self/ns/net')}": return
   try: socket.gethostbyname("cloud.invalid.")
   finally: time.sleep(600)`
-  t.match(await huntWith(t, prelude, { jobs: 2 }), { jobs: 2, notes: /took over the points/ })
+
+t.test('a point that fails for the lack of a network is repeated by job 1', { ...needs }, async (t) => {
+  t.match(await huntWith(t, failsWithoutNetwork, { jobs: 2 }), { jobs: 2, notes: /took over the points/ })
+})
+
+t.test('job 1 takes such a point over even after the budget has ended', { ...needs }, async (t) => {
+  const script = `import os, socket\n${failsWithoutNetwork}\nexec(open(${JSON.stringify(python.at(-1))}).read())`
+  const steps = [{ apply: widget }]
+  const settings = resolveSettings({
+    ...{ ...base, jobs: 2, workload: steps, faults: ['lost-response'], command: [interpreter, '-S', '-c', script] },
+    onProgress: ({ phase }) => phase === 'confirming' && (settings.budgetMs = 0),
+  })
+  const { points, notes } = await (await openSearch(t, settings, steps)).search.run()
+  t.match(notes.join(), /took over the points/)
+  t.same(
+    points.filter(({ outcome }) => !['passed', 'skipped'].includes(outcome)),
+    [],
+  )
 })
 
 t.test('idle cores test the first change while the runs without faults wait in the second', { ...needs }, async (t) => {
@@ -91,16 +124,7 @@ t.test('idle cores test the first change while the runs without faults wait in t
     ...{ ...base, jobs: undefined, workload: steps, faults: ['crash-after'], command: [...python, 'half-created'], signal: stop.signal },
     onProgress: (one) => progress.push(one),
   })
-  const [clock, testbeds] = [createSystemClock(), []]
-  const workload = await readWorkload(steps, { readManifests: (objects) => objects })
-  const pool = new JobPool({
-    settings,
-    machine: { cores: 1, freeBytes: 1_700 * 2 ** 20, idleShare: () => 1 },
-    openTestbed: async (job) => (testbeds[job - 1] = { ...(await openTestbed(settings, clock)), workload }),
-    createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
-  })
-  t.teardown(() => pool.close())
-  const search = new Search(pool, { settings, clock, began: clock.monotonic(), accepted: [], choices: [] })
+  const { search, testbeds } = await openSearch(t, settings, steps)
   const ended = Promise.allSettled([search.run()])
   await until('a fourth job has begun a point', () => testbeds[3]?.operator.isConnected, 300_000)
   for (const { cluster } of testbeds.slice(0, 3)) await cluster.apply(marker('go'))

@@ -1,6 +1,9 @@
 /** An operator reaches stand-ins by address and name. */
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import t from 'tap'
 import { hunt } from '../../src/entry/hunt.js'
+import { applicationAdvice } from '../../src/hunt/connection-errors.js'
 import { SecretValues } from '../../src/hunt/secrets.js'
 import { application, pidServer, pod } from '../cluster/stand-in-fixtures.js'
 import { base, interpreter, needsPython, python, widget } from './fixtures.js'
@@ -53,6 +56,57 @@ exec(open(${JSON.stringify(python.at(-1))}).read())`
     })
   },
 )
+
+t.test(
+  'a replay has a fresh server in each run, and reaches a mock on this machine',
+  { ...needsNamespaces, skip: needsNamespaces.skip || needsPython.skip },
+  async (t) => {
+    const pids = []
+    const mock = createServer((socket) => socket.on('error', () => {}).once('data', (pid) => socket.end(String(pids.push(Number(pid))))))
+    await once(mock.listen(0, '127.0.0.1').unref(), 'listening')
+    const script = `import socket
+mock = socket.create_connection(("db-0.peers", 7))
+mock.send(socket.create_connection(("db", 80)).recv(9))
+mock.recv(9)
+exec(open(${JSON.stringify(python.at(-1))}).read())`
+    const { verdict, notes } = await hunt({
+      ...base,
+      command: [interpreter, '-S', '-c', script],
+      workload: [{ apply: widget }],
+      plan: { kind: 'HuntPlan', point: { fault: 'restart', change: 1 } },
+      cluster: {
+        standIns: [
+          { ...standIns[0], fresh: true },
+          { name: 'mock', ports: [7], hostPort: mock.address().port },
+        ],
+      },
+      setup: (cluster) => cluster.apply(application),
+    })
+    t.same([verdict, notes.includes('Stand-ins: db, mock.')], ['passed', true])
+    t.same(
+      pids.map((pid) => pids.indexOf(pid)),
+      [0, 1, 2, 3, 3],
+      'only the restarted operator finds the same server',
+    )
+  },
+)
+
+t.test('an exec without a stand-in is named, with its secrets masked', async (t) => {
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'open-sesame' } }
+  const exec = `new Promise((resolve) => {
+    const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(fs.readFileSync(process.env.KUBECONFIG))
+    const headers = { authorization: 'Bearer ' + user.token, connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v4.channel.k8s.io' }
+    const url = cluster.server + '/api/v1/namespaces/default/pods/db-0/exec?stdout=1&command=login&command=open-sesame'
+    https.get(url, { headers, ca: atob(cluster['certificate-authority-data']) }, () => resolve()).on('upgrade', () => resolve())
+  })`
+  async function adviceWith(cluster) {
+    const testbed = await openScripted(t, { cluster, manifests: [...application, secret] })
+    await testbed.run(exec)
+    return applicationAdvice.map((adviceFor) => adviceFor(testbed)).join('')
+  }
+  t.match(await adviceWith({}), /^The operator ran "login (?!open-sesame).*--stand-ins/)
+  t.equal(await adviceWith({ standIns: standIns.slice(-1) }), '')
+})
 
 t.test('an operator in pods is refused', async (t) => {
   await t.rejects(hunt({ chart: 'c', workload: [{ apply: widget }], cluster: { standIns } }), { message: /standIns cannot be used/ })

@@ -33,7 +33,7 @@ const bugs = [
 for (const mode of ['buggy', 'correct'])
   t.test(`the ${mode} operator`, async (t) => {
     const command = [process.execPath, join(operators, 'sizer.mjs'), mode]
-    const settings = resolveSettings({ command, workload: steps, settleMs: 160, recoveryMs: 300 })
+    const settings = resolveSettings({ command, workload: steps, settleMs: 160, recoveryMs: 300, repairTimeoutMs: 600 })
     const testbed = await openTestbed(settings, createSystemClock())
     t.teardown(() => testbed.cluster.stop().finally(() => testbed.operator.stop()))
     const baseline = new Baseline(testbed)
@@ -46,7 +46,23 @@ for (const mode of ['buggy', 'correct'])
     }
     for (const [title, symptom] of bugs)
       t.equal(await test(plans.find(({ description }) => title.test(description))), mode === 'buggy' ? symptom : 'passed', title.source)
-    if (mode === 'buggy') return
+    if (mode === 'buggy') {
+      const [title, symptom] = bugs[1]
+      // As when another job's run without faults ends during this point's own.
+      job.runner.isRightWithoutFault = async () => baseline.addVarying([symptom]) ?? true
+      const context = {
+        begun: new Set(['missed-event']),
+        isKnown: () => false,
+        claim: () => true,
+        onConfirming() {},
+        budgetLeftMs: () => 1e9,
+      }
+      const { outcome } = await job.test(
+        plans.find(({ description }) => title.test(description)),
+        context,
+      )
+      return t.equal(outcome, 'passed', 'a symptom that turns out to vary is no finding')
+    }
     const missed = (through) => test({ point: { fault: 'missed-event', change: 5, through } })
     t.equal(await missed(5), 'passed', 'a deletion that waits for its finalizer can be missed')
     t.equal(await missed(6), 'not-reached', 'a span that it cuts short does not pass')

@@ -29,6 +29,7 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
   const token = randomBytes(24).toString('hex')
   const sockets = new Set<Duplex>()
   const podSockets = new Map<Duplex, string | undefined>()
+  let lastExec: string | undefined
   async function authenticate({ headers, socket }: IncomingMessage): Promise<GatewayClient | undefined> {
     const given = headers.authorization?.replace(/^bearer /i, '') ?? ''
     if (!pods) return isSame(given, token) ? { user } : undefined
@@ -47,7 +48,12 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
   server.on('upgrade', (request, socket, head) => {
     socket.on('error', () => {}).unshift(head)
     authenticate(request)
-      .then((client) => (client ? tunnel(cluster, client, request, socket) : void socket.destroy()))
+      .then((client) => {
+        if (!client) return void socket.destroy()
+        const { pathname, searchParams } = new URL(request.url ?? '/', url)
+        if (pathname.endsWith('/exec')) lastExec = searchParams.getAll('command').join(' ')
+        tunnel(cluster, client, request, socket)
+      })
       .catch(() => socket.destroy())
   })
   await once(server.listen(pods?.port ?? 0, host).unref(), 'listening')
@@ -70,6 +76,7 @@ export async function openGateway(cluster: Started, options: GatewayOptions): Pr
     kubeconfigPath,
     access: { host, port, token, ca },
     disconnect,
+    lastExec: () => lastExec,
     openLoopback: (simulated) => openLoopback(port, server, `${directory}/${name}.etc`, simulated),
     close() {
       server.close()

@@ -88,6 +88,12 @@ export class OperatorNetwork {
     return this.#loopbacks.map((loopback) => loopback.unansweredName()).find(Boolean)
   }
 
+  /** The command of an exec in a simulated pod, unless the user has stand-ins for those. */
+  unansweredExec(): string | undefined {
+    if (!this.#simulated || this.#simulated.standIns?.config.list.some(({ exec }) => exec)) return undefined
+    return this.#gateways.map((gateway) => gateway.lastExec()).find(Boolean)
+  }
+
   /** The words to put before the replica's command. */
   prefix(replica: number): readonly string[] {
     return this.#loopbacks[replica]?.prefix ?? []

@@ -26,7 +26,8 @@ export async function watchLearning(
   const { testbed } = firstRunner()
   const { clock, notes } = testbed
   const explained = new Set<Step>()
-  let [shown, shownAt, advice]: [Step | undefined, number, string | undefined] = [undefined, 0, undefined]
+  const ungiven = new Set(applicationAdvice)
+  let [shown, shownAt]: [Step | undefined, number] = [undefined, 0]
   for (; ; await sleep(clock, pollMs, signal)) {
     if (mayAddNodes) checkNodes(testbed.observer.objects())
     const step = firstRunner().reference?.workload.step
@@ -36,9 +37,13 @@ export async function watchLearning(
       shownAt = clock.monotonic()
       if (place) report(place)
     }
-    const notice = advice ? undefined : (advice = pool.jobs.map(({ runner }) => applicationAdvice(runner.testbed)).find(Boolean))
-    if (notice) notes.add(notice)
-    if (notice) report({ ...place, notice })
+    for (const adviceFor of ungiven) {
+      const notice = pool.jobs.map(({ runner }) => adviceFor(runner.testbed)).find(Boolean)
+      if (!notice) continue
+      ungiven.delete(adviceFor)
+      notes.add(notice)
+      report({ ...place, notice })
+    }
     if (!step || explained.has(step) || clock.monotonic() - shownAt < explainAfterMs) continue
     const why = await explain(testbed, step, firstRunner().reference?.workload.isInStep === true, signal)
     explained.add(step)
