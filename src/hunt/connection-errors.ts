@@ -53,8 +53,12 @@ function connectionAdvice(testbed: Testbed): string | undefined {
 
 type Logged = { readonly connectionErrors?: readonly string[] }
 
+/** A long line has been cut, at a place that depends on the lengths of its numbers. */
+const comparedLengthMax = 1_000
+
 /** Times, addresses and request ids differ between repeats of a message. */
-const withoutNumbers = (line: string): string => line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word))
+const withoutNumbers = (line: string): string =>
+  line.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word)).slice(0, comparedLengthMax)
 
 /** A failed connection that the operator logged in this state, and in none of the `usual` ones. */
 export function newConnectionError(usual: readonly Logged[], state: Logged): string | undefined {

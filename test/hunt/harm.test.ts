@@ -1,5 +1,6 @@
 /** The harm of a difference, and how failures are grouped into findings. */
 import t from 'tap'
+import { newConnectionError } from '../../src/hunt/connection-errors.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { worstOf } from '../../src/hunt/harm.js'
 import { Oracle } from '../../src/hunt/oracle.js'
@@ -138,6 +139,13 @@ t.test('a setting that varies only at a later stage is compared before it', asyn
     [0, 1, 2].map((stage) => oracle.compare(stage, state('other')).length),
     [1, 0, 0],
   )
+})
+
+t.test('a usual connection error excuses nothing, wherever its line was cut', async (t) => {
+  const logged = (text) => ({ connectionErrors: [`${text}: connection refused ${'stack trace '.repeat(200)}`.slice(0, 2_000)] })
+  const known = [logged('status: dial tcp 10.244.1.2')]
+  t.equal(newConnectionError(known, logged('status: dial tcp 10.244.1.21')), undefined)
+  t.match(newConnectionError(known, logged('repair: dial tcp 10.244.1.2')), /^repair/)
 })
 
 t.test('only the passes that were queued or running are awaited', async (t) => {
