@@ -174,7 +174,11 @@ t.test('idle cores make room for one more run at a time', async (t) => {
       [2_100, 0.9],
       [4_000, 0.1],
       [6_000, 0.5],
+      [8_000, 0],
+      [10_000, 0],
+      [12_000, 0],
+      [14_000, 0.4],
     ].map(roomAt),
-    [false, true, false, false, true],
+    [false, true, false, false, true, false, false, false, false],
   )
 })

@@ -4,11 +4,14 @@ import type { Machine } from '../ports.js'
 
 const windowMs = 2_000
 const idleShareMin = 0.25
+/** The weight of the latest window in the moving average. A run can last minutes, so one quiet moment must not start another. */
+const weight = 0.3
 
 export class Load {
   readonly #machine: Machine
   readonly #clock: Clock
   #since: number | undefined
+  #average = 0
 
   constructor(machine: Machine, clock: Clock) {
     this.#machine = machine
@@ -21,6 +24,8 @@ export class Load {
     const ageMs = now - (this.#since ?? Number.NEGATIVE_INFINITY)
     if (ageMs < windowMs) return false
     this.#since = now
-    return this.#machine.idleShare() >= idleShareMin && ageMs < 3 * windowMs
+    const share = this.#machine.idleShare()
+    this.#average += weight * (share - this.#average)
+    return Math.min(share, this.#average) >= idleShareMin && ageMs < 3 * windowMs
   }
 }
