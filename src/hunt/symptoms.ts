@@ -90,10 +90,13 @@ export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
   const harmful = keep(all, ({ harm }) => harm !== 'no-effect')
   const lasting = keep(harmful, (one) => !isPassing(one, all))
   const kinds = new Set(lasting.map(({ subject }) => kindOf(subject)))
-  // A workload can be replaced with or without its pods, and different code does each.
   const hasNewWorkload = lasting.some(({ type, subject }) => type === 'recreated' && workloadKinds.includes(kindOf(subject)))
-  const isReplacedPod = ({ type, subject }: Symptom): boolean => hasNewWorkload && type === 'recreated' && kindOf(subject) === 'Pod'
-  const direct = keep(lasting, (one) => isReplacedPod(one) || !sources[kindOf(one.subject)]?.some((kind) => kinds.has(kind)))
+  const direct = keep(lasting, ({ type, subject, harm }) => {
+    const isDerived = sources[kindOf(subject)]?.some((kind) => kinds.has(kind)) === true
+    if (!hasNewWorkload || type !== 'recreated') return !isDerived
+    // Different code replaces a workload with and without its pods. What holds nothing, such as its budget, only goes along.
+    return kindOf(subject) === 'Pod' || (!isDerived && harm !== 'misconfiguration')
+  })
   const objects = keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
   return keep(objects, ({ detail }) => !isDigestAnnotation(detail))
 }

@@ -100,6 +100,7 @@ t.test('stale views of different states are different findings, even if each rep
     symptomsOf(['StatefulSet a', ...objects].map((object) => whole(object, 'recreated'))),
   ]
   const [resizing, deleting] = [stale(1, 'before'), stale(2, 'after', 'Pod a-0')]
+  t.equal(findingId(...deleting), findingId(...stale(2, 'after', 'Pod a-0', 'PodDisruptionBudget a')))
   t.equal(findingsOf([resizing, deleting, stale(2, 'before', 'Pod a-0', 'Secret a')]).length, 3)
   t.equal(findingsOf([deleting, stale(3, 'before', 'Pod a-0', 'Secret a')]).length, 1)
 })

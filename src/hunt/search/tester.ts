@@ -166,6 +166,7 @@ export class Tester {
     const patience = repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {}
     const second = await this.#repeat({ ...patience, mayBeShort: losesMemory(this.#plan) || this.#isSelfEvident(first) })
     if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && this.#hasPassed(second)) return outcomeByEffects(second)
+    if (baseline.symptoms(first).length === 0) return this.#hasPassed(second) ? outcomeByEffects(second) : undefined
     if (isCut) return this.#cutShort(first)
     if (await this.#isPlainFailure(first, second)) return this.#outcomeOfRepeated(second)
     return this.#confirmByWholeRuns(first, second.workload.isShortened ? await this.#repeat(patience) : second)
