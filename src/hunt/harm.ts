@@ -81,13 +81,18 @@ function harmOfField(object: string, field: Field, run: Circumstances | undefine
   return kindOf(object) === 'Secret' && path.startsWith('data.') && !actual ? 'data-loss' : 'misconfiguration'
 }
 
+export function harmOfReplacing(object: string): Harm {
+  if (servingKinds.includes(kindOf(object))) return 'outage'
+  return policyKinds.test(kindOf(object)) ? 'misconfiguration' : 'data-loss'
+}
+
 /** `field` is one of a changed object's fields. */
 export function harmOf({ object, type, fields }: Difference, field: Field | undefined, run: Circumstances | undefined): Harm {
   if (field) return harmOfField(object, field, run)
   if (type === 'extra' || type === 'transient') return 'leak'
   if (type === 'regenerated' || type === 'inconsistent')
     return fields.every((one) => isRecordOnly(one) && harmOfField(object, one, run) === 'no-effect') ? 'no-effect' : 'data-loss'
+  if (type === 'recreated') return harmOfReplacing(object)
   if (servingKinds.includes(kindOf(object))) return 'outage'
-  if (type === 'recreated') return policyKinds.test(kindOf(object)) ? 'misconfiguration' : 'data-loss'
   return run?.wasDeleted(object) && dataKinds.includes(kindOf(object)) ? 'data-loss' : 'misconfiguration'
 }

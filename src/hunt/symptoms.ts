@@ -1,6 +1,16 @@
 /** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
 import { orderKey } from './fields.js'
-import { type Circumstances, deletionMark, harmOf, harmOfCheck, isDigestAnnotation, kindOf, workloadKinds, worstOf } from './harm.js'
+import {
+  type Circumstances,
+  deletionMark,
+  harmOf,
+  harmOfCheck,
+  harmOfReplacing,
+  isDigestAnnotation,
+  kindOf,
+  workloadKinds,
+  worstOf,
+} from './harm.js'
 import type { Difference, Harm } from './types.js'
 
 export interface Symptom {
@@ -82,6 +92,12 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   PersistentVolume: ['PersistentVolumeClaim'],
 }
 
+/** A race with the garbage collector decides how far a wrong deletion spreads. So only the worst of the replaced objects are kept. */
+function withWorstLosses(symptoms: readonly Symptom[]): Symptom[] {
+  const worst = worstOf(symptoms.filter(({ type }) => type === 'recreated').map(({ subject }) => ({ harm: harmOfReplacing(subject) })))
+  return symptoms.filter(({ type, subject }) => type !== 'recreated' || harmOfReplacing(subject) === worst)
+}
+
 /** The symptoms from which the others follow. A wrong StatefulSet makes its pods wrong, then its owner's status, and then a wait fails. */
 export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
   const all = symptoms.map((one): Symptom => (one.isLost ? { ...one, type: 'recreated', detail: '' } : one))
@@ -90,13 +106,13 @@ export function rootsOf(symptoms: readonly Symptom[]): readonly Symptom[] {
   const harmful = keep(all, ({ harm }) => harm !== 'no-effect')
   const lasting = keep(harmful, (one) => !isPassing(one, all))
   const kinds = new Set(lasting.map(({ subject }) => kindOf(subject)))
+  // Different code replaces a workload with its pods and without them, so those pods are not a mere consequence.
   const hasNewWorkload = lasting.some(({ type, subject }) => type === 'recreated' && workloadKinds.includes(kindOf(subject)))
-  const direct = keep(lasting, ({ type, subject, harm }) => {
-    const isDerived = sources[kindOf(subject)]?.some((kind) => kinds.has(kind)) === true
-    if (!hasNewWorkload || type !== 'recreated') return !isDerived
-    // Different code replaces a workload with and without its pods. What holds nothing, such as its budget, only goes along.
-    return kindOf(subject) === 'Pod' || (!isDerived && harm !== 'misconfiguration')
-  })
+  const isReplacedPod = ({ type, subject }: Symptom): boolean => hasNewWorkload && type === 'recreated' && kindOf(subject) === 'Pod'
+  const direct = keep(
+    withWorstLosses(lasting),
+    (one) => isReplacedPod(one) || !sources[kindOf(one.subject)]?.some((kind) => kinds.has(kind)),
+  )
   const objects = keep(direct, ({ type, detail }) => (type === 'check' ? detail !== 'WorkloadFailed' : !detail.startsWith('status.')))
   return keep(objects, ({ detail }) => !isDigestAnnotation(detail))
 }

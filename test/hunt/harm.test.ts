@@ -103,6 +103,7 @@ t.test('stale views of different states are different findings, even if each rep
   t.equal(findingId(...deleting), findingId(...stale(2, 'after', 'Pod a-0', 'PodDisruptionBudget a')))
   t.equal(findingsOf([resizing, deleting, stale(2, 'before', 'Pod a-0', 'Secret a')]).length, 3)
   t.equal(findingsOf([deleting, stale(3, 'before', 'Pod a-0', 'Secret a')]).length, 1)
+  t.equal(findingId(...stale(2, 'before', 'Secret a')), findingId(...stale(2, 'before', 'Secret a', 'Pod a-0', 'Service a')))
 })
 
 t.test('a lagging cache that ends a pass like a crash joins its finding, but only in the same change', async (t) => {

@@ -20,6 +20,8 @@ interface Sighting {
   harm: Harm
   /** The keys of its root symptoms. Empty if it cannot be compared with others by them. */
   readonly roots: readonly string[]
+  /** Those, and the keys of the replaced objects that its id leaves out. */
+  readonly damage: readonly string[]
   /** See placeOf(). */
   readonly places: Set<string>
 }
@@ -44,10 +46,10 @@ function placeOf(point: Point): string {
 /** A fault later in a pass leaves a part of the damage that one at its start does. */
 function isPartOf(part: Sighting, whole: Sighting): boolean {
   const family = families.find((names) => [part, whole].every(({ id }) => names.includes(classOfId(id) ?? '')))
-  if (!family || part.roots.length === 0 || !part.roots.every((key) => whole.roots.includes(key))) return false
+  if (!family || part.roots.length === 0 || !part.roots.every((key) => whole.damage.includes(key))) return false
   if (!isAtLeast(whole.harm, part.harm)) return false
   const isAtSamePlace = [...part.places].some((place) => whole.places.has(place))
-  if (part.roots.length < whole.roots.length) return isAtSamePlace
+  if (whole.roots.some((key) => !part.roots.includes(key))) return isAtSamePlace
   if (classOfId(part.id) === 'cache' && !isAtSamePlace) return false
   return family.indexOf(classOfId(whole.id) ?? '') < family.indexOf(classOfId(part.id) ?? '')
 }
@@ -65,7 +67,7 @@ export class Findings {
     // Only this hunt's options decide what fails it.
     this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
       const [id, harm] = [idOfSaved(finding), finding.harm ?? harms[0]]
-      return { id, ids: new Set([id, ...aliases]), harm, roots: [], places: new Set(), partIds: new Set(partIds), finding }
+      return { id, ids: new Set([id, ...aliases]), harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding }
     })
   }
 
@@ -159,6 +161,7 @@ export class Findings {
       ids: new Set([id, releasedId(plan, symptoms), ...(steady.length > 0 ? [releasedId(plan, steady)] : [])]),
       harm: worstOf(symptoms),
       roots: roots.some(({ subject }) => subject) ? keysWithoutPlace(roots) : [],
+      damage: keysWithoutPlace([...roots, ...symptoms.filter(({ type }) => type === 'recreated')]),
       places: new Set(point && [placeOf(point)]),
     }
   }
