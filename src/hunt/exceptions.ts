@@ -49,6 +49,11 @@ export const exceptions = {
     applies: ({ kind, metadata }: KubeObject, by: { readonly operator: boolean; readonly ownersDeletion: boolean }) =>
       kind === 'Pod' && metadata.ownerReferences?.[0]?.apiVersion === 'apps/v1' && !by.operator && !by.ownersDeletion,
   },
+  stalledRollout: {
+    reason: 'pods got an update that stalls without faults, because the operator cannot reach its application (see --stand-ins)',
+    applies: (isUpdated: Readonly<Record<'withoutFaults' | 'withFault', boolean | undefined>>) =>
+      isUpdated.withoutFaults === false && isUpdated.withFault === true,
+  },
   repeatedTask: {
     reason: 'a pod or Job came and went, because those are meant to be run again',
     applies: ({ kind }: KubeObject) => kind === 'Pod' || kind === 'Job',

@@ -44,9 +44,10 @@ export async function outlastPauses(testbed: Testbed, run: Recording, work: Paus
     const [offset, lastChange, deadline] = [run.writes.length, observer.lastChange, clock.monotonic() + margin * work.pauseMs - work.idleMs]
     const repeated = new Set(run.writes.slice(start, offset).map(shapeOf))
     const hasWorked = (): boolean => run.writes.slice(offset).some((write) => isWork(write, read) && !repeated.has(shapeOf(write)))
+    const limit = Math.max(deadline, clock.monotonic()) + settings.timeoutMs
     const isPending = await queues?.mark()
     while (!hasWorked() && !work.isEnough?.() && (clock.monotonic() < deadline || (await isPending?.()))) {
-      if (clock.monotonic() > deadline + settings.timeoutMs)
+      if (clock.monotonic() > limit)
         return `the operator's work queue metrics showed a pass that did not end within ${formatDuration(settings.timeoutMs)} (--timeout)`
       await sleep(clock, pollMs, signal)
     }

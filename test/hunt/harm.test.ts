@@ -109,6 +109,14 @@ t.test('stale views of different states are different findings, even if each rep
 t.test('a lagging cache that ends a pass like a crash joins its finding, but only in the same change', async (t) => {
   const count = (other) => findingsOf([plan(), other].map((one) => [one, missing('a')])).length
   t.same([plan('lagging-cache'), plan('lagging-cache', 2), plan('stale-view')].map(count), [1, 2, 2])
+  t.equal(
+    findingsOf([
+      [plan(), missing('a')],
+      [plan('lagging-cache'), missing('a', 'b')],
+    ]).length,
+    2,
+    'further symptoms show another cause',
+  )
 })
 
 t.test('the worst finding comes first, and fits on a screen', async (t) => {

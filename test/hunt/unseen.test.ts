@@ -37,6 +37,15 @@ t.test('the same symptom is a finding if only the fault causes it', async (t) =>
   t.match(await huntFor('ignores-relists', missed), { verdict: 'failed', findings: [{ symptoms: ['Secret default/kept: missing'] }] })
 })
 
+t.test('pods that are never updated are a finding, unless the operator lacks its application', async (t) => {
+  const [cutOff, wrong] = await Promise.all([
+    huntFor('never-rolls-and-dials', { faults: ['missed-event'] }),
+    huntFor('never-rolls', missed),
+  ])
+  t.match(textReport(cutOff), /Not checked: .*through change 2: pods got an update that stalls without faults(.*\n)+passed: 0 findings/)
+  t.match(wrong.findings, [{ symptoms: ['Pod default/db-0: spec.containers.0.image'] }])
+})
+
 t.test('an annotation without effect fails the hunt only on request', async (t) => {
   t.match(textReport(await huntFor('annotates', crash)), /without effect .*annotations.seen.*\npassed: 0 findings/s)
   t.match(await huntFor('annotates', { ...crash, failOn: 'no-effect' }), { verdict: 'failed', findings: [{ harm: 'no-effect' }] })

@@ -105,7 +105,7 @@ export const describeChange = ({ changes }: Recording, change: number): string =
 
 /**
  * An operator need not settle while it cannot see its own writes, so the wait also ends after a number of writes or exits. With `pauseMs`,
- * it outlasts a pass that is blocked.
+ * it outlasts a pass that is blocked. One that does not end may be waiting for its cache, and the next check of the state awaits it again.
  */
 export async function untilStaleWorkIsDone(run: RunControl, idleMs: number, pauseMs?: number): Promise<void> {
   const writesMax = 2 * run.writes.length + 10

@@ -2,11 +2,12 @@
 
 import { newConnectionError } from '../connection-errors.js'
 import { SharedBaseline } from '../explore/baseline.js'
-import { Oracle } from '../oracle.js'
+import { Oracle, type State } from '../oracle.js'
 import { longestPauseMs } from '../pauses.js'
 import type { Recording } from '../recording.js'
 import type { Run } from '../run.js'
 import type { Moment } from '../run-options.js'
+import { isPastStalledRollout } from '../stalled-rollout.js'
 import { isRepairable, matter, type Symptom, withChecks } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
 import type { Evidence, Failure } from '../types.js'
@@ -119,6 +120,12 @@ export class Baseline {
     const checks = [...new Set(this.failures(run).map(({ check }) => check))]
     const symptoms = withChecks(run.judge(this.oracle).symptoms, checks)
     return matter(symptoms, this.#config.settings.failOn) ? symptoms : []
+  }
+
+  /** Whether the symptoms show only that a run got further than the references, which lack the application. */
+  isOvertaken(symptoms: readonly Symptom[], { stage, state }: { readonly stage: number; readonly state: State }): boolean {
+    const isBehind = ({ states }: Reference): boolean => isPastStalledRollout(symptoms, states[stage]?.objects ?? [], state.objects)
+    return this.oracle.missesApplication && this.references.every(isBehind)
   }
 
   /** A line of output which shows that the operator needs its application, which is simulated, to repair what is wrong. */

@@ -49,8 +49,11 @@ function isPartOf(part: Sighting, whole: Sighting): boolean {
   if (!family || part.roots.length === 0 || !part.roots.every((key) => whole.damage.includes(key))) return false
   if (!isAtLeast(whole.harm, part.harm)) return false
   const isAtSamePlace = [...part.places].some((place) => whole.places.has(place))
-  if (whole.roots.some((key) => !part.roots.includes(key))) return isAtSamePlace
-  if (classOfId(part.id) === 'cache' && !isAtSamePlace) return false
+  const isLess = whole.roots.some((key) => !part.roots.includes(key))
+  // A cache has bugs of its own, so it joins another class only with the same symptoms at the same place.
+  const isMixed = [part, whole].filter(({ id }) => classOfId(id) === 'cache').length === 1
+  if (isMixed && (isLess || !isAtSamePlace)) return false
+  if (isLess) return isAtSamePlace
   return family.indexOf(classOfId(whole.id) ?? '') < family.indexOf(classOfId(part.id) ?? '')
 }
 

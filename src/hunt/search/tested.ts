@@ -10,7 +10,7 @@ export interface Tested {
   /** Absent in a failure whose symptoms are those of a known finding. */
   readonly evidence?: Evidence
   readonly effects?: readonly Effect[]
-  /** In a point that is not reached: each attempt injected the fault at its place, and it had nothing to act on. */
+  /** In a point that is not reached: it turned out to be no point, because its fault has nothing to act on or to be compared with. */
   readonly isIdle?: boolean
   /** In a point that passed in a short run. */
   readonly isShort?: boolean

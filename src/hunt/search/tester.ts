@@ -2,6 +2,7 @@
  * Tests one plan against a baseline, and confirms what fails. The first row that applies to a run decides:
  *
  *   the fault did not act, or had nothing to act on       another run, and at last not-reached
+ *   only a rollout that stalls without faults went on     listed as not checked
  *   no symptom, but the operator's work did not end       not-reached
  *   no symptom, or only traces of an unseen change        passed
  *   the symptoms of a finding                             failed
@@ -16,6 +17,7 @@
 
 import { decide } from '../../base/obligations.js'
 import { formatDuration } from '../../chaos/plan/duration.js'
+import { exceptions } from '../exceptions.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import { kindOf } from '../harm.js'
@@ -93,6 +95,8 @@ export class Tester {
         if (!first.doubt) await this.#learnFromEarlyFailure(first)
         continue
       }
+      if (first.compared && this.#runner.baseline.isOvertaken(symptoms, first.compared))
+        return { outcome: 'not-reached', reasons: [exceptions.stalledRollout.reason], isIdle: true }
       const result =
         symptoms.length === 0
           ? outcomeByEffects(first)
@@ -120,7 +124,8 @@ export class Tester {
   #firstRun(round: number): Promise<Run> {
     const watchMs = this.#watchMs
     const isNew = (symptoms: readonly Symptom[], run: Run): boolean => {
-      const mayBeHarmless = areTraces(symptoms, run.checker.compare(), run, run.state())
+      const now = { stage: run.states.length, state: run.state() }
+      const mayBeHarmless = areTraces(symptoms, run.checker.compare(), run, now.state) || this.#runner.baseline.isOvertaken(symptoms, now)
       this.#hasAwaitedRepair = !mayBeHarmless && !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }

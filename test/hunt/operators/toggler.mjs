@@ -12,10 +12,18 @@ const { server, 'certificate-authority-data': ca } = config.clusters[0].cluster
 function call(method, path, body) {
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
   const options = { method, ca: atob(ca), headers: { authorization: `Bearer ${config.users[0].user.token}`, 'content-type': type } }
-  return new Promise((resolve) => request(`${server}/api/v1/namespaces/default/${path}`, options, resolve).end(JSON.stringify(body)))
+  const group = path.startsWith('statefulsets') ? 'apis/apps' : 'api'
+  return new Promise((resolve) => request(`${server}/${group}/v1/namespaces/default/${path}`, options, resolve).end(JSON.stringify(body)))
 }
 const succeeds = async (...parts) => (await call(...parts)).resume().statusCode < 300
 const create = (name, annotations) => succeeds('POST', 'secrets', { metadata: { name, annotations } })
+
+async function applySet(image) {
+  const labels = { app: 'db' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'db', image }] } }
+  const set = { metadata: { name: 'db' }, spec: { selector: { matchLabels: labels }, updateStrategy: { type: 'OnDelete' }, template } }
+  if (!(await succeeds('POST', 'statefulsets', set))) await succeeds('PATCH', 'statefulsets/db', set)
+}
 
 const passes = { queue: 0, work: 0 }
 const metrics = () =>
@@ -26,9 +34,10 @@ if (['serves-metrics', 'hangs', 'hangs-on-retry'].includes(behaviour))
 let hasRelisted = false
 async function reconcile({ extra, mode }) {
   const isOn = extra === 'on'
-  if (behaviour === 'dials') console.error('dial tcp db.default.svc:5432: connection refused')
+  if (behaviour.endsWith('dials')) console.error('dial tcp db.default.svc:5432: connection refused')
   if (behaviour === 'writes-defaults' && isOn && !mode) await succeeds('PATCH', 'configmaps/demo', { data: { mode: 'usual' } })
   if (behaviour === 'writes-defaults' ? isOn : behaviour === 'ignores-relists' && !hasRelisted) await create('kept')
+  if (behaviour.startsWith('never-rolls')) await applySet(`db:${extra}`)
   if (behaviour === 'annotates' && isOn && (await create('extra')))
     await succeeds('PATCH', 'secrets/extra', { metadata: { annotations: { seen: 'yes' } } })
   if (behaviour === 'trusts-first' && (await create('a'))) for (const name of ['b', 'c']) await create(name)
