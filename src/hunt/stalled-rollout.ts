@@ -11,7 +11,7 @@ import { rootsOf, type Symptom } from './symptoms.js'
 /** Whether the pod has its StatefulSet's latest template. Undefined unless the StatefulSet leaves updates to the operator. */
 function isUpdated(id: string, objects: readonly KubeObject[]): boolean | undefined {
   const { labels, ownerReferences: [owner] = [] } = objects.find((one) => one.kind === 'Pod' && describeObject(one) === id)?.metadata ?? {}
-  const set = objects.flatMap((one) => ofKind('StatefulSet', one) ?? []).find(({ metadata }) => metadata.uid === owner?.uid)
+  const set = objects.flatMap((one) => ofKind('apps/StatefulSet', one) ?? []).find(({ metadata }) => metadata.uid === owner?.uid)
   return set?.spec?.updateStrategy?.type === 'OnDelete' ? labels?.['controller-revision-hash'] === set.status?.updateRevision : undefined
 }
 
