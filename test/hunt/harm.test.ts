@@ -70,6 +70,16 @@ t.test('consequences do not change an id, and the id of 0.2.0 still accepts the 
   t.match(findingsOf([[plan(), all]], [released]), [{ id: released, accepted: 'known', aliases: [findingId(plan(), all)] }])
 })
 
+t.test('the faults that let a change overtake another give one id, and their ids of 0.2.0 still accept it', async (t) => {
+  const failures = ['missed-event', 'early-change', 'unready-pods'].map((fault) => [plan(fault), missing('a')])
+  t.equal(new Set(failures.map((one) => findingId(...one))).size, 1)
+  for (const failure of failures) {
+    const id = releasedId(...failure)
+    t.ok(id.startsWith(failure[0].point.fault))
+    t.match(findingsOf([failure], [id]), [{ id, accepted: 'known' }])
+  }
+})
+
 t.test('a wrong deletion has one id, however far it has got', async (t) => {
   const claim = 'PersistentVolumeClaim a'
   const stages = [field(claim, 'metadata.deletionTimestamp'), whole(claim, 'missing'), whole(claim, 'recreated')]

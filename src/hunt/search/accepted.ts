@@ -3,11 +3,11 @@ import { acceptedReason, type ReadDocument, readAcceptedList } from '../../base/
 import { object, oneOf, required, string, where } from '../../base/schema.js'
 import type { Settings } from '../options.js'
 import { type AcceptedFinding, type AcceptedResult, type Finding, huntFaults, type PointKind, type PointResult } from '../types.js'
-import { classOfFault, classOfId } from './finding-id.js'
+import { canGive, classOfId, releasedClassOf } from './finding-id.js'
 import { isSettled } from './ledger.js'
 
 const kinds: readonly PointKind[] = [...huntFaults, 'explore', 'random', 'plan']
-const faultsOf = (id: string): PointKind[] => kinds.filter((fault) => classOfFault(fault) === classOfId(id))
+const faultsOf = (id: string): PointKind[] => kinds.filter((fault) => canGive(fault, id))
 
 const schema = object({
   id: required(where(string, "a finding's id, such as drift-0123456789ab", (id) => faultsOf(id).length > 0)),
@@ -46,7 +46,8 @@ function gapOf({ id, fault }: AcceptedFinding, settings: Settings, { points, inO
     if (!settings.explore || settings.fields) return 'it needs --explore on all fields'
   } else {
     if (faults.includes('random') || settings.random) return 'random runs cannot show that a finding is gone'
-    const omitted = (fault ? [fault] : faults).filter((one) => !settings.faults.some((chosen) => chosen === one))
+    const needed = fault ? [fault] : faults.filter((one) => releasedClassOf(one) === classOfId(id))
+    const omitted = needed.filter((one) => !settings.faults.some((chosen) => chosen === one))
     if (omitted.length > 0) return `--faults leaves out ${omitted.join(', ')}`
   }
   if (inOtherShards > 0) return 'another shard may find it'

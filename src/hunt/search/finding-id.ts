@@ -12,15 +12,22 @@ const classes: Readonly<Record<string, readonly PointKind[]>> = {
 }
 const objectTypes = ['missing', 'extra', 'recreated', 'regenerated', 'inconsistent', 'transient'] as const
 
-export const classOfFault = (fault: PointKind): string => Object.keys(classes).find((name) => classes[name]?.includes(fault)) ?? fault
-export const classOfId = (id: string): string | undefined => /^([a-z-]+)-[0-9a-f]{12}$/.exec(id)?.[1]
+/** Each lets a change overtake the previous one, and a race decides which of them shows a bug. In 0.2.0, each was a class. */
+const overtakingFaults: readonly PointKind[] = ['missed-event', 'early-change', 'unready-pods']
 
-export const findingId = (plan: AnyPlan, symptoms: readonly Symptom[]): string => idOf(plan, rootsOf(symptoms))
+export const classOfFault = (fault: PointKind): string => (overtakingFaults.includes(fault) ? 'missed-event' : releasedClassOf(fault))
+export const releasedClassOf = (fault: PointKind): string => Object.keys(classes).find((name) => classes[name]?.includes(fault)) ?? fault
+export const classOfId = (id: string): string | undefined => /^([a-z-]+)-[0-9a-f]{12}$/.exec(id)?.[1]
+/** Whether the fault can give this id, now or in 0.2.0. */
+export const canGive = (fault: PointKind, id: string): boolean =>
+  [classOfFault(fault), releasedClassOf(fault)].includes(classOfId(id) ?? '')
+
+export const findingId = (plan: AnyPlan, symptoms: readonly Symptom[]): string => idOf(classOfFault, plan, rootsOf(symptoms))
 
 /** The id that 0.2.0 gives the same symptoms. It also depends on their consequences. */
 export function releasedId(plan: AnyPlan, symptoms: readonly Symptom[]): string {
   const lasting = symptoms.filter((symptom) => !isPassing(symptom, symptoms))
-  return idOf(plan, lasting.length > 0 ? lasting : symptoms)
+  return idOf(releasedClassOf, plan, lasting.length > 0 ? lasting : symptoms)
 }
 
 /** Reads a symptom's key from a result that was saved without ids. Such a result has no harms either, so each counts as the worst. */
@@ -31,8 +38,8 @@ export function symptomOfKey(key: string): Symptom {
   return { type: type ?? 'changed', subject, detail: type ? '' : rest, harm: 'data-loss' }
 }
 
-const idOf = (plan: AnyPlan, symptoms: readonly Symptom[]): string =>
-  `${classOfFault(titleOf(plan).fault)}-${digestOf([keysWithoutPlace(symptoms), targetOf(plan, symptoms)])}`
+const idOf = (classOf: typeof classOfFault, plan: AnyPlan, symptoms: readonly Symptom[]): string =>
+  `${classOf(titleOf(plan).fault)}-${digestOf([keysWithoutPlace(symptoms), targetOf(plan, symptoms)])}`
 
 /** The fault's place decides which member of a StatefulSet shows a bug, and which objects get a wrong label or annotation. */
 export function keysWithoutPlace(symptoms: readonly Symptom[]): string[] {

@@ -32,10 +32,7 @@ interface Entry extends Sighting {
 }
 
 /** These classes of fault show the same bugs. A finding has the id of the first one that showed it. */
-const families = [
-  ['interrupted', 'conflict', 'cache'],
-  ['missed-event', 'early-change', 'unready-pods'],
-]
+const families = [['interrupted', 'conflict', 'cache'], ['missed-event']]
 
 /** The change that the operator was working on. Under a stale view, that is the last change that it was shown. */
 function placeOf(point: Point): string {

@@ -1,7 +1,7 @@
 /** The points and findings of a hunt so far, including those of the hunt that it resumes. */
 import { keyOf } from '../symptoms.js'
 import type { Finding, HuntResult, PointResult } from '../types.js'
-import { classOfFault, classOfId } from './finding-id.js'
+import { canGive } from './finding-id.js'
 import { type FindingRules, Findings, idOfSaved } from './findings.js'
 import { type AnyPlan, titleOf } from './plans.js'
 import type { Tested } from './tested.js'
@@ -70,6 +70,6 @@ export class Ledger {
 
 /** An earlier release put points of any fault into one finding. */
 function isWronglyAccepted({ fault }: PointResult, finding: Finding | undefined): boolean {
-  const { id = '', partIds = [], accepted } = finding ?? {}
-  return accepted !== undefined && ![id, ...partIds].map(classOfId).includes(classOfFault(fault))
+  const { id = '', aliases = [], partIds = [], accepted } = finding ?? {}
+  return accepted !== undefined && ![id, ...aliases, ...partIds].some((one) => canGive(fault, one))
 }
