@@ -6,6 +6,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Cluster } from '../types.js'
 import { type Held, holders } from './held.js'
 import { invalidCall, invoke, unwrapped } from './invoke.js'
+import { RangeSet } from './range-set.js'
 import type { Fields } from './wire.js'
 
 interface Call {
@@ -24,7 +25,8 @@ export class Session {
   liveVersion = 0
   readonly #cluster: Cluster
   readonly #calls = new Map<number, Call>()
-  readonly #finished = new Set<number>()
+  /** A client numbers its calls in order, so only its open calls leave gaps. */
+  readonly #finished = new RangeSet()
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -45,7 +47,7 @@ export class Session {
   async finish(id: number): Promise<void> {
     const call = this.#calls.get(id)
     this.#calls.delete(id)
-    this.#finished.add(id)
+    if (Number.isSafeInteger(id)) this.#finished.add(id)
     call?.cancel.abort()
     await call?.result?.then(() => call.held?.close?.()).catch(() => {})
   }
