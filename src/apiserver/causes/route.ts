@@ -6,6 +6,7 @@ import { findBlockers } from '../../api/causes/blockers/find.js'
 import { explain } from '../../api/causes/explain.js'
 import type { CauseStep, Explanation, ObjectName } from '../../api/causes/explanation.js'
 import type { CauseHistory, ObjectHistory } from '../../api/causes/history.js'
+import { spellsType } from '../../api/discovery/type-names.js'
 import type { Kind } from '../../api/kind.js'
 import { ApiError, badRequest, forbidden } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
@@ -101,15 +102,9 @@ async function askPeers({ context }: RequestScope, peers: Set<string>, object: O
   return (await Promise.all(responses)).flat()
 }
 
-/** `text` is NAME, NAME.GROUP or NAME.VERSION.GROUP, where NAME is a plural, singular, kind or short name. The core group comes first. */
+/** The core group comes first, and then the stored version. */
 function kindNamed(registry: Registry, text: string): Kind {
-  const [name = '', ...rest] = text.toLowerCase().split('.')
-  const found = [...registry.kinds()].filter(
-    ({ plural, singular, kind, shortNames, group, version, verbs }) =>
-      verbs.includes('watch') &&
-      [plural, singular, kind.toLowerCase(), ...shortNames].includes(name) &&
-      ['', group, `${version}.${group}`].includes(rest.join('.')),
-  )
+  const found = [...registry.kinds()].filter((kind) => kind.verbs.includes('watch') && spellsType(text, kind))
   const kind = found.find(({ group }) => group === '') ?? found.find(({ version, storedAs }) => version === storedAs.version) ?? found[0]
   if (!kind) throw new ApiError(404, 'NotFound', `the server stores no resource type ${JSON.stringify(text.slice(0, 100))}`)
   return kind

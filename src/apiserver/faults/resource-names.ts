@@ -1,4 +1,6 @@
 /** Matches a request's resource against the spellings of kubectl and RBAC. */
+
+import { spellsType } from '../../api/discovery/type-names.js'
 import type { Kind } from '../../api/kind.js'
 import { matchesGlob } from '../../kernel/faults.js'
 import type { RequestInfo } from '../pipeline/router.js'
@@ -16,7 +18,7 @@ export function namesResource(text: string, info: RequestInfo, kind: Kind | unde
 /** A glob matches only plurals, so that `s*` does not select a type by its short name. */
 function namesType(type: string, { resource, group, version }: RequestInfo, kind: Kind | undefined): boolean {
   if (type.includes('*')) return matchesGlob(type, resource) || (group !== '' && matchesGlob(type, `${resource}.${group}`))
-  const [name = '', ...rest] = type.split('.')
-  const others = kind ? [kind.singular, kind.kind.toLowerCase(), ...kind.shortNames, ...kind.categories] : []
-  return [resource, ...others].includes(name) && ['', group, `${version}.${group}`].includes(rest.join('.'))
+  // A category, such as `all`, selects each of its types.
+  const others = kind && { singular: kind.singular, kind: kind.kind, shortNames: [...kind.shortNames, ...kind.categories] }
+  return spellsType(type, { group, version, plural: resource, ...others })
 }

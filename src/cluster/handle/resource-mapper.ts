@@ -1,4 +1,6 @@
 /** Resolves kinds and kubectl's resource names by aggregated discovery, like client-go's RESTMapper. */
+
+import { spellsType, type TypeNames } from '../../api/discovery/type-names.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
@@ -29,8 +31,7 @@ export interface ApiResource {
 
 interface Mapping extends ResourceType {
   readonly described: ApiResource
-  /** Plural, singular, kind and short names, in lower case. */
-  readonly names: readonly string[]
+  readonly names: TypeNames
 }
 
 interface GroupDiscovery {
@@ -68,9 +69,7 @@ export class ResourceMapper {
 
   /** `text` is NAME, NAME.GROUP or NAME.VERSION.GROUP. Throws 'UnknownResource'. */
   byName(text: string, signal: AbortSignal): Promise<ResourceType> {
-    const [name = '', ...rest] = String(text).toLowerCase().split('.')
-    const matches = ({ names, group, version }: Mapping) =>
-      names.includes(name) && ['', group, `${version}.${group}`].includes(rest.join('.'))
+    const matches = ({ names }: Mapping) => spellsType(String(text), names)
     return this.#find(matches, `the server has no resource type "${text}"`, signal)
   }
 
@@ -137,8 +136,8 @@ function mappingsOf({ metadata, versions = [] }: GroupDiscovery): Mapping[] {
     resources.map(
       ({ resource, singularResource, shortNames = [], responseKind, scope, categories = [], verbs = [], subresources = [] }) => {
         const kind = responseKind?.kind ?? ''
-        const names = [resource, singularResource || resource, kind.toLowerCase(), ...shortNames]
         const type = { group: metadata?.name ?? '', version, resource, kind, namespaced: scope === 'Namespaced' }
+        const names = { ...type, plural: resource, singular: singularResource, shortNames }
         const identity = { name: resource, apiVersion: apiVersionOf(type), kind, namespaced: type.namespaced }
         const described = { ...identity, shortNames, categories, verbs, subresources: subresources.map(({ subresource }) => subresource) }
         return { ...type, names, described }
