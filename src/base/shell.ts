@@ -9,30 +9,46 @@ export interface Shell {
   setVariable(name: string, value: string): string
 }
 
-/** sh, bash, zsh and fish. Inside fish's single quotes, a backslash escapes a quote or another backslash. */
+/** A single quote, or a backslash that fish would read as an escape: one before a quote, another backslash or the closing quote. */
+const posixSpecial = /'|\\(?=['\\]|$)/g
+/** zsh expands a leading =, and fish a leading %. */
+const posixPlainWord = /^(?![=%])[\w@%+=:,./-]+$/
+
+/** sh, bash, zsh and fish. A special character is written outside the quotes, after a backslash: it's becomes 'it'\''s'. */
 export const posixShell: Shell = {
-  quote: (text) => `'${text.replace(/'|\\(?=['\\]|$)/g, "'\\$&'")}'`,
-  word: (text) => (/^(?![=%])[\w@%+=:,./-]+$/.test(text) ? text : posixShell.quote(text)),
+  quote: (text) => `'${text.replace(posixSpecial, (character) => `'\\${character}'`)}'`,
+  word: (text) => (posixPlainWord.test(text) ? text : posixShell.quote(text)),
   setVariable: (name, value) => `export ${name}=${posixShell.word(value)}`,
 }
 
-/** Typographic quotes end a string too, and a word with one leading dash is split at a dot or a colon. */
+const doubled = (text: string): string => text + text
+
+/** Typographic single quotes end a string too. */
+const powerShellQuotes = /['\u2018-\u201b]/g
+/** A word with one leading dash needs quotes, because PowerShell would split it at a dot or a colon. */
+const powerShellPlainWord = /^(?!-[^-])[\w+=:./\\-]+$/
+
+/** A quote is doubled: it's becomes 'it''s'. */
 const powerShell: Shell = {
-  quote: (text) => `'${text.replace(/['\u2018-\u201b]/g, '$&$&')}'`,
-  word: (text) => (/^(?!-[^-])[\w+=:./\\-]+$/.test(text) ? text : powerShell.quote(text)),
+  quote: (text) => `'${text.replace(powerShellQuotes, doubled)}'`,
+  word: (text) => (powerShellPlainWord.test(text) ? text : powerShell.quote(text)),
   setVariable: (name, value) => `$env:${name} = ${powerShell.quote(value)}`,
 }
 
-/** %cd:~,% expands to nothing, and ends whatever variable name the percent sign before it could start. */
+/** cmd.exe expands %NAME% even in quotes. To prevent that, each percent sign is followed by %cd:~,%, an empty substring of %cd%. */
 const escapePercent = (text: string): string => text.replaceAll('%', '%%cd:~,%')
 
+/** A double quote, or the backslashes that a program's C runtime would read as escapes: those before a quote or the closing quote. */
+const cmdSpecial = /\\+(?="|$)|"/g
+const cmdPlainWord = /^[\w./:@+-]+$/
+
 /**
- * A word stays text in cmd.exe, in a batch file that passes on %*, and in the program's C runtime. A doubled quote keeps cmd.exe inside
- * its quotes.
+ * An argument is parsed by cmd.exe, again by a batch file that passes on %*, and then by the program. A quote is doubled, because \"
+ * would end the quoted text for cmd.exe: a"b becomes "a""b".
  */
 export const cmdShell: Shell = {
-  quote: (text) => `"${escapePercent(text.replace(/\\+(?="|$)|"/g, '$&$&'))}"`,
-  word: (text) => (/^[\w./:@+-]+$/.test(text) ? text : cmdShell.quote(text)),
+  quote: (text) => `"${escapePercent(text.replace(cmdSpecial, doubled))}"`,
+  word: (text) => (cmdPlainWord.test(text) ? text : cmdShell.quote(text)),
   setVariable: (name, value) => `set "${name}=${escapePercent(value)}"`,
 }
 
@@ -47,7 +63,7 @@ export function shellOf({ platform, env }: Process): Shell {
   if (/(^|[\\/])(pwsh|powershell)(\.exe)?$/i.test(SHELL)) return powerShell
   if (/(^|[\\/])cmd(\.exe)?$/i.test(SHELL)) return cmdShell
   if (platform !== 'win32' || SHELL || MSYSTEM) return posixShell
-  // cmd.exe sets PROMPT, but npm runs everything through it. PowerShell adds the user's own modules to its search path.
+  // PROMPT shows that cmd.exe is a parent, but npm starts one from PowerShell too. Only PowerShell adds the user's folder to PSModulePath.
   const isUnderPowerShell = USERPROFILE !== undefined && PSModulePath.includes(USERPROFILE)
   return PROMPT && !isUnderPowerShell ? cmdShell : powerShell
 }

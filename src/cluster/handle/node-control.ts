@@ -18,16 +18,17 @@ interface Pool {
   start(node: PoolNode): Promise<void>
 }
 
+const serverGoneCodes = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE']
+
 export class LiveNodes implements NodeControl {
   readonly runtime: string
   readonly powerLossObstacle: string | undefined
-  /** The pool is created after the actors have started. A node fault from an earlier run waits for it. */
-  usePool: (pool: Pool) => void = () => {}
-  readonly #pool = new Promise<Pool>((resolve) => (this.usePool = resolve))
+  readonly #pool: Promise<Pool>
+  #resolvePool: (pool: Pool) => void = () => {}
   readonly #context: Context
   readonly #socket: string
   readonly #stopping: AbortSignal
-  #faults = 0
+  #lastFaultId = 0
 
   constructor(context: Context, runtime: string, runtimeSocket: string, stopping: AbortSignal, powerLossObstacle?: string) {
     this.powerLossObstacle = powerLossObstacle
@@ -35,6 +36,12 @@ export class LiveNodes implements NodeControl {
     this.#context = context
     this.#socket = networkSocketOf(runtimeSocket)
     this.#stopping = stopping
+    this.#pool = new Promise((resolve) => (this.#resolvePool = resolve))
+  }
+
+  /** The pool is created after the actors have started. A stored chaos object can call powerOff() sooner, which then waits for this. */
+  usePool(pool: Pool): void {
+    this.#resolvePool(pool)
   }
 
   async powerOff(name: string, losesUnsynced: boolean): ReturnType<NodeControl['powerOff']> {
@@ -43,6 +50,7 @@ export class LiveNodes implements NodeControl {
     if (!find()?.running) return false
     const volumesCut = await pool.stop(name, losesUnsynced)
     const undo = async () => {
+      // The node may have been removed since.
       const node = find()
       if (node && !this.#stopping.aborted) await pool.start(node)
     }
@@ -60,27 +68,36 @@ export class LiveNodes implements NodeControl {
     return killed
   }
 
-  whyUnsupported(effect: PodEffect): Promise<string | undefined> {
-    return sendFaultRequest(this.#socket, 'check', { effect }).then(
-      () => undefined,
-      // An error with a code is the socket's: the runtime server is restarting, and the injection will show.
-      (error: NodeJS.ErrnoException) => (error.code ? undefined : error.message),
-    )
+  async whyUnsupported(effect: PodEffect): Promise<string | undefined> {
+    try {
+      await sendFaultRequest(this.#socket, 'check', { effect })
+      return undefined
+    } catch (error) {
+      // The server's refusal has no code. A socket's error has one, and proves nothing, because the server may be restarting.
+      const { code, message } = error as NodeJS.ErrnoException
+      return code ? undefined : message
+    }
   }
 
   async affectPod(uid: string, effect: PodEffect): Promise<AppliedEffect | false> {
-    const id = ++this.#faults
-    const request = (name: 'measure' | 'heal') =>
-      sendFaultRequest(this.#socket, name, { id }).catch((error: NodeJS.ErrnoException) => {
-        if (!['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(error.code ?? '')) throw error
-        return false as const
-      })
-    const heal = () => request('heal')
+    const id = ++this.#lastFaultId
+    const applied: AppliedEffect = { measure: () => this.#requestReport('measure', id), heal: () => this.#requestReport('heal', id) }
     try {
-      return (await sendFaultRequest(this.#socket, 'fault', { id, uid, effect })) && { measure: () => request('measure'), heal }
+      const isApplied = await sendFaultRequest(this.#socket, 'fault', { id, uid, effect })
+      return isApplied ? applied : false
     } catch (error) {
       // After a timeout, the fault may still be applied.
-      heal().catch(() => {})
+      applied.heal().catch(() => {})
+      throw error
+    }
+  }
+
+  /** Resolves with false if the runtime server has gone, and the fault with it. */
+  async #requestReport(action: 'measure' | 'heal', id: number): ReturnType<AppliedEffect['heal']> {
+    try {
+      return await sendFaultRequest(this.#socket, action, { id })
+    } catch (error) {
+      if (serverGoneCodes.includes((error as NodeJS.ErrnoException).code ?? '')) return false
       throw error
     }
   }

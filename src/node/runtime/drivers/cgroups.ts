@@ -11,18 +11,20 @@ import { attempt } from './processes.js'
 import { anchorGroup, removeDeadGroups, removeGroup, serverGroupName } from './stragglers.js'
 
 type Controller = 'cpu' | 'cpuacct' | 'memory' | 'pids' | 'io'
-type Setting = readonly [Controller, string, string | number]
+type Setting = readonly [controller: Controller, file: string, value: string | number]
 type Usage = Omit<ContainerStats, 'id' | 'podUid' | 'name'>
 /** Reads the number in a file, or the one that follows `key` in it. */
 type Counter = (controller: Controller, file: string, key?: string) => number
 
 /** The files that differ between cgroup versions. */
 interface Version {
-  readonly members: string
+  /** A process joins a group by writing to this file. */
+  readonly membersFile: string
   settings(resources: ContainerResources, weightOf: (shares: number) => number): readonly Setting[]
   /** Written where the kernel has them: no swap, and an OOM kill takes the whole container, as under upstream's kubelet. */
   readonly defaults: readonly Setting[]
-  readonly events: string
+  /** It has the counter oom_kill. */
+  readonly oomFile: string
   usage(read: Counter): Usage
 }
 
@@ -37,7 +39,7 @@ export type PodLimits = Pick<SandboxConfig, 'resources' | 'pidsLimit'>
 export interface ControlGroups {
   /** Creates a container's group. */
   make(id: string, resources: ContainerResources): ContainerGroup
-  /** Creates a group for those of a pod's containers. */
+  /** Creates a pod's group, which is the parent of its containers' groups. */
   makePod(id: string, limits: PodLimits): ContainerGroup
 }
 
@@ -45,9 +47,12 @@ export interface ControlGroups {
 export interface ContainerGroup extends ControlGroups {
   /** A single-threaded process joins the group by writing its pid, or 0, to these files. */
   readonly joining: readonly string[]
-  /** The same for the group that a member is in now. On v2, a container that has nested groups takes no process in its own. */
+  /**
+   * The files for joining the group that the process `pid` is in now. A container may have moved its processes to nested groups, and v2
+   * then refuses a process in the container's own group.
+   */
   joiningBeside(pid: number | undefined): readonly string[]
-  /** Show a container its own group in place of the machine's. */
+  /** Mounts that show a container its own group in place of the machine's. */
   readonly mounts: readonly Mount[]
   /** Throws when the kernel refuses the values, such as a memory limit below the current usage. */
   update(resources: ContainerResources): void
@@ -84,7 +89,7 @@ export function containerWeightOf(shares: number): number {
 const versions: Readonly<Record<1 | 2, Version>> = {
   1: {
     // Unlike cgroup.procs, this takes no machine-wide lock when a thread moves itself.
-    members: 'tasks',
+    membersFile: 'tasks',
     settings: (resources) => [
       ['cpu', 'cpu.shares', sharesOf(resources)],
       ['cpu', 'cpu.cfs_period_us', periodMicroseconds],
@@ -92,7 +97,7 @@ const versions: Readonly<Record<1 | 2, Version>> = {
       ['memory', 'memory.limit_in_bytes', resources.memoryLimitBytes ?? -1],
     ],
     defaults: [['memory', 'memory.swappiness', 0]],
-    events: 'memory.oom_control',
+    oomFile: 'memory.oom_control',
     usage: (read) => ({
       cpuNanoseconds: read('cpuacct', 'cpuacct.usage'),
       memoryBytes: Math.max(0, read('memory', 'memory.usage_in_bytes') - read('memory', 'memory.stat', 'total_inactive_file')),
@@ -101,7 +106,7 @@ const versions: Readonly<Record<1 | 2, Version>> = {
     }),
   },
   2: {
-    members: 'cgroup.procs',
+    membersFile: 'cgroup.procs',
     settings: (resources, weightOf) => [
       ['cpu', 'cpu.weight', weightOf(sharesOf(resources))],
       ['cpu', 'cpu.max', `${quotaOf(resources) ?? 'max'} ${periodMicroseconds}`],
@@ -111,7 +116,7 @@ const versions: Readonly<Record<1 | 2, Version>> = {
       ['memory', 'memory.swap.max', 0],
       ['memory', 'memory.oom.group', 1],
     ],
-    events: 'memory.events',
+    oomFile: 'memory.events',
     // Every v2 group has cpu.stat, even without the cpu controller.
     usage: (read) => ({
       cpuNanoseconds: read('memory', 'cpu.stat', 'usage_usec') * 1000,
@@ -126,19 +131,39 @@ const readText = (path: string): string => (existsSync(path) ? readFileSync(path
 
 /** Where this process can try to create groups: its own groups on v1, and `subtree` on v2. Undefined without a memory controller. */
 export function findHierarchy(subtree = '/'): Hierarchy | undefined {
-  const mounts = readText('/proc/self/mounts')
-    .split('\n')
-    .map((line) => line.split(' '))
-  const own = readText('/proc/self/cgroup')
+  const mounts = readText('/proc/self/mounts').split('\n').map(parseMount)
+  return findV1(mounts) ?? findV2(mounts, subtree)
+}
+
+interface HostMount {
+  readonly mountPoint: string
+  readonly type: string
+  readonly options: readonly string[]
+}
+
+function parseMount(line: string): HostMount {
+  const [, mountPoint = '', type = '', options = ''] = line.split(' ')
+  return { mountPoint, type, options: options.split(',') }
+}
+
+/** On v1, each controller has a mount, which it may share with others. */
+function findV1(mounts: readonly HostMount[]): Hierarchy | undefined {
+  // Its lines look like "4:cpu,cpuacct:/user.slice".
+  const memberships = readText('/proc/self/cgroup')
   const places = (['memory', 'cpu', 'cpuacct', 'pids'] as const).flatMap((controller) => {
-    const mountPoint = mounts.find(([, , type, flags]) => type === 'cgroup' && flags?.split(',').includes(controller))?.[1]
+    const mountPoint = mounts.find(({ type, options }) => type === 'cgroup' && options.includes(controller))?.mountPoint
     if (mountPoint === undefined) return []
-    const below = join(mountPoint, new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(own)?.[1] ?? '')
+    const ownPath = new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(memberships)?.[1] ?? ''
+    const ownGroup = join(mountPoint, ownPath)
     // In a container, the mount may start at the container's own group.
-    return [{ controller, mountPoint, directory: existsSync(below) ? below : mountPoint }]
+    return [{ controller, mountPoint, directory: existsSync(ownGroup) ? ownGroup : mountPoint }]
   })
-  if (places[0]?.controller === 'memory') return { version: 1, places }
-  const mountPoint = mounts.find(([, , type]) => type === 'cgroup2')?.[1]
+  return places.some(({ controller }) => controller === 'memory') ? { version: 1, places } : undefined
+}
+
+/** On v2, all controllers share one directory. */
+function findV2(mounts: readonly HostMount[], subtree: string): Hierarchy | undefined {
+  const mountPoint = mounts.find(({ type }) => type === 'cgroup2')?.mountPoint
   if (mountPoint === undefined) return undefined
   const directory = join(mountPoint, subtree)
   const offered = readText(join(directory, 'cgroup.controllers')).split(/\s/)
@@ -156,11 +181,13 @@ function createChild({ version, places }: Hierarchy, name: string): Hierarchy {
   return { version, places: places.map((place) => ({ ...place, directory: join(place.directory, name) })) }
 }
 
+/** Empty if the controller is unavailable. */
 function pathIn({ places }: Hierarchy, controller: Controller, file: string): string {
   const place = places.find((each) => each.controller === controller)
   return place ? join(place.directory, file) : ''
 }
 
+/** Skips the files that this kernel does not have. */
 function writeSettings(group: Hierarchy, settings: readonly Setting[]): void {
   for (const [controller, file, value] of settings)
     if (existsSync(pathIn(group, controller, file))) writeFileSync(pathIn(group, controller, file), String(value))
@@ -181,19 +208,20 @@ export function membersOf(directory: string): number[] {
   return [...own.map(Number), ...below.flatMap(({ name }) => membersOf(join(directory, name)))]
 }
 
-/** A parent group holds other groups, and no processes. */
+/** Creates the group `id` and writes its limits. With `isParent`, it holds other groups, and no processes. */
 function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit }: PodLimits, isParent: boolean): ContainerGroup {
   const weightOf = isParent ? podWeightOf : containerWeightOf
   const own = createChild(parent, id)
   const version = versions[own.version]
+  // Controllers can share a directory.
   const distinct = [...new Map(own.places.map((place) => [place.directory, place])).values()]
   const read: Counter = (controller, file, key) =>
     Number(new RegExp(`^${key ? `${key} ` : ''}(\\d+)`, 'm').exec(readText(pathIn(own, controller, file)))?.[1] ?? 0)
   const write = (settings: readonly Setting[]) => writeSettings(own, settings)
-  // An OOM kill takes only one container.
+  // On a pod's group, memory.oom.group would make one OOM kill take all its containers.
   const defaults = version.defaults.filter(([, file]) => !isParent || file !== 'memory.oom.group')
   write([...defaults, ...version.settings(resources, weightOf), pidsSetting(pidsLimit)])
-  const joiningAt = (below = '') => distinct.map(({ directory }) => join(directory, below, version.members))
+  const joiningAt = (below = '') => distinct.map(({ directory }) => join(directory, below, version.membersFile))
   return {
     joining: joiningAt(),
     joiningBeside: (pid) => joiningAt(own.version === 2 ? pathBelow(id, pid) : ''),
@@ -202,8 +230,8 @@ function createGroup(parent: Hierarchy, id: string, { resources = {}, pidsLimit 
     make: (name, limits) => createGroup(own, name, { resources: limits, pidsLimit }, false),
     makePod: (name, limits) => createGroup(own, name, limits, true),
     update: (wanted) => write(version.settings(wanted, weightOf)),
-    hasKilled: () => read('memory', version.events, 'oom_kill') > 0,
-    oomKills: () => read('memory', version.events, 'oom_kill'),
+    hasKilled: () => read('memory', version.oomFile, 'oom_kill') > 0,
+    oomKills: () => read('memory', version.oomFile, 'oom_kill'),
     usage: () => version.usage(read),
     remove() {
       for (const { directory } of distinct) removeGroup(directory)
