@@ -4,5 +4,4 @@
 export const trialTimeoutMs = 60_000
 
 export const timedOut = (what: string, timeoutMs: number = trialTimeoutMs): string => `${what} timed out after ${timeoutMs / 1000} s`
-export const isTimeout = (problem: string): boolean => / timed out after /.test(problem)
 export const timeoutAdvice = 'Try again when the machine is less busy. If it times out again, look for a program that hangs'

@@ -6,7 +6,7 @@ import type { Check } from '../../cluster/drivers/runtime-checks.js'
 import { shellImage } from '../../images/advice.js'
 import { proxyFor } from '../../images/drivers/connections.js'
 import { errnoOf } from '../../images/drivers/files.js'
-import { HttpClient, lacksTls, type Response } from '../../images/drivers/http.js'
+import { HttpClient, isUntrusted, lacksTls, needsClientCertificate, type Response } from '../../images/drivers/http.js'
 import { type Endpoint, endpointsFor, readSettings, type Settings } from '../../images/drivers/settings.js'
 import { canonicalRegistry } from '../../images/reference.js'
 
@@ -59,8 +59,9 @@ async function checkEndpoint({ url, isMirror }: Endpoint, settings: Settings, ti
     )
   } catch (error) {
     const message = deadline.aborted ? `${target} did not respond within ${timeoutMs / 1000} s` : messageOf(error)
-    if (/certificate/.test(message))
-      return failed(message, 'Set NODE_EXTRA_CA_CERTS to a PEM file with the CA of the registry or the proxy')
+    const { cause = error } = error as Error
+    if (needsClientCertificate(cause)) return failed(message, "Get a client certificate from the registry's administrator")
+    if (isUntrusted(cause)) return failed(message, 'Set NODE_EXTRA_CA_CERTS to a PEM file with the CA of the registry or the proxy')
     if (proxy) return failed(message, 'Check HTTPS_PROXY and HTTP_PROXY, or list the host in NO_PROXY')
     return failed(message, 'Behind a proxy, set HTTPS_PROXY=http://HOST:PORT. For a mirror, set TROUPE_REGISTRY_MIRRORS=REGISTRY=URL')
   }

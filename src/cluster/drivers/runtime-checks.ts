@@ -4,8 +4,9 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { messageOf } from '../../base/errors.js'
+import type { MachineWarning } from '../../base/machine-warning.js'
 import { networkSocketOf } from '../../base/network-socket.js'
-import { isTimeout, timedOut, timeoutAdvice } from '../../base/trial-timeout.js'
+import { timedOut, timeoutAdvice } from '../../base/trial-timeout.js'
 import { loopObstacle } from '../../kernel/drivers/loop-support.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { type OciFinding, type OciSetup, probeOci } from '../../node/runtime/drivers/oci/probe.js'
@@ -25,19 +26,16 @@ export type Check = { readonly name: string; readonly message: string } & (
 const serverChecks = [
   {
     name: 'cgroups',
-    warning: /^full resource limits/,
     ok: 'CPU, memory and process limits are enforced',
     fix: 'Use cgroup v2 and a systemd login session, with Delegate=cpu memory pids in a drop-in for user@.service, or run as root. Inside a container, start it with --privileged',
   },
   {
     name: 'overlayfs',
-    warning: /^overlayfs/,
     ok: 'containers share the files of their image',
     fix: 'Use Linux 5.11 or later, and a --data-dir on a local disk',
   },
   {
     name: 'egress',
-    warning: /^Pods cannot reach/,
     ok: 'slirp4netns or pasta connects pods to the outside',
     fix: 'Install or update slirp4netns',
   },
@@ -45,11 +43,6 @@ const serverChecks = [
 
 /** `runtime` is the first of oci, process and sim that works. Trial files go below `directory`, whose file system matters. */
 export async function checkRuntimes(directory: string): Promise<{ runtime: RuntimeName; checks: Check[] }> {
-  const { runtime, checks } = await tryRuntimes(directory)
-  return { runtime, checks: checks.map((check) => ('fix' in check && isTimeout(check.message) ? { ...check, fix: timeoutAdvice } : check)) }
-}
-
-async function tryRuntimes(directory: string): Promise<{ runtime: RuntimeName; checks: Check[] }> {
   const { setup, findings } = await probeOci()
   const checks = probeChecks(findings)
   const oci = setup && (await trialStart('oci', directory, setup))
@@ -73,9 +66,11 @@ async function tryRuntimes(directory: string): Promise<{ runtime: RuntimeName; c
   const { problem, warnings } = await trialStart('process', directory)
   if (problem)
     return { runtime: 'sim', checks: [...checks, { name: 'process', status: 'failed', message: problem, fix: 'Use --runtime sim' }] }
-  const fix = process.platform === 'linux' ? 'Fix the problems with programs and namespaces above' : 'Use "troupe up --in docker" or podman'
+  const repair =
+    process.platform === 'linux' ? 'Fix the problems with programs and namespaces above' : 'Use "troupe up --in docker" or podman'
+  const fix = warnings.some(({ isTimeout }) => isTimeout) ? timeoutAdvice : repair
   const fallback: Check = warnings.length
-    ? { name: 'process', status: 'warning', message: `pods lack ${warnings.join('; ')}`, fix }
+    ? { name: 'process', status: 'warning', message: `pods lack ${warnings.map(({ message }) => message).join('; ')}`, fix }
     : { name: 'process', status: 'ok', message: 'host programs can stand in for images, with volumes' }
   return { runtime: 'process', checks: [...checks, fallback] }
 }
@@ -95,7 +90,7 @@ function probeChecks(findings: readonly OciFinding[]): Check[] {
     nftables: 'the rules for Services and NetworkPolicies load',
     tun: '/dev/net/tun can be opened',
   }
-  const triedRules = !findings.some(({ check, problem }) => check === 'namespaces' || problem.startsWith('nft '))
+  const triedRules = !findings.some(({ check, missing }) => check === 'namespaces' || missing?.includes('nft'))
   const ordered = Object.entries(passed).flatMap(([name, message]): Check[] => {
     const own = found.filter((check) => check.name === name)
     if (own.length) return own
@@ -108,16 +103,13 @@ function probeChecks(findings: readonly OciFinding[]): Check[] {
   return [...ordered, ...found.filter(({ name }) => !(name in passed))]
 }
 
-function warningChecks(warnings: readonly string[], findings: readonly OciFinding[]): Check[] {
+function warningChecks(warnings: readonly MachineWarning[], findings: readonly OciFinding[]): Check[] {
   const explained = new Set<string>(findings.map(({ check }) => (check === 'tun' ? 'egress' : check)))
-  const known = serverChecks.flatMap(({ name, warning, ok, fix }): Check[] => {
-    const message = warnings.find((text) => warning.test(text))
-    if (message === undefined) return [{ name, status: 'ok', message: ok }]
-    return explained.has(name) ? [] : [{ name, status: 'warning', message, fix }]
+  return serverChecks.flatMap(({ name, ok, fix }): Check[] => {
+    const warning = warnings.find(({ kind }) => kind === name)
+    if (!warning) return [{ name, status: 'ok', message: ok }]
+    return explained.has(name) ? [] : [{ name, status: 'warning', message: warning.message, fix: warning.isTimeout ? timeoutAdvice : fix }]
   })
-  const others = warnings.filter((text) => !serverChecks.some(({ warning }) => warning.test(text)))
-  const fix = 'See "Running without root" in docs/guides/clusters.md'
-  return [...known, ...others.map((message): Check => ({ name: 'oci', status: 'warning', message, fix }))]
 }
 
 async function checkPacketFaults(runtimeSocket: string): Promise<Check> {
@@ -136,7 +128,7 @@ async function checkPacketFaults(runtimeSocket: string): Promise<Check> {
 }
 
 interface Trial {
-  readonly warnings: readonly string[]
+  readonly warnings: readonly MachineWarning[]
   readonly problem?: string
   /** Those that need the running server. */
   readonly checks?: readonly Check[]

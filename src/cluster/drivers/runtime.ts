@@ -99,8 +99,8 @@ export async function startRuntime(
   { name, setup }: Pick<RuntimeChoice, 'name' | 'setup'>,
   { dataDir, cluster, socket, network, onLog, onCrash }: RuntimeStart,
 ): Promise<RuntimeServer> {
-  const onEvent: ServerProcess['onEvent'] = ({ type, detail }) => {
-    if (type === 'died' && !detail.startsWith('exit code 0'))
+  const onEvent: ServerProcess['onEvent'] = ({ type, detail, exitCode }) => {
+    if (type === 'died' && exitCode !== 0)
       onLog?.({
         at: Date.now(),
         level: 'warn',
@@ -136,5 +136,5 @@ export function describeRuntime(
   { setup: _, hasFallback: __, ...choice }: RuntimeChoice,
   server: RuntimeServer | undefined,
 ): ClusterRuntime {
-  return { ...choice, lacks: [...choice.lacks, ...(server?.warnings ?? [])] }
+  return { ...choice, lacks: [...choice.lacks, ...(server?.warnings ?? []).map(({ message }) => message)] }
 }

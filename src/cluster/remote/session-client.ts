@@ -19,6 +19,16 @@ export interface OpenCall<T> {
   finish(): void
 }
 
+/** A call that was aborted or timed out without a reply. `problem` is the cause alone, for a caller that words its own message. */
+export class NoReplyError extends CodedError {
+  readonly problem: string
+
+  constructor(code: string, method: string, problem: string, cause?: unknown) {
+    super(code, `Cannot call ${method}: ${problem}`, { cause })
+    this.problem = problem
+  }
+}
+
 const retryMs = 50
 /** The time that the cluster gets to confirm an abort or a close. */
 const confirmMs = 2_000
@@ -31,6 +41,8 @@ export class SessionClient {
   patienceMs = 0
   /** Whether the session ended without close() or a stop of the cluster. */
   isLost = false
+  /** The error with which the session was lost. */
+  lossReason: string | undefined
   readonly #poster: Poster
   readonly #id: string
   readonly #done: number[] = []
@@ -64,7 +76,7 @@ export class SessionClient {
     let abort = (): void => {}
     const result = new Promise<T>((resolve, reject) => {
       const giveUp = (ms: number, code: string, problem: string): void => {
-        const fail = () => reject(new CodedError(code, `Cannot call ${method}: ${problem}`, { cause: signal?.reason }))
+        const fail = () => reject(new NoReplyError(code, method, problem, signal?.reason))
         timers.push(setTimeout(fail, Math.min(ms, 2 ** 31 - 1)).unref())
       }
       abort = () => {
@@ -117,6 +129,7 @@ export class SessionClient {
   #lose(problem: string): void {
     if (this.live?.state.startsWith('stop')) return this.#end('the cluster is stopped')
     this.isLost = true
+    this.lossReason ??= problem
     this.#end(`no connection to the cluster: ${problem}`)
   }
 

@@ -141,13 +141,20 @@ function exchange(url: URL, options: https.RequestOptions, body: string | undefi
 export const lacksTls = (error: unknown): boolean =>
   ['EPROTO', 'ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_PACKET_LENGTH_TOO_LONG'].includes(errnoOf(error)) && !/alert/.test(messageOf(error))
 
+/** The error of a TLS client whose server sent an alert about the client's certificate. */
+export const needsClientCertificate = (error: unknown): boolean =>
+  /alert (?:certificate required|bad certificate|unknown ca)/.test(messageOf(error))
+
+/** The error of a TLS client that could not verify its server. Check needsClientCertificate() first. */
+export const isUntrusted = (error: unknown): boolean => /CERT|SIGNATURE/.test(errnoOf(error))
+
 function connectionError(target: string, cause: unknown): CodedError {
   const errno = errnoOf(cause)
   const permanent = (reason: string) => new CodedError('RegistryUnavailable', `${target} ${reason}`, { cause })
   if (lacksTls(cause)) return permanent('does not speak TLS; list it in TROUPE_INSECURE_REGISTRIES to allow plain HTTP')
-  if (/alert (?:certificate required|bad certificate|unknown ca)/.test(messageOf(cause)))
+  if (needsClientCertificate(cause))
     return permanent('needs a client certificate; put client.cert and client.key in ~/.docker/certs.d/HOST/')
-  if (/CERT|SIGNATURE/.test(errno))
+  if (isUntrusted(cause))
     return permanent(`has an untrusted certificate (${messageOf(cause)}); add its CA to the system's store or to NODE_EXTRA_CA_CERTS`)
   return new TransientError('RegistryUnavailable', `no connection to ${target}: ${messageOf(cause) || errno}`, { cause })
 }

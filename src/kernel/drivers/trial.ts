@@ -6,6 +6,7 @@ export interface TrialResult {
   readonly output: string
   /** The first line of the error output, or else how the command ended. Empty on success. */
   readonly failure: string
+  readonly isTimeout: boolean
 }
 
 /** Kills the command at the timeout, and does not wait for its children to close their output. */
@@ -18,11 +19,11 @@ export function awaitTrial(what: string, child: ChildProcess, timeoutMs: number 
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
       for (const stream of child.stdio) stream?.destroy()
-      end(timedOut(what, timeoutMs))
+      end(timedOut(what, timeoutMs), true)
     }, timeoutMs)
-    function end(failure: string): void {
+    function end(failure: string, isTimeout = false): void {
       clearTimeout(timer)
-      resolve({ output, failure })
+      resolve({ output, failure, isTimeout })
     }
     child.on('error', ({ message }) => end(message))
     child.once('close', (code, signal) => end(code === 0 ? '' : errors.trim().split('\n')[0] || `ended with ${signal ?? code}`))

@@ -362,24 +362,28 @@ const which = (tool) => String(spawnSync('sh', ['-c', 'command -v "$0"', tool]).
 
 t.test(
   'egress through slirp4netns',
-  { skip: which('slirp4netns') ? network.warnings[0] : 'slirp4netns is missing: apt-get install slirp4netns' },
+  { skip: which('slirp4netns') ? network.warnings[0]?.message : 'slirp4netns is missing: apt-get install slirp4netns' },
   async (t) => {
     t.match(await get(a, outside, 9000), /^outside/)
     t.match(await (await udpClient(a))(outside, 9000), /^outside/)
   },
 )
 
-t.test('egress through pasta', { skip: which('pasta') ? network.warnings[0] : 'pasta is missing: apt-get install passt' }, async (t) => {
-  mkdirSync(`${directory}/bin`)
-  const recorder = `#!/bin/sh\necho "$@" >${directory}/arguments; exec ${which('pasta')} "$@"`
-  writeFileSync(`${directory}/bin/pasta`, recorder, { mode: 0o755 })
-  for (const tool of ['ip', 'nft', 'setpriv', 'nsenter', 'unshare', 'sh', 'cat']) symlinkSync(which(tool), `${directory}/bin/${tool}`)
-  process.env.PATH = `${directory}/bin`
-  const second = await openRouter(`${directory}/second`, config)
-  t.teardown(second.close)
-  t.equal(second.egressProblem, undefined)
-  t.match(readFileSync(`${directory}/arguments`, 'utf8'), / \/proc\/\d+\/ns\/net$/m, 'a path that its AppArmor profile allows')
-  t.match(await get(second.sockets, routerAddresses.host, 9000), /^outside/)
-  execFileSync('ip', ['addr', 'add', '198.51.100.3/24', 'dev', 'lan'])
-  t.match(await get(second.sockets, '198.51.100.3', 9000), /^outside/)
-})
+t.test(
+  'egress through pasta',
+  { skip: which('pasta') ? network.warnings[0]?.message : 'pasta is missing: apt-get install passt' },
+  async (t) => {
+    mkdirSync(`${directory}/bin`)
+    const recorder = `#!/bin/sh\necho "$@" >${directory}/arguments; exec ${which('pasta')} "$@"`
+    writeFileSync(`${directory}/bin/pasta`, recorder, { mode: 0o755 })
+    for (const tool of ['ip', 'nft', 'setpriv', 'nsenter', 'unshare', 'sh', 'cat']) symlinkSync(which(tool), `${directory}/bin/${tool}`)
+    process.env.PATH = `${directory}/bin`
+    const second = await openRouter(`${directory}/second`, config)
+    t.teardown(second.close)
+    t.equal(second.egressProblem, undefined)
+    t.match(readFileSync(`${directory}/arguments`, 'utf8'), / \/proc\/\d+\/ns\/net$/m, 'a path that its AppArmor profile allows')
+    t.match(await get(second.sockets, routerAddresses.host, 9000), /^outside/)
+    execFileSync('ip', ['addr', 'add', '198.51.100.3/24', 'dev', 'lan'])
+    t.match(await get(second.sockets, '198.51.100.3', 9000), /^outside/)
+  },
+)

@@ -11,7 +11,7 @@ import { checkTypes } from '../../../kernel/thread/check-options.js'
 import type { Description } from '../../control/wire.js'
 import { readManifests } from '../../handle/drivers/manifests.js'
 import { remoteCluster } from '../remote-cluster.js'
-import { SessionClient } from '../session-client.js'
+import { NoReplyError, SessionClient } from '../session-client.js'
 import type { ConnectedCluster, ConnectOptions } from '../types.js'
 import { Poster } from './post.js'
 
@@ -43,7 +43,7 @@ export async function connect(options: ConnectOptions): Promise<ConnectedCluster
   } catch (error) {
     poster.close()
     if (signal?.aborted) throw new CodedError('Aborted', `Cannot connect to ${endpoint.url}: aborted`, { cause: signal.reason })
-    const problem = messageOf(error).replace(/^Cannot call \S+ (no connection to the cluster: )?/, '')
+    const problem = error instanceof NoReplyError ? error.problem : (session.lossReason ?? messageOf(error))
     throw new CodedError(codeOf(error) ?? 'NotRunning', `Cannot connect to ${endpoint.url}: ${problem}`)
   }
 }

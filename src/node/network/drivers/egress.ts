@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { messageOf } from '../../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { timedOut } from '../../../base/trial-timeout.js'
 import { findTool, isNotInstalled, toolPath } from '../../../kernel/drivers/host-tools.js'
 import { ip } from './commands.js'
@@ -33,6 +33,8 @@ const programs: Readonly<Record<string, (namespace: string) => string[]>> = {
 export interface Egress {
   /** Why pods cannot reach addresses outside the cluster. */
   readonly problem?: string
+  /** Whether a program did not start in time. */
+  readonly isTimeout?: boolean
   close(): void
 }
 
@@ -43,16 +45,18 @@ export async function openEgress(namespace: string): Promise<Egress> {
     return { problem: 'this user cannot open /dev/net/tun (its usual mode is 0666)', close() {} }
   }
   const problems: string[] = []
+  let isTimeout = false
   for (const [program, argsFor] of Object.entries(programs)) {
     const startAt = (path: string) => start(namespace, program, argsFor(path))
     const launch = () => (program === 'pasta' ? withProcPath(namespace, startAt) : startAt(namespace))
     try {
       return keepRunning(await launch(), launch)
     } catch (error) {
+      isTimeout ||= codeOf(error) === 'DeadlineExceeded'
       if (!isNotInstalled(program, error)) problems.push(`${program}: ${messageOf(error)}`)
     }
   }
-  return { problem: problems.join('; ') || 'neither slirp4netns nor pasta is installed', close() {} }
+  return { problem: problems.join('; ') || 'neither slirp4netns nor pasta is installed', isTimeout, close() {} }
 }
 
 /**
@@ -108,7 +112,8 @@ async function start(namespace: string, program: string, args: readonly string[]
       await ip(namespace, commands)
       if (!failure) return child
     } catch (error) {
-      if (waitMs * 2 > startTimeoutMs) failure ??= new Error(`${timedOut('its start', startTimeoutMs)} (${messageOf(error)})`)
+      if (waitMs * 2 > startTimeoutMs)
+        failure ??= new CodedError('DeadlineExceeded', `${timedOut('its start', startTimeoutMs)} (${messageOf(error)})`)
     }
   }
   child.kill('SIGKILL')

@@ -6,6 +6,7 @@ import { EventEmitter, once } from 'node:events'
 import { mkdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { hostName } from '../../../base/cluster-names.js'
+import type { MachineWarning } from '../../../base/machine-warning.js'
 import type { SandboxConfig } from '../../runtime/runtime.js'
 import { canonicalIPv4, contains, ipv4Range } from '../ipam.js'
 import { isAnyAddress, podInterface } from '../node-tables.js'
@@ -56,7 +57,7 @@ export async function openPodNetwork({ runDirectory, config }: PodNetworkOptions
 
 export class PodNetwork {
   /** What does not work on this machine, for the start banner. */
-  readonly warnings: readonly string[]
+  readonly warnings: MachineWarning[] = []
   readonly #directory: string
   readonly #config: PodNetworkConfig
   readonly #router: Router
@@ -88,10 +89,10 @@ export class PodNetwork {
       nodes: () => this.nodes(),
       hasHostNetworkPods: (node) => [...this.#pods.values()].some(({ config }) => config.node === node && config.hostNetwork),
     })
-    this.warnings = [
-      ...(router.egressProblem ? [`Pods cannot reach addresses outside the cluster: ${router.egressProblem}`] : []),
-      ...(router.hostProblem ? [`Pods cannot reach ${hostName}: ${router.hostProblem}`] : []),
-    ]
+    const { egressProblem, egressTimedOut: isTimeout, hostProblem } = router
+    if (egressProblem)
+      this.warnings.push({ kind: 'egress', message: `Pods cannot reach addresses outside the cluster: ${egressProblem}`, isTimeout })
+    if (hostProblem) this.warnings.push({ kind: 'egress', message: `Pods cannot reach ${hostName}: ${hostProblem}` })
   }
 
   async start(): Promise<void> {

@@ -15,6 +15,7 @@ export interface Router {
   readonly apiServers: readonly Address[]
   readonly sockets: NamespaceSockets
   readonly egressProblem: string | undefined
+  readonly egressTimedOut: boolean | undefined
   /** Why pods cannot reach the host. */
   readonly hostProblem: string | undefined
   close(): void
@@ -62,6 +63,7 @@ export async function openRouter(namespace: string, config: PodNetworkConfig): P
     apiServers,
     sockets,
     egressProblem: egress.problem,
+    egressTimedOut: egress.isTimeout,
     hostProblem,
     close() {
       for (const part of [egress, sockets, ...relays, ...hostRelays]) part.close()

@@ -5,6 +5,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { constants } from 'node:os'
+import type { MachineWarning } from '../../../base/machine-warning.js'
 import { removeDeadGroups } from './stragglers.js'
 
 export interface ServerProcess {
@@ -15,7 +16,12 @@ export interface ServerProcess {
   /** Kills what a dead server left running. */
   cleanUp?(): void
   /** Called on every start and death. */
-  readonly onEvent?: (event: { readonly type: 'started' | 'died'; readonly pid: number | undefined; readonly detail: string }) => void
+  readonly onEvent?: (event: {
+    readonly type: 'started' | 'died'
+    readonly pid: number | undefined
+    readonly detail: string
+    readonly exitCode?: number | null
+  }) => void
   /** Called when the server fails by itself: it was neither stopped nor sent a signal to end. */
   readonly onCrash?: (crash: { readonly actor: string; readonly at: number; readonly type: 'crashed'; readonly message: string }) => void
 }
@@ -23,7 +29,7 @@ export interface ServerProcess {
 export interface RuntimeServer {
   readonly socket: string
   /** What the server reported as unavailable on this machine. */
-  readonly warnings: readonly string[]
+  readonly warnings: readonly MachineWarning[]
   /** The running server's process id; undefined between a death and the next start. */
   pid(): number | undefined
   /** Kills the server and every container; resolves when nothing is left. Idempotent. */
@@ -40,7 +46,7 @@ export async function keepServer({ onEvent, onCrash, ...options }: ServerProcess
     throw new Error(`Cannot listen on "${options.socket}": a unix socket's path is at most 107 bytes`)
   mkdirSync(options.directory, { recursive: true })
   let child: ChildProcess | undefined
-  let warnings: readonly string[] = []
+  let warnings: readonly MachineWarning[] = []
   let starting: Promise<void> | undefined
   let stopping = false
   let delayMs = 50
@@ -56,7 +62,7 @@ export async function keepServer({ onEvent, onCrash, ...options }: ServerProcess
     child.stderr?.on('data', (chunk: Buffer) => (errors = (errors + String(chunk)).slice(-4096)))
     child.once('exit', (code, signal) => {
       const detail = `${signal ?? `exit code ${code}`}\n${errors}`.trim()
-      onEvent?.({ type: 'died', pid: child?.pid, detail })
+      onEvent?.({ type: 'died', pid: child?.pid, detail, exitCode: code })
       const wasEnded = endSignals.some((one) => signal === one || code === 128 + constants.signals[one])
       if (code !== 0 && !wasEnded) onCrash?.({ actor: 'runtime-server', at: Date.now(), type: 'crashed', message: detail })
       child = undefined
@@ -97,7 +103,7 @@ export async function keepServer({ onEvent, onCrash, ...options }: ServerProcess
   }
 }
 
-function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; level: string; warnings: string[] }> {
+function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; level: string; warnings: MachineWarning[] }> {
   child.stdin?.on('error', () => {})
   return new Promise((resolve, reject) => {
     let errors = ''
@@ -107,7 +113,7 @@ function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; lev
       text += String(chunk)
       const end = text.indexOf('\n')
       if (end < 0) return
-      const ready = JSON.parse(text.slice(0, end)) as { level: string; reason: string; warnings?: string[] }
+      const ready = JSON.parse(text.slice(0, end)) as { level: string; reason: string; warnings?: MachineWarning[] }
       resolve({ child, warnings: ready.warnings ?? [], level: `${ready.level}: ${ready.reason}` })
     })
     child.once('error', reject)

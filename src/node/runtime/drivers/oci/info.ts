@@ -1,5 +1,6 @@
 /** What the OCI runtime reports about itself to kubelets and in the start banner. */
 import { release } from 'node:os'
+import type { MachineWarning } from '../../../../base/machine-warning.js'
 import type { RuntimeFeatures, RuntimeInfo } from '../../runtime.js'
 import { describeMachine } from '../machine.js'
 import { appArmorSupport } from './apparmor.js'
@@ -54,11 +55,11 @@ export function describeRuntime(host: Host): RuntimeInfo {
   }
 }
 
-export function hostWarnings(host: Host): string[] {
+export function hostWarnings(host: Host): MachineWarning[] {
   const pids = !host.controllers.includes('pids') && 'pods have no process limit without the pids controller'
   const limits = [missingLimits(host), pids].filter(Boolean).join('; ')
-  return [
-    ...(limits ? [`full resource limits: ${limits}`] : []),
-    ...(host.overlayOptions ? [] : ['overlayfs: it does not work in the data directory, so each container copies its image']),
-  ]
+  const warnings: MachineWarning[] = limits ? [{ kind: 'cgroups', message: `full resource limits: ${limits}` }] : []
+  if (!host.overlayOptions)
+    warnings.push({ kind: 'overlayfs', message: 'overlayfs: it does not work in the data directory, so each container copies its image' })
+  return warnings
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { type NftFeature, nftFeatures } from '../../../../base/nft-features.js'
 import { posixShell } from '../../../../base/shell.js'
-import { isTimeout, timeoutAdvice } from '../../../../base/trial-timeout.js'
+import { timeoutAdvice } from '../../../../base/trial-timeout.js'
 import { serverProfiles } from '../../../../kernel/drivers/apparmor-profiles.js'
 import { findTool, toolPath } from '../../../../kernel/drivers/host-tools.js'
 import { awaitTrial } from '../../../../kernel/drivers/trial.js'
@@ -26,6 +26,8 @@ export interface OciFinding {
   /** Whether the runtime cannot work at all. */
   readonly isFatal: boolean
   readonly problem: string
+  /** The programs of which one must be installed. */
+  readonly missing?: readonly string[]
   readonly command?: string
   readonly advice?: string
 }
@@ -161,15 +163,16 @@ function missingPrograms(needed: readonly Requirement[]): OciFinding[] {
   return missing.map(({ programs, neededFor, check = 'programs' }) => ({
     check,
     isFatal: !neededFor,
+    missing: programs,
     problem: `${neededFor ? `${neededFor}: ` : ''}${programs.join(' or ')} is not installed`,
     ...(manager ? { command: `${installCommands[manager]} ${packages}` } : { advice: `Install these packages: ${packages}` }),
   }))
 }
 
-function namespaceFindings({ failure }: Trial, rootless: boolean): OciFinding[] {
+function namespaceFindings({ failure, isTimeout }: Trial, rootless: boolean): OciFinding[] {
   if (!failure) return []
   const base = { check: 'namespaces', isFatal: true } as const
-  if (isTimeout(failure)) return [{ ...base, problem: failure, advice: timeoutAdvice }]
+  if (isTimeout) return [{ ...base, problem: failure, advice: timeoutAdvice }]
   const switches = userNamespaceSwitches.filter(([name, off]) => rootless && readText(`/proc/sys/${name.replace('.', '/')}`) === off)
   if (switches.length)
     return switches.map(([name, off, on]) => ({
@@ -239,6 +242,7 @@ function assignRangeCommand(): string {
 
 interface Trial {
   readonly failure: string
+  readonly isTimeout: boolean
   readonly refused: readonly { readonly feature: NftFeature; readonly error: string }[]
   readonly ids?: SubordinateIds
   readonly idsFailure?: string
@@ -271,16 +275,16 @@ async function tryNamespaces(rootless: boolean): Promise<Trial> {
   const ids = subordinateIds()
   if (!ids) return trial()
   const withIds = await trial(ids)
-  return withIds.failure && !isTimeout(withIds.failure) ? { ...(await trial()), idsFailure: withIds.failure } : { ...withIds, ids }
+  return withIds.failure && !withIds.isTimeout ? { ...(await trial()), idsFailure: withIds.failure } : { ...withIds, ids }
 }
 
 async function trialOf(child: ChildProcess): Promise<Trial> {
-  const { output, failure } = await awaitTrial('the trial of namespaces and nftables', child)
+  const { output, failure, isTimeout } = await awaitTrial('the trial of namespaces and nftables', child)
   const refused = nftFeatures.flatMap((feature, i) => {
     const error = new RegExp(`^refused ${i} (?:.*Error: )?(.*)`, 'm').exec(output)?.[1]
     return error === undefined ? [] : [{ feature, error }]
   })
-  return { failure, refused }
+  return { failure, isTimeout, refused }
 }
 
 const noScope = { scope: [], findings: [] }
@@ -294,9 +298,9 @@ async function delegatedScope(): Promise<{ scope: string[]; findings: OciFinding
   const options = ['--property=OOMPolicy=continue', '--expand-environment=no']
   for (const count of [2, 1, 0]) {
     const scope = [...base, ...options.slice(0, count)]
-    const { failure } = await awaitTrial('systemd-run --user', spawn('env', [...scope, 'true']), scopeTimeoutMs)
+    const { failure, isTimeout } = await awaitTrial('systemd-run --user', spawn('env', [...scope, 'true']), scopeTimeoutMs)
     if (!failure) return { scope, findings: [] }
-    if (isTimeout(failure))
+    if (isTimeout)
       return { scope: [], findings: [{ check: 'cgroups', isFatal: false, problem: `control groups: ${failure}`, advice: timeoutAdvice }] }
   }
   return noScope

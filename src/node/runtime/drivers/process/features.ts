@@ -1,4 +1,6 @@
 /** The pod features that the process runtime has at each isolation level. */
+
+import type { MachineWarning } from '../../../../base/machine-warning.js'
 import type { RuntimeFeatures } from '../../runtime.js'
 import type { Level } from './level.js'
 
@@ -6,9 +8,9 @@ const useOci = 'not supported by the process runtime; use --runtime oci'
 const unsupported = 'not supported by the process runtime'
 
 /** What pods lack at this level, for the start banner. */
-export function levelWarnings({ name, reason }: Level): string[] {
+export function levelWarnings({ name, reason, isTimeout }: Level): MachineWarning[] {
   const lost = 'volumes, service account tokens, a hostname and separation from your files and processes'
-  return name === 'plain' ? [`${lost}: there are no namespaces (${reason})`] : []
+  return name === 'plain' ? [{ kind: 'namespaces', message: `${lost}: there are no namespaces (${reason})`, isTimeout }] : []
 }
 
 export function featuresOf(level: Level, hasControlGroups: boolean): RuntimeFeatures {

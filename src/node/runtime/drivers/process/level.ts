@@ -15,6 +15,8 @@ import type { ImageHost } from '../../images.js'
 export interface Level {
   readonly name: 'ns' | 'plain'
   readonly reason: string
+  /** plain only: the trial of namespaces timed out. */
+  readonly isTimeout?: boolean
   /** ns only: the arguments of unshare. The first child of the command that follows is process 1 of the new namespace. */
   readonly unshare: readonly string[]
   /** ns only: the arguments of nsenter, without the target. */
@@ -87,7 +89,8 @@ export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 
       killSignal: 'SIGKILL',
       encoding: 'utf8',
     })
-    if ((trial.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT') return plain(timedOut('the trial of namespaces'))
+    if ((trial.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT')
+      return { ...plain(timedOut('the trial of namespaces')), isTimeout: true }
     if (trial.status !== 0) {
       reason = (trial.stderr || String(trial.error ?? trial.signal ?? trial.status)).trim().split('\n')[0] ?? ''
       continue
