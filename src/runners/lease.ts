@@ -3,24 +3,12 @@
 import { exactJson } from '../api/codec/exact-json.js'
 import { CodedError } from '../base/errors.js'
 import { controlOf } from '../cluster/control/endpoint.js'
+import { factsOf, methods } from '../cluster/control/methods.js'
 import { readsOtherFiles } from '../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
 
-/** Calls that leave nothing behind after a reset. Every other call, also one that is added later, ends the sharing of the cluster. */
-const undoable = new Set([
-  ...['apply', 'delete', 'waitFor', 'settled', 'checkpoint', 'reset', 'diagnostics', 'status', 'actors', 'crashes', 'journal'],
-  ...['get', 'list', 'create', 'update', 'patch', 'delete', 'logs', 'apiResources', 'apiVersions', 'version'].map(
-    (name) => `client.${name}`,
-  ),
-  ...['crash', 'setReady', 'writeLog', 'finish'].map((name) => `pods.${name}`),
-  ...['webhooks.install', 'clock.now', 'nodes.list', 'chaos.active', 'store.status', 'store.members', 'tokens.list'],
-])
-/** What these leave behind ends with the file's connections, where the owner of the lease cuts those. */
-const connected = new Set(['client.watch', 'client.raw', 'kubeconfigFor', 'events', 'journal', 'trace', 'why'])
-const groups = new Set(['client', 'clock', 'nodes', 'pods', 'cloud', 'tokens', 'logs', 'webhooks', 'chaos', 'store', 'federation'])
-/** These return no promise, so they fail by throwing. */
-const synchronous = /^(journal|trace|client\.watch|chaos\.run|store\.snapshot)$/
-const getters = /^(crashes|clock\.now|nodes\.list|cloud\.instances|chaos\.active)$/
+/** The members of a Cluster that hold methods. */
+const groups = new Set(['federation', ...Object.keys(methods).flatMap((name) => name.split('.').slice(0, -1))])
 
 /**
  * Clusters with the same key can replace each other. Undefined if the cluster cannot be shared: a callback or signal belongs to one test
@@ -94,11 +82,12 @@ export class Lease {
     const get = (_: T, member: string | symbol): unknown => {
       const value = Reflect.get(target, member)
       // A dashboard takes the internals.
-      if (member === Symbol.for('troupe.internals') || member === 'events') this.#mayLast(String(member))
+      if (member === Symbol.for('troupe.internals')) this.#lasting = true
+      if (member === 'events') this.#recordEffect('disconnect')
       if (typeof member === 'symbol' || !Object.hasOwn(target, member)) return value
       this.isPristine = false
       const path = prefix + member
-      if (!groups.has(path) && (typeof value !== 'function' || getters.test(path))) return value
+      if (!groups.has(path) && (typeof value !== 'function' || factsOf(path)?.returns === 'value')) return value
       if (members.get(member)?.value !== value) {
         const call = (...args: unknown[]): unknown => this.#call(path, () => Reflect.apply(value as () => unknown, target, args), args)
         members.set(member, { value, tracked: groups.has(path) ? this.#track(value as object, `${path}.`) : call })
@@ -109,22 +98,23 @@ export class Lease {
   }
 
   #call(path: string, call: () => unknown, [first]: readonly unknown[]): unknown {
+    const facts = factsOf(path)
     if (this.#ended) {
       const error = new CodedError('NotRunning', `Cannot call cluster.${path}(): the test file or block of this useCluster() has ended`)
-      if (synchronous.test(path)) throw error
+      if (facts?.returns) throw error
       return path === 'stop' ? Promise.resolve() : Promise.reject(error)
     }
-    if (!undoable.has(path) || (path === 'journal' && Object(first).follow)) this.#mayLast(path)
+    this.#recordEffect(path === 'journal' && Object(first).follow ? 'disconnect' : facts?.undoneBy)
     const result = call()
     if (path === 'journal') return this.#ownEntries(result as AsyncIterable<JournalEntry>)
-    if (synchronous.test(path)) return result
+    if (facts?.returns) return result
     this.#pending++
     if (path === 'reset') Promise.resolve(result).catch(() => this.spoil())
     return Promise.resolve(result).finally(() => this.#pending--)
   }
 
-  #mayLast(path: string): void {
-    if (!this.#cutsConnections || !connected.has(path)) this.#lasting = true
+  #recordEffect(undoneBy: 'reset' | 'disconnect' | undefined): void {
+    if (!undoneBy || (undoneBy === 'disconnect' && !this.#cutsConnections)) this.#lasting = true
   }
 
   async *#ownEntries(entries: AsyncIterable<JournalEntry>): AsyncGenerator<JournalEntry> {

@@ -5,8 +5,8 @@ import { request } from 'node:https'
 import { json } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
-import { controlsOf } from '../../src/cli/socket/control.js'
 import { controlOf } from '../../src/cluster/control/endpoint.js'
+import { RangeSet } from '../../src/cluster/control/range-set.js'
 import { SessionClient } from '../../src/cluster/remote/session-client.js'
 import { startDashboard } from '../../src/entry/dashboard.js'
 import { connectCluster } from '../../src/index.js'
@@ -27,7 +27,9 @@ const connect = (more) => connectCluster({ kubeconfig: cluster.kubeconfig, ...mo
 t.test('plain JSON calls share checkpoints with the command line', async (t) => {
   await call('apply', { manifests: object('Secret', 's') })
   t.equal((await call('checkpoint', { name: 'one' })).status, 200)
-  for (const restore of [() => call('reset', { checkpoint: 'one' }), () => controlsOf(cluster).reset({ name: 'one' })]) {
+  const own = await controlOf(cluster).openService(cluster, true)
+  const resetAsOwner = () => own.serve('reset', '{"checkpoint": "one"}', new AbortController().signal)
+  for (const restore of [() => call('reset', { checkpoint: 'one' }), resetAsOwner]) {
     t.strictSame((await call('reset')).body, {})
     t.match(await call('client.get', { ref: 'secret/s' }), { status: 404, body: { kind: 'Status', reason: 'NotFound' } })
     await restore()
@@ -71,6 +73,7 @@ t.test('bad input is refused by name', async (t) => {
     ['clock.advance', {}, 'InvalidOption', /"duration" is missing/],
     ['kill', { name: 1 }, 'InvalidOption', /"name" must be a string/],
     ['client.watch', { type: 'pods' }, 'InvalidOption', /streams/],
+    ['chaos.inject', { type: 'kill', countHits: 1 }, 'InvalidOption', /"countHits" must be a boolean/],
     ['chaos.install', {}, 'NotRemote', /--chaos/],
     ['stop', {}, 'NotRemote', /stop/],
     ['apply', { manifests: [[cluster.kubeconfigPath]] }, 'NotRemote', /send the text/],
@@ -114,11 +117,11 @@ t.test('connectCluster() names what is wrong', async (t) => {
   const other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
   const kubeconfig = cluster.kubeconfig.replace(cluster.server, `http://127.0.0.1:${other.address().port}`)
-  await t.rejects(connect({ kubeconfig, timeoutMs: 20 }), { code: 'DeadlineExceeded' })
+  await t.rejects(connect({ kubeconfig, timeoutMs: 20 }), { code: 'DeadlineExceeded', message: /^Cannot connect to \S+ no response/ })
   other.on('request', (_, response) => response.end('{}'))
   await t.rejects(connect({ kubeconfig }), { code: 'NotRunning', message: /does not have Troupe's test API/ })
   await once(other.close(), 'close')
-  await t.rejects(connect({ kubeconfig }), { code: 'NotRunning', message: /ECONNREFUSED/ })
+  await t.rejects(connect({ kubeconfig }), { code: 'NotRunning', message: /^Cannot connect to \S+ connect ECONNREFUSED/ })
 })
 
 t.test('a fault can be healed while a restarted API server waits for the store', async (t) => {
@@ -128,6 +131,18 @@ t.test('a fault can be healed while a restarted API server waits for the store',
   await remote.chaos.heal(id)
   t.ok(await remote.client.get('ns/default'))
   await remote.close()
+})
+
+t.test('finished call numbers take memory only around the open calls', async (t) => {
+  const finished = new RangeSet()
+  const open = [3, 500]
+  // 7 is coprime to 1,000, so this visits each number twice, out of order.
+  for (let i = 0; i < 2_000; i++) if (!open.includes((i * 7) % 1_000)) finished.add((i * 7) % 1_000)
+  t.strictSame(
+    [...Array(1_001).keys()].filter((id) => !finished.has(id)),
+    [...open, 1_000],
+  )
+  t.equal(finished.ranges.length, 3)
 })
 
 for (const closer of ['client', 'server'])

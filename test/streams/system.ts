@@ -5,8 +5,8 @@ import { globalAgent } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { callWithin } from '../../src/cli/socket/call.js'
 import { send } from '../../src/cli/socket/client.js'
-import { sendControl } from '../../src/cli/socket/control.js'
 import { type Api, apiOf, until } from '../support/cluster.js'
 import { backend, ingress, object } from '../support/ingress.js'
 import { programsOf, type Running, startTroupe } from '../support/troupe.js'
@@ -70,7 +70,7 @@ export class System {
       http: { to: { host: '127.0.0.1', port: 18_080 } },
       https: { to: { host: '127.0.0.1', port: 18_443 }, tls: { rejectUnauthorized: false } },
     }
-    this.#node = await remote?.join(await sendControl(socket, 'token-create', {}, 60_000))
+    this.#node = await remote?.join(await callWithin(socket, 'tokens.create', {}, 60_000))
     const spec = { selector: { app: 'far-end' }, ports: [{ port: 80, targetPort: 8080 }] }
     await this.#create('/api/v1/namespaces/default/services', object('v1', 'Service', 'far-end', { spec }))
     await this.#create('/apis/networking.k8s.io/v1/namespaces/default/ingresses', ingress('all', { defaultBackend: backend('far-end') }))
@@ -98,7 +98,7 @@ export class System {
   tick = (value: number) => this.#rest.request('PATCH', `${paths.configMaps}/ticker`, { data: { value: String(value) } }, mergePatch)
   testDelivery = (t, skipped?: RegExp) => testDelivery(t, this.#rest, this.api, this.kubelet.slice('kubelet-'.length), skipped)
   deletePod = () => this.#rest.request('DELETE', `${paths.pods}/${this.pod}`)
-  stopDashboard = () => sendControl(this.#socket, 'dashboard-stop', {}, 60_000)
+  stopDashboard = () => send(this.#socket, 'POST /control/dashboard-stop', { body: {}, timeoutMs: 60_000 }).json()
 
   /** Resolves when the command socket has closed. Until then it serves its streams, and a backup could finish. */
   async stop() {
@@ -114,7 +114,7 @@ export class System {
   }
 
   async startDashboard() {
-    const { url, port } = await sendControl(this.#socket, 'dashboard-start', {}, 60_000)
+    const { url, port } = await send(this.#socket, 'POST /control/dashboard-start', { body: {}, timeoutMs: 60_000 }).json()
     this.dashboard = { address: { to: { host: '127.0.0.1', port } }, token: url.split('#token=')[1] }
   }
 

@@ -7,6 +7,7 @@ import type { SearchPlans, SearchScope } from '../../chaos/search/search-plans.j
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { registrationOf } from '../registry.js'
+import { call, requireControlApi } from '../socket/call.js'
 import type { ChaosLine } from '../socket/chaos.js'
 import { send } from '../socket/client.js'
 import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
@@ -73,23 +74,21 @@ export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: 
 /** With `renewal`, its manifests are deleted and applied again before each run. */
 export async function runningCluster(name: string, interrupt: AbortSignal, renewal?: DeployOptions): Promise<PlanCluster> {
   const { socket } = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
-  const post = <T>(path: string, body: object): Promise<T> =>
-    send(socket, `POST /chaos/${path}`, { body, timeoutMs: 0, signal: interrupt }).json<T>()
+  const limits = { timeoutMs: 0, signal: interrupt }
+  if (renewal?.manifests) await requireControlApi(socket, limits)
   let isUsed = true
   const renew = async (): Promise<void> => {
     if (!renewal?.manifests || !isUsed) return
     process.stderr.write(`Deleting ${renewal.manifests.join(', ')} with its data, and applying it again\n`)
-    const { warning } = await post<{ warning?: string }>('redeploy', {
-      objects: await readManifests(renewal.manifests, interrupt),
-      timeoutMs: renewal.startTimeout ?? rolloutMsDefault,
-    })
+    const body = { objects: await readManifests(renewal.manifests, interrupt), timeoutMs: renewal.startTimeout ?? rolloutMsDefault }
+    const { warning } = await send(socket, 'POST /chaos/redeploy', { ...limits, body }).json<{ warning?: string }>()
     if (warning) process.stderr.write(`${warning}\n`)
     isUsed = false
   }
   return {
     isFresh: renewal !== undefined,
-    generate: (plan, namespace) => post('random', { plan, namespace }),
-    searchPlans: (plan, scope) => renew().then(() => post('search-plans', { plan, ...scope })),
+    generate: (plan, namespace) => call(socket, 'chaos.randomPlan', { plan, namespace }, limits),
+    searchPlans: (plan, scope) => renew().then(() => call(socket, 'chaos.searchPlans', { plan, ...scope }, limits)),
     async run(plan, { mayIdle, workload, onEvent }) {
       await renew()
       isUsed = true

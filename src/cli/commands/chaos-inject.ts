@@ -45,7 +45,7 @@ export async function inject(options: ControlOptions, source: string, parameters
   const fault = readFault(source, parameters) as Record<string, unknown>
   const { type } = parseFault(fault)
   const { lasts } = faultCatalog[type]
-  const injected = await send(options, 'chaos-inject', { fault })
+  const injected = await send(options, 'chaos.inject', { ...fault, countHits: true })
   print({ ...injected, active: lasts }, options.json === true, ({ id }) => id)
   if (lasts) {
     process.stderr.write(`${type} is active until it is healed\n`)
@@ -56,7 +56,7 @@ export async function inject(options: ControlOptions, source: string, parameters
 }
 
 export async function healOne(options: ControlOptions, id: string): Promise<number> {
-  const { hits } = await send(options, 'chaos-heal', { id })
+  const hits = await send(options, 'chaos.heal', { id })
   print({ healed: [id], hits }, options.json === true, () => `${id} healed (hits: ${hits})`)
   return exitCodes.ok
 }

@@ -24,7 +24,7 @@ import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
-import { send } from '../socket/client.js'
+import { call } from '../socket/call.js'
 import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
@@ -77,13 +77,13 @@ export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json'
 /** Installs the CRDs of Chaos Mesh and ChaosPlan in a running cluster. */
 export async function install({ name }: Pick<ChaosOptions, 'name'>): Promise<number> {
   const registration = await registrationOf(name)
-  await send(registration.socket, 'POST /chaos/install').json()
+  await call(registration.socket, 'chaos.install')
   return exitCodes.ok
 }
 
 export async function heal({ name, json = false }: Pick<ChaosOptions, 'name' | 'json'>): Promise<number> {
   const { socket } = await registrationOf(name)
-  const healed = await send(socket, 'POST /chaos/heal').json<string[]>()
+  const healed = await call(socket, 'chaos.healAll')
   print({ healed }, json, () => healed.map((one) => `${one} healed`).join('\n') || 'No fault was active')
   return exitCodes.ok
 }

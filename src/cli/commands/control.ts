@@ -1,9 +1,11 @@
 /** `troupe checkpoint`, `reset`, `clock`, `node` and `instance`. */
 
+import type { Method } from '../../cluster/control/methods.js'
+import type { Fields } from '../../cluster/control/wire.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
-import { type Controls, sendControl } from '../socket/control.js'
+import { callWithin, type Result } from '../socket/call.js'
 
 export interface ControlOptions {
   readonly name: string
@@ -17,12 +19,13 @@ interface AddOptions extends ControlOptions {
   readonly taint: readonly string[]
 }
 
-export async function send<Name extends keyof Controls>(
+/** Calls a method of the cluster that the options name. */
+export async function send<Name extends Method>(
   { name, timeout = 30_000 }: ControlOptions,
-  control: Name,
-  params?: Parameters<Controls[Name]>[0],
-): Promise<Awaited<ReturnType<Controls[Name]>>> {
-  return (await sendControl((await registrationOf(name)).socket, control, params ?? {}, timeout)) as Awaited<ReturnType<Controls[Name]>>
+  method: Name,
+  fields: Fields = {},
+): Promise<Result<Name>> {
+  return callWithin((await registrationOf(name)).socket, method, fields, timeout)
 }
 
 function done(message: string): number {
@@ -36,21 +39,18 @@ export async function checkpoint(options: ControlOptions, name: string): Promise
 }
 
 export async function reset(options: ControlOptions, name: string | undefined): Promise<number> {
-  await send(options, 'reset', { name })
+  await send(options, 'reset', { checkpoint: name })
   return done(`Reset cluster "${options.name}" to ${name === undefined ? 'its state after start' : `checkpoint "${name}"`}`)
 }
 
 export async function clock(options: ControlOptions, duration?: string): Promise<number> {
-  print(
-    await (duration === undefined ? send(options, 'now') : send(options, 'advance', { duration })),
-    options.json === true,
-    ({ now }) => now,
-  )
+  if (duration !== undefined) await send(options, 'clock.advance', { duration })
+  print({ now: await send(options, 'clock.now') }, options.json === true, ({ now }) => now)
   return exitCodes.ok
 }
 
 export async function listNodes(options: ControlOptions): Promise<number> {
-  print(await send(options, 'node-list'), options.json === true, (nodes) =>
+  print(await send(options, 'nodes.list'), options.json === true, (nodes) =>
     table(
       ['NAME', 'STATE'],
       nodes.map(({ name, state }) => [name, state]),
@@ -61,18 +61,18 @@ export async function listNodes(options: ControlOptions): Promise<number> {
 
 export async function addNode(options: AddOptions, name: string | undefined): Promise<number> {
   const { label: labels = {}, capacity = {}, taint: taints } = options
-  const node = await send(options, 'node-add', { labels, capacity, taints, ...(name === undefined ? {} : { name }) })
+  const node = await send(options, 'nodes.add', { labels, capacity, taints, ...(name === undefined ? {} : { name }) })
   print(node, options.json === true, ({ metadata }) => metadata.name)
   return exitCodes.ok
 }
 
 export async function changeNode(options: ControlOptions, verb: 'stop' | 'start' | 'remove', name: string): Promise<number> {
-  await send(options, `node-${verb}`, { name })
+  await send(options, `nodes.${verb}`, { name })
   return done(`Node "${name}" is ${{ stop: 'stopped', start: 'ready', remove: 'removed' }[verb]}`)
 }
 
 export async function listInstances(options: ControlOptions): Promise<number> {
-  print(await send(options, 'instance-list'), options.json === true, (instances) =>
+  print(await send(options, 'cloud.instances'), options.json === true, (instances) =>
     table(
       ['NAME', 'STATE', 'ZONE', 'ADDRESS', 'POD-CIDR'],
       instances.map(({ name, state, zone, address, podCidr }) => [name, state, zone, address, podCidr]),
@@ -82,6 +82,6 @@ export async function listInstances(options: ControlOptions): Promise<number> {
 }
 
 export async function deleteInstance(options: ControlOptions, name: string): Promise<number> {
-  await send(options, 'instance-delete', { name })
+  await send(options, 'cloud.deleteInstance', { name })
   return done(`Instance "${name}" is deleted`)
 }

@@ -3,7 +3,7 @@ import { openBrowser } from '../../dashboard/drivers/browser.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { registrationOf } from '../registry.js'
-import { sendControl } from '../socket/control.js'
+import { send } from '../socket/client.js'
 import type { DashboardAddress } from '../socket/dashboard.js'
 
 interface DashboardFlags {
@@ -14,15 +14,16 @@ interface DashboardFlags {
   readonly stop?: boolean
 }
 
-const timeoutMs = 30_000
+const timeoutMs = 40_000
 
 export async function dashboard({ name, open, port, json = false, stop }: DashboardFlags): Promise<number> {
   const { socket } = await registrationOf(name, 'start it with "troupe up"')
   if (stop) {
-    await sendControl(socket, 'dashboard-stop', {}, timeoutMs)
+    await send(socket, 'POST /control/dashboard-stop', { body: {}, timeoutMs }).json()
     return exitCodes.ok
   }
-  const { singleUseUrl, ...address } = (await sendControl(socket, 'dashboard-start', { port }, timeoutMs)) as DashboardAddress
+  const response = send(socket, 'POST /control/dashboard-start', { body: { port }, timeoutMs })
+  const { singleUseUrl, ...address } = await response.json<DashboardAddress>()
   print(address, json, ({ url }) => url)
   if (open && !(await openBrowser(singleUseUrl))) process.stderr.write('Cannot start a browser. Open the URL above.\n')
   return exitCodes.ok

@@ -13,6 +13,7 @@ import { dataDirOf } from '../known-clusters.js'
 import { print } from '../output.js'
 import { find, registrationOf } from '../registry.js'
 import { send } from '../socket/client.js'
+import { listText } from '../socket/released-routes.js'
 import { type ControlOptions, send as control } from './control.js'
 import { statusTimeoutMs } from './inspect.js'
 import { formatEntry, readJournal } from './logs.js'
@@ -100,18 +101,17 @@ async function saveActors(out: Export, socket: string): Promise<void> {
 
 async function saveObjects(out: Export, options: ControlOptions): Promise<void> {
   await out.save(['summary.txt'], async () => `${await control(options, 'diagnostics')}\n`)
-  const pods = await out.attempt('resources and pods', () => control(options, 'list', { resource: 'pods' }))
+  const list = (type: string): Promise<unknown[]> => control(options, 'client.list', { type, allNamespaces: true })
+  const pods = await out.attempt('resources and pods', () => list('pods'))
   // Without the API, each further request would wait for its timeout.
   if (pods === undefined) return
-  await forEach<Pod>(pods ? JSON.parse(pods).items : [], (pod) => savePodLogs(out, options, pod))
-  const resources = (await out.attempt('resources', () => control(options, 'api-resources'))) ?? []
+  await forEach(pods as Pod[], (pod) => savePodLogs(out, options, pod))
+  const resources = (await out.attempt('resources', () => control(options, 'client.apiResources'))) ?? []
   const names = resources
     .filter(({ verbs }) => verbs.includes('list'))
     .map(({ name, apiVersion }) => [name, ...apiVersion.split('/').slice(0, -1)].join('.'))
   const wanted = [...new Set(names)].filter((name) => name !== 'secrets' && name !== 'events.events.k8s.io')
-  await forEach(wanted, (resource) =>
-    out.save(['resources', `${resource}.json`], async () => (await control(options, 'list', { resource })) || undefined),
-  )
+  await forEach(wanted, (resource) => out.save(['resources', `${resource}.json`], async () => listText(await list(resource)) || undefined))
 }
 
 async function savePodLogs(out: Export, options: ControlOptions, { metadata, status = {} }: Pod): Promise<void> {
@@ -122,7 +122,7 @@ async function savePodLogs(out: Export, options: ControlOptions, { metadata, sta
   for (const { name: container, state, lastState } of containers) {
     const save = (file: string, previous: boolean) =>
       out.save(['pods', namespace, name, file], () =>
-        control(options, 'pod-log', { name, namespace, container, previous, timestamps: true }),
+        control(options, 'client.logs', { ref: `pod/${name}`, namespace, container, previous, timestamps: true }),
       )
     if (state?.running || state?.terminated) await save(`${container}.log`, false)
     if (lastState?.terminated) await save(`${container}.previous.log`, true)

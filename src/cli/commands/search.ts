@@ -1,14 +1,14 @@
 /** `troupe search`. */
-import type { CollectedLog, LogQuery, LogSearchResult } from '../../index.js'
+import type { CollectedLog, LogQuery } from '../../index.js'
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../registry.js'
-import { sendControl } from '../socket/control.js'
+import { callWithin } from '../socket/call.js'
 
 const timeoutMs = 300_000
 
 export async function search({ name, json, ...query }: LogQuery & { readonly name: string; readonly json?: boolean }): Promise<number> {
   const { socket } = await registrationOf(name)
-  const { records, truncated } = (await sendControl(socket, 'search', query, timeoutMs)) as LogSearchResult
+  const { records, truncated } = await callWithin(socket, 'logs.search', query, timeoutMs)
   for (const record of records) process.stdout.write(`${json ? JSON.stringify(record) : format(record)}\n`)
   if (truncated) process.stderr.write(`Showing the newest ${records.length} matches. Use --limit or --until for older ones.\n`)
   if (records.length === 0) process.stderr.write('No matching log lines\n')

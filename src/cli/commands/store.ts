@@ -1,10 +1,10 @@
 /** The `troupe store` commands for a running cluster: status, members, move-leader, defrag and snapshot save. See also store-files.ts. */
 import { CodedError } from '../../base/errors.js'
-import type { StoreStatus } from '../../cluster/handle/store.js'
 import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
+import { call } from '../socket/call.js'
 import { send } from '../socket/client.js'
 
 interface LiveOptions {
@@ -12,18 +12,10 @@ interface LiveOptions {
   readonly json?: boolean
 }
 
-interface Member {
-  readonly id: number
-  readonly name: string
-  readonly role: string
-  readonly matchIndex?: number
-  readonly active?: boolean
-}
-
 /** Exits with `refused` unless there is a leader and every replica is healthy. */
 export async function status({ name, json = false }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = await send(socket, 'GET /store/status').json<StoreStatus>()
+  const found = await call(socket, 'store.status')
   print(found, json, ({ leader, term, commitIndex, revision, bytes, replicas }) =>
     [
       `Leader     ${leader ?? 'none'}, term ${term}`,
@@ -48,7 +40,7 @@ export async function status({ name, json = false }: LiveOptions): Promise<numbe
 
 export async function members({ name, json = false }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = await send(socket, 'GET /store/members').json<Member[]>()
+  const found = await call(socket, 'store.members')
   print(found, json, (all) =>
     table(
       ['REPLICA', 'MEMBER', 'ROLE', 'MATCH', 'ACTIVE'],
@@ -66,7 +58,7 @@ export async function members({ name, json = false }: LiveOptions): Promise<numb
 
 export async function changeMember({ name }: LiveOptions, action: 'add' | 'remove' | 'promote', replica: string): Promise<number> {
   const { socket } = await registrationOf(name)
-  await send(socket, `POST /store/members/${encodeURIComponent(replica)}/${action}`).json()
+  await call(socket, 'store.changeMember', { action, name: replica })
   const done = {
     add: 'was added as a learner and will become a voter once it has caught up',
     remove: 'was removed',
@@ -78,15 +70,14 @@ export async function changeMember({ name }: LiveOptions, action: 'add' | 'remov
 
 export async function moveLeader({ name }: LiveOptions, replica: string | undefined): Promise<number> {
   const { socket } = await registrationOf(name)
-  const to = replica === undefined ? '' : `?to=${encodeURIComponent(replica)}`
-  const { leader } = await send(socket, `POST /store/leader${to}`).json<{ leader: string }>()
+  const leader = await call(socket, 'store.moveLeader', { to: replica })
   process.stdout.write(`${leader}\n`)
   return exitCodes.ok
 }
 
 export async function defrag({ name }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  await send(socket, 'POST /store/defragment').json()
+  await call(socket, 'store.defragment')
   process.stderr.write(`Defragmenting cluster "${name}": each replica takes a snapshot and discards its older log\n`)
   return exitCodes.ok
 }

@@ -1,12 +1,11 @@
 /** `troupe why`. */
-import type { Explanation } from '../../api/causes/explanation.js'
 import { formatExplanation } from '../../api/causes/format.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { WhyOptions } from '../../index.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { registrationOf } from '../registry.js'
-import { sendControl } from '../socket/control.js'
+import { callWithin } from '../socket/call.js'
 
 const timeoutMs = 30_000
 
@@ -18,9 +17,9 @@ interface Options extends WhyOptions {
 
 export async function why(object: string, { name, all = false, json = false, ...options }: Options): Promise<number> {
   const { socket } = await registrationOf(name)
-  const explanation = (await sendControl(socket, 'why', { object, ...options }, timeoutMs).catch((error: unknown) => {
+  const explanation = await callWithin(socket, 'why', { ref: object, ...options }, timeoutMs).catch((error: unknown) => {
     throw codeOf(error) === 'BadRequest' ? new CodedError('InvalidOption', messageOf(error)) : error
-  })) as Explanation
+  })
   print(explanation, json, () => formatExplanation(explanation, { all }))
   return explanation.cut ? exitCodes.inconclusive : exitCodes.ok
 }

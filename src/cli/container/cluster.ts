@@ -14,7 +14,7 @@ import type { ActorCrash, Cluster, ClusterOptions, Progress } from '../../index.
 import { exitCodes } from '../exit-codes.js'
 import { commandSocket } from '../registry.js'
 import { send } from '../socket/client.js'
-import type { Routes } from '../socket/routes.js'
+import type { Routes } from '../socket/handler.js'
 import { removeContainer, runEngine, volumesOf } from './engine.js'
 import { serveHost } from './host-services.js'
 import { ensureImage } from './image.js'

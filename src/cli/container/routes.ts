@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { CodedError } from '../../base/errors.js'
 import { send } from '../socket/client.js'
 import type { DashboardAddress } from '../socket/dashboard.js'
-import type { Routes } from '../socket/routes.js'
+import type { Routes } from '../socket/handler.js'
 import type { ClusterStatus } from '../socket/status.js'
 import type { HostPorts } from './ports.js'
 
@@ -22,7 +22,7 @@ export function containerRoutes(side: HostSide, startedAt: number): Routes {
   const { agent, status } = side
   return {
     'GET /status': async () => ({ ...(await send(agent, 'GET /status', { timeoutMs: 0 }).json<ClusterStatus>()), ...status, startedAt }),
-    'POST /control/token-create': () => {
+    'POST /(troupe/v1/tokens.create|control/token-create)': () => {
       throw new CodedError('InvalidOption', 'Cannot use "troupe token create" on a cluster in a container: no node can join it')
     },
     ...dashboardRoutes(side),

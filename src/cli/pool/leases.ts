@@ -10,7 +10,7 @@ import { failureOf, responseOf, type WireResponse } from '../../cluster/control/
 import { withManifestsRead } from '../../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions } from '../../index.js'
 import { Lease } from '../../runners/lease.js'
-import type { Routes } from '../socket/routes.js'
+import { type Routes, untilClosed } from '../socket/handler.js'
 import type { Clusters } from './clusters.js'
 import { openRelay } from './relay.js'
 
@@ -73,12 +73,6 @@ export class Leases {
     const members = encodeURIComponent(JSON.stringify({ server, servers, kubeconfigPath, dataDir: cluster.dataDir }))
     response.writeHead(200, { location: `/leases/${id}`, 'troupe-members': members }).flushHeaders()
   }
-}
-
-function untilClosed(response: ServerResponse): AbortController {
-  const closed = new AbortController()
-  response.once('close', () => closed.abort())
-  return closed
 }
 
 const send = (response: ServerResponse, { status, text }: WireResponse): void => void response.writeHead(status).end(text)

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { Cluster } from '../../index.js'
+import { untilClosed } from './handler.js'
 
 /** One line of the response. `run` is the id for POST /chaos/cancel/ID. */
 export type ChaosLine =
@@ -22,8 +23,7 @@ export async function streamChaos(
   query: URLSearchParams,
 ): Promise<void> {
   const id = randomUUID()
-  const cancel = new AbortController()
-  response.once('close', () => cancel.abort())
+  const cancel = untilClosed(response)
   const body = await text(request)
   const send = (line: ChaosLine) => void response.write(`${JSON.stringify(line)}\n`)
   response.writeHead(200, { 'content-type': 'application/x-ndjson' })

@@ -2,7 +2,11 @@
 import { type IncomingMessage, request } from 'node:http'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { exactJson } from '../../api/codec/exact-json.js'
 import { CodedError, fromWire, messageOf } from '../../base/errors.js'
+
+/** A method and a path, as in routes.ts. */
+export type Route = `${'GET' | 'POST'} /${string}`
 
 export interface SendOptions {
   /** Sent as JSON. */
@@ -22,10 +26,12 @@ export interface SocketResponse {
   json<T>(): Promise<T>
   /** One JSON value for each line. */
   lines<T>(): AsyncIterable<T>
+  /** Unlike the others, it returns the cluster's error as text. */
+  withStatus(): Promise<{ readonly status: number; readonly text: string }>
 }
 
-/** `route` is a method and a path, as in routes.ts. The request is sent when the response is read. */
-export function send(socketPath: string, route: `${'GET' | 'POST'} /${string}`, options: SendOptions = {}): SocketResponse {
+/** The request is sent when the response is read. */
+export function send(socketPath: string, route: Route, options: SendOptions = {}): SocketResponse {
   async function* bytes(): AsyncGenerator<Buffer> {
     const response = await open(socketPath, route, options)
     if ((response.statusCode ?? 500) >= 300) throw fromWire(JSON.parse(await text(bodyOf(response))))
@@ -35,6 +41,10 @@ export function send(socketPath: string, route: `${'GET' | 'POST'} /${string}`, 
     bytes,
     text: () => text(bytes()),
     json: () => text(bytes()).then((body) => (body === '' ? undefined : JSON.parse(body))),
+    async withStatus() {
+      const response = await open(socketPath, route, options)
+      return { status: response.statusCode ?? 500, text: await text(bodyOf(response, options.signal)) }
+    },
     async *lines() {
       const decoder = new TextDecoder()
       let rest = ''
@@ -62,7 +72,7 @@ function open(socketPath: string, route: string, { body, upload, timeoutMs = 10_
     const outgoing = request({ socketPath, method, path, signal, ...(timeoutMs ? { timeout: timeoutMs } : {}) }, resolve)
     if (timeoutMs) outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${timeoutMs / 1000} s`)))
     outgoing.on('error', (error) => reject(new CodedError('NotRunning', `Cannot reach the cluster: ${messageOf(error)}`)))
-    if (!upload) return void outgoing.end(JSON.stringify(body))
+    if (!upload) return void outgoing.end(exactJson(body))
     Readable.from(upload)
       .on('error', (error) => {
         reject(error)

@@ -1,61 +1,48 @@
-import { exactJson } from '../../api/codec/exact-json.js'
+/** Serves the control API on the command socket, under the API server's path and under the routes of earlier releases. */
+import { text } from 'node:stream/consumers'
+import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { CodedError } from '../../base/errors.js'
 import { controlOf } from '../../cluster/control/endpoint.js'
-import type { CallOptions, Cluster, LogOptions, LogQuery, NodeOptions, TokenOptions, WhyOptions } from '../../index.js'
-import { send } from './client.js'
-import { dashboardControls } from './dashboard.js'
+import { type Method, takesOption } from '../../cluster/control/methods.js'
+import { type Fields, notRemote, type Reply, resultOf, type WireResponse } from '../../cluster/control/wire.js'
+import type { Cluster } from '../../index.js'
+import { type Handler, type Routes, untilClosed } from './handler.js'
+import { type ReleasedRoute, releasedRoutes } from './released-routes.js'
 
-type Named = CallOptions & { readonly name: string }
+type Serve = (method: string, body: string, left: AbortSignal) => Promise<WireResponse>
 
-export function controlsOf(cluster: Cluster) {
-  const now = () => ({ now: cluster.clock.now().toISOString() })
+export function controlRoutes(cluster: Cluster): Routes {
+  let service: Promise<{ serve: Serve }> | undefined
+  const serve: Serve = async (method, body, left) => {
+    // Only the user who runs the cluster can open the socket.
+    service ??= controlOf(cluster).openService(cluster, true)
+    return (await service).serve(encodeURIComponent(method), body, left)
+  }
+  const aliases = Object.entries(releasedRoutes).map(([method, released]) => [released.route, aliasOf(serve, method as Method, released)])
   return {
-    checkpoint: async ({ name, ...options }: Named) =>
-      void (await controlOf(cluster).checkpoints.save(name, () => cluster.checkpoint(options))),
-    reset: ({ name, ...options }: CallOptions & { readonly name: string | undefined }) =>
-      cluster.reset(controlOf(cluster).checkpoints.get(name), options),
-    ...dashboardControls(cluster),
-    now,
-    advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
-    'chaos-inject': async ({ fault }: { readonly fault: Record<string, unknown> }) => {
-      const { id, actors, hits } = await cluster.chaos.inject(fault)
-      return { id, actors, hits: await hits() }
+    'POST /troupe/v1/*': async ({ params: [method = ''], query, request, response }) => {
+      // The process would stay, registered as a running cluster.
+      if (method === 'stop') throw notRemote('call stop', 'use "troupe down"')
+      // Nothing would end a session whose client has gone.
+      if (query.size > 0) throw new CodedError('InvalidOption', `Cannot call ${method}: the command socket takes no query`)
+      const left = untilClosed(response).signal
+      const reply = await serve(method, await text(request), left)
+      response.writeHead(reply.status, { 'content-type': 'application/json' }).end(reply.text)
     },
-    'chaos-heal': async ({ id }: { readonly id: string }) => ({ hits: await cluster.chaos.heal(id) }),
-    diagnostics: () => cluster.diagnostics(),
-    'api-resources': (options: CallOptions) => cluster.client.apiResources(options),
-    /** A List as JSON text, which keeps 64-bit integers. Empty text if there is no object. */
-    list: async ({ resource, ...options }: CallOptions & { readonly resource: string }) => {
-      const items = await cluster.client.list(resource, { ...options, allNamespaces: true })
-      return items.length > 0 ? `${exactJson({ apiVersion: 'v1', kind: 'List', items }, 2)}\n` : ''
-    },
-    'pod-log': ({ name, ...options }: Named & LogOptions) => cluster.client.logs(`pod/${name}`, options),
-    'token-create': (options: TokenOptions) => cluster.tokens.create(options),
-    'token-list': (options: CallOptions) => cluster.tokens.list(options),
-    'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
-    search: (query: LogQuery) => cluster.logs.search(query),
-    why: ({ object, ...options }: WhyOptions & { readonly object: string }) => cluster.why(object, options),
-    'instance-list': () => cluster.cloud.instances(),
-    'instance-delete': ({ name, ...options }: Named) => cluster.cloud.deleteInstance(name, options),
-    'node-list': () => cluster.nodes.list(),
-    'node-add': (options: NodeOptions) => cluster.nodes.add(options),
-    'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),
-    'node-start': ({ name, ...options }: Named) => cluster.nodes.start(name, options),
-    'node-remove': ({ name, ...options }: Named) => cluster.nodes.remove(name, options),
+    ...Object.fromEntries(aliases),
   }
 }
 
-export type Controls = ReturnType<typeof controlsOf>
-
-/** Resolves with the body of the response. */
-export async function runControl(controls: Controls, name: string, params: unknown): Promise<unknown> {
-  if (!Object.hasOwn(controls, name)) throw new CodedError('NotFound', `Cannot run "${name}": no such command`)
-  return (await controls[name as keyof Controls](params as never)) ?? {}
-}
-
-/** Rejects with the cluster's CodedError, or 'NotRunning'. */
-export function sendControl(socketPath: string, name: keyof Controls, params: object, timeoutMs: number): Promise<unknown> {
-  const body = { ...params, timeoutMs }
-  // The cluster's own timeout fires first, and gives a better message.
-  return send(socketPath, `POST /control/${name}`, { body, timeoutMs: timeoutMs + 10_000 }).json()
+function aliasOf(serve: Serve, method: Method, { route, toFields, toResponse }: ReleasedRoute): Handler {
+  return async ({ params, query, request, response }) => {
+    const left = untilClosed(response).signal
+    const call = async (name: Method, fields: Fields = {}): Promise<unknown> =>
+      resultOf(parseExact((await serve(name, exactJson(fields), left)).text) as Reply)
+    // Released commands send a timeout even to a method that never waits.
+    const { timeoutMs, ...body } = JSON.parse((await text(request)) || '{}') as Fields
+    const fields = toFields?.(body, params, query) ?? body
+    const result = await call(method, takesOption(method, 'timeoutMs') ? { ...fields, timeoutMs } : fields)
+    const converted = toResponse ? await toResponse(result, call) : result
+    return converted ?? (route.startsWith('POST /control/') ? {} : undefined)
+  }
 }

@@ -1,7 +1,9 @@
-/** The controls behind `troupe dashboard`. A cluster has at most one such dashboard. */
+/** The routes behind `troupe dashboard`. A cluster has at most one such dashboard. */
+import { json } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
 import type { Dashboard } from '../../entry/dashboard.js'
 import type { Cluster } from '../../index.js'
+import type { Routes } from './handler.js'
 
 export interface DashboardAddress {
   readonly url: string
@@ -9,10 +11,11 @@ export interface DashboardAddress {
   readonly singleUseUrl: string
 }
 
-export function dashboardControls(cluster: Cluster) {
+export function dashboardRoutes(cluster: Cluster): Routes {
   let current: Promise<Dashboard> | undefined
   return {
-    async 'dashboard-start'({ port }: { readonly port?: number }): Promise<DashboardAddress> {
+    async 'POST /control/dashboard-start'({ request }): Promise<DashboardAddress> {
+      const { port } = (await json(request)) as { port?: number }
       current ??= import('../../entry/dashboard.js').then(({ startDashboard }) => startDashboard(cluster, { port }))
       const dashboard = await current.catch((error: unknown) => {
         current = undefined
@@ -22,10 +25,11 @@ export function dashboardControls(cluster: Cluster) {
         throw new CodedError('InvalidOption', `The dashboard already runs on port ${dashboard.port}. Stop it first with --stop`)
       return { url: dashboard.url, port: dashboard.port, singleUseUrl: dashboard.singleUseUrl() }
     },
-    async 'dashboard-stop'(): Promise<void> {
+    async 'POST /control/dashboard-stop'(): Promise<object> {
       const stopping = current
       current = undefined
       await (await stopping)?.close()
+      return {}
     },
   }
 }

@@ -6,7 +6,7 @@ import { unreadable } from '../../client/drivers/user-file.js'
 import { openImageStore } from '../../images/drivers/store.js'
 import type { ImageProgress, ImageStore, TransferOptions } from '../../images/types.js'
 import { type SendOptions, send } from './client.js'
-import type { Routes } from './routes.js'
+import type { Routes } from './handler.js'
 
 /** What `troupe image` uses. */
 export type ImageCommands = Pick<ImageStore, 'pull' | 'import' | 'list' | 'remove' | 'prune' | 'close'>

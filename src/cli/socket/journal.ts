@@ -3,10 +3,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { Cluster, JournalQuery } from '../../index.js'
+import { untilClosed } from './handler.js'
 
 export async function streamJournal(cluster: Pick<Cluster, 'journal'>, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const left = new AbortController()
-  response.once('close', () => left.abort())
+  const left = untilClosed(response)
   const query = (await json(request)) as JournalQuery
   response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders()
   async function* lines(): AsyncGenerator<string> {

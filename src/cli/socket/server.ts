@@ -1,10 +1,12 @@
 /** Serves the commands of a running cluster: JSON over HTTP, on a Unix socket that only its user can open. routes.ts lists them. */
 import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { exactJson } from '../../api/codec/exact-json.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Cluster } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
-import { downRoute, type Routes, routesOf } from './routes.js'
+import type { Routes } from './handler.js'
+import { downRoute, routesOf } from './routes.js'
 
 /** Resolves when the socket listens. POST /down calls `down`. */
 export function serveCommands(
@@ -61,7 +63,7 @@ async function dispatch(
 }
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
+  response.writeHead(status, { 'content-type': 'application/json' }).end(exactJson(body))
 }
 
 function sendError(response: ServerResponse, error: unknown): void {

@@ -4,11 +4,11 @@ import { pipeline } from 'node:stream/promises'
 import { CodedError } from '../../base/errors.js'
 import type { Cluster } from '../../index.js'
 import { formatHeader, formatRecord } from '../../trace/file.js'
+import { untilClosed } from './handler.js'
 
 /** Records for `ms` milliseconds, or until the client disconnects. */
 export async function streamTrace(cluster: Cluster, ms: number, response: ServerResponse): Promise<void> {
-  const over = new AbortController()
-  response.once('close', () => over.abort())
+  const over = untilClosed(response)
   const recording = cluster.trace({ signal: over.signal })
   const timer = setTimeout(() => over.abort(), ms)
   async function* lines(): AsyncGenerator<string> {

@@ -10,7 +10,7 @@ const frameBytes = 256 * 1024
 export const controlOf = (cluster: Cluster): ControlEndpoint => Reflect.get(cluster, Symbol.for('troupe.internals')).control
 
 export class ControlEndpoint {
-  readonly checkpoints = new NamedCheckpoints()
+  readonly #checkpoints = new NamedCheckpoints()
   /** Calls wait for this, because the API server is ready before the cluster is. */
   attach: (cluster: Cluster) => void = () => {}
   readonly #cluster = new Promise<Cluster>((resolve) => (this.attach = resolve))
@@ -30,7 +30,7 @@ export class ControlEndpoint {
   /** `isOwner`: the caller is the user who runs the cluster's process, and so may name its files and programs. */
   async openService(cluster: Cluster, isOwner: boolean): Promise<ControlService> {
     const { ControlService } = await import('./service.js')
-    return new ControlService({ cluster, isOwner, checkpoints: this.checkpoints, stopping: this.#stopping })
+    return new ControlService({ cluster, isOwner, checkpoints: this.#checkpoints, stopping: this.#stopping })
   }
 
   /** Call it before the API servers stop. */

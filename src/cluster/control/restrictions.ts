@@ -1,4 +1,7 @@
-/** What a call through the API server may not do. A cluster's administrator has no right to the files and programs of its machine. */
+/**
+ * What a call through the API server may not do. Its client may be on another machine, where a path or a command means something else.
+ * This is no security boundary: an administrator can run programs on the cluster's machine through pods (docs/security.md).
+ */
 import type { Fault } from '../../chaos/catalog.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
@@ -6,13 +9,13 @@ import type { Step } from '../../chaos/plan/plan.js'
 import { manifestNestingMax } from '../../client/manifest-objects.js'
 import { matchesActor } from '../../kernel/faults.js'
 import { isManifestPath, sourceText } from '../handle/options.js'
+import { factsOf } from './methods.js'
 import { type Fields, notRemote } from './wire.js'
 
 /** Throws 'NotRemote'. */
 export function checkApiCall(method: string, fields: Fields, apiServers: number): void {
-  if (method === 'stop') throw notRemote('stop the cluster', 'only the process that started it can')
-  // A ChaosPlan object can have a command as its probe.
-  if (method === 'chaos.install') throw notRemote('enable chaos objects', 'start the cluster with the option chaos, or with --chaos')
+  const refusal = factsOf(method)?.refusal
+  if (refusal) throw notRemote(...refusal)
   for (const text of [fields['manifests']].flat(manifestNestingMax).map(sourceText))
     if (text !== undefined && isManifestPath(text)) throw notRemote(`read "${text}"`, 'send the text or the objects of the manifests')
   if (method === 'chaos.run' && runsHostProgram(fields['plan']))

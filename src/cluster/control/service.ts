@@ -6,13 +6,12 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
 import { offsetOf } from '../handle/clock.js'
-import type { Checkpoint } from '../handle/types.js'
 import type { Cluster } from '../types.js'
-import { holders } from './held.js'
-import { invalidCall, invoke } from './invoke.js'
+import { invalidCall } from './invoke.js'
 import type { NamedCheckpoints } from './named-checkpoints.js'
 import { checkApiCall } from './restrictions.js'
 import { Session } from './session.js'
+import { singleCall } from './single-call.js'
 import { type Description, type Fields, failureOf, type LiveState, type Reply, responseOf, type WireResponse } from './wire.js'
 
 interface Served {
@@ -80,21 +79,11 @@ export class ControlService {
     return { ...reply, ...this.#liveSince(Number(query.get('live'))) }
   }
 
-  #callOnce(method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): unknown {
-    const { cluster, checkpoints } = this.#served
+  #callOnce(method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {
     // client-go adds its own timeout to every request, and enforces it itself.
     for (const name of query.keys())
       if (name !== 'timeout') throw invalidCall(method, `"${name}" is in the query; send arguments as a JSON body`)
-    if (method === 'checkpoint') {
-      const { name, ...options } = fields
-      if (typeof name !== 'string' || !/^.{1,253}$/.test(name)) throw invalidCall(method, '"name" must be a string of 1 to 253 characters')
-      return checkpoints.save(name, () => invoke(cluster, method, options) as Promise<Checkpoint>)
-    }
-    if (method === 'reset')
-      return invoke(cluster, method, { ...fields, checkpoint: checkpoints.get((fields['checkpoint'] ?? undefined) as string) })
-    if (method !== 'chaos.inject' && Object.hasOwn(holders, method)) throw invalidCall(method, 'it streams, and so needs connectCluster()')
-    // Any other call runs to its end, because half of it can be worse than all of it.
-    return invoke(cluster, method, fields, method === 'waitFor' || method === 'settled' ? left : undefined)
+    return singleCall(this.#served, method, fields, left)
   }
 
   async #callInSession(session: Session, method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {

@@ -1,15 +1,14 @@
 /** Turns the arguments of a method into a request. ../control/invoke.ts does the reverse. */
 import { CodedError } from '../../base/errors.js'
-import { argumentNames, type Method } from '../control/methods.js'
+import { type Method, methods, optionsOf } from '../control/methods.js'
 import type { Fields } from '../control/wire.js'
-import { optionNamesOf } from '../handle/drivers/check-calls.js'
 import { modelClassOf } from '../handle/models.js'
 import type { Request } from './session-client.js'
 
 /** The options have been checked, and unknown ones warned of. */
 export function requestOf(method: Method, args: readonly unknown[]): Request & { readonly fields: Fields } {
-  const names = argumentNames[method]
-  const known = optionNamesOf(method, names.length)
+  const names = methods[method].args
+  const known = optionsOf(method)
   const options = Object.entries(args[names.length] ?? {}).filter(([name]) => !known || known.includes(name))
   const { signal, ...given }: Fields = Object.fromEntries([...options, ...names.map((name, i) => [name, args[i]])])
   const fields = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, wrapped(method, name, value)]))

@@ -2,7 +2,7 @@
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { CodedError } from '../../base/errors.js'
 import type { RunOptions } from '../../chaos/nemesis.js'
-import { argumentNames, type Method } from '../control/methods.js'
+import { type Method, methods } from '../control/methods.js'
 import { type Description, type Fields, notRemote, resultOf } from '../control/wire.js'
 import { type MethodName, withCheckedCalls, withCheckedTestApi } from '../handle/drivers/check-calls.js'
 import type { CallOptions, ManifestSource } from '../handle/options.js'
@@ -22,10 +22,8 @@ type Methods = Partial<Record<MethodName, (...args: unknown[]) => unknown>>
 
 export function remoteCluster(session: SessionClient, description: Description, access: Access): Cluster {
   const calls = new Calls(session)
-  const methods: Methods = {
-    ...Object.fromEntries(
-      Object.keys(argumentNames).map((name) => [name, (...args: unknown[]) => calls.plain(requestOf(name as Method, args))]),
-    ),
+  const implemented: Methods = {
+    ...Object.fromEntries(Object.keys(methods).map((name) => [name, (...args: unknown[]) => calls.plain(requestOf(name as Method, args))])),
     ...liveMethods(session),
     ...streamMethods(calls, description),
     ...holdingMethods(calls),
@@ -40,7 +38,7 @@ export function remoteCluster(session: SessionClient, description: Description, 
     events: { [Symbol.asyncIterator]: () => calls.stream({ method: 'events' }) },
     [Symbol.asyncDispose]: () => cluster.stop(),
   }
-  for (const [path, method] of Object.entries(methods)) {
+  for (const [path, method] of Object.entries(implemented)) {
     const [name = '', group] = path.split('.').reverse()
     Object.assign(group ? Object((members[group] ??= {})) : members, { [name]: method })
   }

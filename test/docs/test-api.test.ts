@@ -1,0 +1,40 @@
+/** The table of methods in docs/reference/test-api.md is generated from the one that serves them. UPDATE=1 rewrites it. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { holders } from '../../src/cluster/control/held.js'
+import { type Method, methods, optionsOf } from '../../src/cluster/control/methods.js'
+
+const page = new URL('../../../docs/reference/test-api.md', import.meta.url)
+const header = '| Method | Status | Required fields | Optional fields |\n|---|---|---|---|\n'
+const statuses = { stable: 'Stable', unstable: 'Unstable', session: 'Library only', refused: 'Refused' }
+
+/** The fields that the table of methods does not name. */
+const described: Partial<Record<Method, string>> = {
+  checkpoint: '`name` | `timeoutMs`',
+  'nodes.add': ' | Those of [`NodeOptions`](library.md#nodeoptions)',
+  'chaos.inject': 'Those of a [fault](faults.md) | `countHits`',
+}
+
+function fieldsOf(method: Method): string {
+  const { api, args, argsAreOptional } = methods[method]
+  if (api === 'session' || api === 'refused') return ' | '
+  const options = optionsOf(method).filter((name) => name !== 'signal')
+  const columns = argsAreOptional ? [[], [...args, ...options]] : [args, options]
+  return columns.map((names) => names.map((name) => `\`${name}\``).join(', ')).join(' | ')
+}
+
+t.test('the page lists every method with its status', async (t) => {
+  const rows = (Object.keys(methods) as Method[]).map(
+    (method) => `| \`${method}\` | ${statuses[methods[method].api]} | ${described[method] ?? fieldsOf(method)} |\n`,
+  )
+  const expected = readFileSync(page, 'utf8').split(header)[0] + header + rows.join('')
+  if (process.env['UPDATE']) writeFileSync(page, expected)
+  t.equal(readFileSync(page, 'utf8'), expected, 'run with UPDATE=1 to regenerate the table')
+})
+
+t.test('each status is enforced', async (t) => {
+  for (const [name, { api, refusal, returns }] of Object.entries(methods)) {
+    t.equal(api === 'refused', refusal !== undefined, name)
+    if (api === 'session' || returns === 'stream') t.ok(api === 'session' && holders[name], `a session holds the result of ${name}`)
+  }
+})
