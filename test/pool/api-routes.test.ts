@@ -35,7 +35,8 @@ t.test('plain JSON calls share checkpoints with the command line', async (t) => 
     await restore()
     t.equal((await call('client.get', { ref: 'secret/s' })).body.result.kind, 'Secret')
   }
-  const { id } = (await call('chaos.inject', { type: 'api-error', requests: {}, code: 500 })).body.result
+  const { id, hits } = (await call('chaos.inject', { type: 'api-error', requests: {}, code: 500, countHits: true })).body.result
+  t.type(hits, 'number')
   t.equal((await api.request('GET', '/api')).status, 500)
   t.ok((await call('chaos.heal', { id })).body.result > 0)
 })
@@ -73,7 +74,7 @@ t.test('bad input is refused by name', async (t) => {
     ['clock.advance', {}, 'InvalidOption', /"duration" is missing/],
     ['kill', { name: 1 }, 'InvalidOption', /"name" must be a string/],
     ['client.watch', { type: 'pods' }, 'InvalidOption', /streams/],
-    ['chaos.inject', { type: 'kill', countHits: 1 }, 'InvalidOption', /"countHits" must be a boolean/],
+    ['chaos.inject', { type: 'api-error', requests: {}, code: 500, countHits: 1 }, 'InvalidOption', /"countHits" must be a boolean/],
     ['chaos.install', {}, 'NotRemote', /--chaos/],
     ['stop', {}, 'NotRemote', /stop/],
     ['apply', { manifests: [[cluster.kubeconfigPath]] }, 'NotRemote', /send the text/],

@@ -20,7 +20,8 @@ export function checkApiCall(method: string, fields: Fields, apiServers: number)
     if (text !== undefined && isManifestPath(text)) throw notRemote(`read "${text}"`, 'send the text or the objects of the manifests')
   if (method === 'chaos.run' && runsHostProgram(fields['plan']))
     throw notRemote("run a program on the cluster's machine", 'run the probe, client or command in a pod, or use "troupe chaos run"')
-  if (method === 'chaos.inject' && blocksHealing(parseFault(fields), apiServers))
+  const { countHits: _, ...fault } = fields
+  if (method === 'chaos.inject' && blocksHealing(parseFault(fault), apiServers))
     throw notRemote(
       'inject this fault',
       'it would block the API server that must carry the call to heal it. Use a plan, which ends by itself',
