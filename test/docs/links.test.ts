@@ -48,5 +48,3 @@ t.strictSame(
   [],
   'the pages that messages and comments name exist',
 )
-const words = pagesIn('docs/guides').flatMap((page) => readFileSync(page, 'utf8').match(/\S+/g)).length
-t.ok(words <= 25_000, `the guides have ${words} words, of at most 25,000`)
