@@ -21,6 +21,11 @@ t.test('the library example passes', { timeout }, async (t) => {
   t.match((await js(block('From the library', 'js'))).stdout, /^passed [1-9][\s\S]*actor: 'scheduler'[\s\S]*^1$/m)
 })
 
+t.test("the reference's trigger fires", { timeout }, async (t) => {
+  const { sh } = docExamples(t, 'docs/reference/chaos-plans.md')
+  t.match((await sh('troupe chaos run trigger.yaml --ephemeral')).stdout, /^Faults +1-kill: 1 ×/m)
+})
+
 t.test('kubectl injects and heals the partition', { timeout, skip: noKubectl() }, async (t) => {
   const { up, sh, block } = docExamples(t, 'docs/reference/chaos-mesh.md')
   await up('troupe up --chaos --runtime sim --nodes 0')

@@ -25,6 +25,8 @@ writeFileSync(join(dir, 'plain.config.mjs'), 'export default {}')
 t.test('node:test', async (t) => t.match((await sh(block('Write a first test', 'sh'))).stdout, /pass 3/))
 t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
 t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
+t.test('settled()', async (t) => t.match((await sh('node --test settled.node.mjs')).stdout, /pass 1/))
+t.test('a reset by hand', async (t) => t.equal((await sh('node reset.mjs')).stdout, 'true\n'))
 t.test('Jest in band has stopped the cluster when its run ends', async (t) => {
   const source = `const cluster = require('troupe/jest').useCluster({ nodes: 0, runtime: 'sim', replicas: 1 })
     test('runs', () => require('node:fs').writeFileSync('last.log', cluster.dataDir))`

@@ -29,6 +29,13 @@ t.test('the cache example is not linearizable', { timeout }, async (t) => {
   t.match((await sh(command, 1)).stdout, '{} returned 0, expected 1')
 })
 
+t.test("the reference's backup gets its value only if the primary repeats it", { timeout }, async (t) => {
+  const { dir, sh, block } = docExamples(t, 'docs/reference/model-checker.md')
+  await sh(block('Model checker', 'sh'))
+  writeFileSync(join(dir, 'backup.mjs'), block('Model checker', 'js').replaceAll('every', 'after'))
+  t.match((await sh(block('Model checker', 'sh'), 1)).stdout, '"copied" does not hold')
+})
+
 t.test('the fixed acceptor passes', { timeout }, async (t) => {
   const code = readFileSync(join(dir, 'paxos.mjs'), 'utf8')
   const [load, store] = block('Find and shrink a failure', 'js').split('\n')
