@@ -1,9 +1,10 @@
-/** The groups and examples of `troupe --help`, and the layout of `troupe ps`. */
+/** The groups, aliases and examples of `troupe --help`, and the layout of `troupe ps`. */
 import t from 'tap'
 import { fullTable, terminalTable } from '../../src/cli/actor-table.js'
+import { withDescendants } from '../../src/cli/program/command-path.js'
+import { flagGroups } from '../../src/cli/program/flag-groups.js'
 import { buildProgram } from '../../src/cli/program/program.js'
 
-const withDescendants = (command) => [command, ...command.commands.flatMap(withDescendants)]
 const pathOf = (command) => (command.parent ? `${pathOf(command.parent)} ${command.name()}` : 'troupe')
 
 function helpOf(command) {
@@ -28,6 +29,70 @@ t.test('every command is in a group', async (t) => {
   t.notMatch(help, /^Commands:/m, 'add the new command to a group in src/cli/program/help.ts')
   t.notMatch(helpOf(buildProgram(async () => {}).commands.find((one) => one.name() === 'store')), 'Run a cluster:')
   t.match(help, /^Run a cluster:\n {2}up /m)
+})
+
+t.test('a command with more than 15 flags has each under one heading, common ones first', async (t) => {
+  for (const command of withDescendants(buildProgram(async () => {}))) {
+    const path = pathOf(command)
+    const groups = flagGroups[path.slice('troupe '.length)]
+    const help = helpOf(command.configureOutput({ getOutHelpWidth: () => 80 })).split('\nExamples:')[0]
+    if (!groups && command.options.filter(({ hidden }) => !hidden).length <= 15) {
+      t.match(help, /^Options:\n( .*\n)* {2}-h, --help/m, path)
+      continue
+    }
+    const printed = [...help.matchAll(/^ {2}(?:-\w, )?--([\w-]+)/gm)].map(([, name]) => name)
+    t.same(
+      printed,
+      Object.values(groups ?? {})
+        .join(' ')
+        .split(' '),
+      `src/cli/program/flag-groups.ts lists the flags of ${path}`,
+    )
+    const headings = help.match(/^(?!Arguments)\S.*:$/gm)
+    t.same([headings[0], headings.at(-1)], ['Common options:', 'Advanced:'])
+    t.notMatch(help, /.{81}/, `${path} fits in 80 columns`)
+  }
+})
+
+t.test('an alias selects the same command, with the same options', async (t) => {
+  for (const [line, alias] of [
+    ['delete', 'rm'],
+    ['node remove a', 'node delete a'],
+    ['instance delete a', 'instance remove a'],
+    ['token delete a', 'token rm a'],
+    ['image rm a', 'image delete a'],
+    ['image ls', 'image list'],
+    ['federation unjoin a', 'federation leave a'],
+    ['store members remove a', 'store members rm a'],
+    ['hunt --out a', 'hunt --output=a'],
+    ['hunt --out a', 'hunt --out a --output a'],
+    ['trace export -o a', 'trace export --out a'],
+    ['envtest --dir a --kubernetes-version 1.35', 'envtest --out a --emulated-version 1.35'],
+    ['up --kubernetes-version 1.35', 'up --emulated-version 1.35'],
+    ['node add --label a=1 --label b=2', 'node add --labels a=1,b=2'],
+    ['federation join a --cluster-kubeconfig k --labels a=1,b=2', 'federation join a --cluster-kubeconfig k --label a=1 --label b=2'],
+  ]) {
+    const [expected, actual] = [await parsed(`troupe ${line}`), await parsed(`troupe ${alias}`)]
+    t.strictSame([pathOf(actual), actual.opts()], [pathOf(expected), expected.opts()], alias)
+  }
+})
+
+t.test('two spellings with different values are refused, and study check says where the strategies are', async (t) => {
+  for (const [line, message] of [
+    ['hunt --out a --output b', "'--out a' and '--output b' set the same option"],
+    ['trace export --out a -o b', "'--out a' and '--output b'"],
+    ['envtest --output a --out b', "'--output a' and '--out b'"],
+    ['up --emulated-version 1.34 --kubernetes-version 1.35', 'Use one spelling'],
+    ['node add --label a=1 --labels a=2', 'Use one spelling'],
+    ['node add --labels a', 'It must be KEY=VALUE'],
+    ['study check a.mjs --strategy exhaustive', 'troupe sim --scenario-file FILE --strategy exhaustive'],
+  ]) {
+    let printed = ''
+    const program = buildProgram(async () => t.fail(`${line} must not run`))
+    for (const command of withDescendants(program)) command.configureOutput({ writeErr: (text) => (printed += text) })
+    await t.rejects(program.parseAsync(line.split(' '), { from: 'user' }))
+    t.match(printed, message, line)
+  }
 })
 
 t.test('every command has examples, which parse and select it', async (t) => {

@@ -3,13 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import t from 'tap'
 import { exitCodes } from '../../src/cli/exit-codes.js'
+import { pathOf } from '../../src/cli/program/command-path.js'
 import { buildProgram } from '../../src/cli/program/program.js'
 
 const page = new URL('../../../docs/reference/cli.md', import.meta.url)
 const marker = '\n## Shared options\n'
 const sharedUsesMin = 5
-/** A short line is easier to read again than to look up. */
-const repeatedLengthMax = 56
 
 const lineOf = (term: string, text: string): string => `- \`${term}\`: ${text.replace(' (default: [])', '')}\n`
 
@@ -18,10 +17,12 @@ function commandsOf(command: Command): Command[] {
   return command.name() === 'help' ? [] : [command]
 }
 
-function optionsOf(command: Command): { flag: string; line: string }[] {
-  return command.options
-    .filter((option) => !option.hidden)
-    .map((option) => ({ flag: option.long, line: lineOf(option.flags, command.createHelp().optionDescription(option)) }))
+function optionsOf(command: Command): { flag: string; line: string; heading?: string }[] {
+  const help = command.createHelp()
+  return help
+    .visibleOptions(command)
+    .filter((option) => option.long !== '--help')
+    .map((option) => ({ flag: option.long, line: lineOf(option.flags, help.optionDescription(option)), heading: option.helpGroupHeading }))
 }
 
 /** The most frequent description of each flag, if enough commands have it. */
@@ -32,30 +33,28 @@ function sharedLines(commands: Command[]): string[] {
   return frequent.filter((option) => option === frequent.find(({ flag }) => flag === option.flag)).map(({ line }) => line)
 }
 
-const pathOf = (command: Command): string => (command.parent?.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name())
-
-/** `sources` says where each option's line was printed. A line that is already there is referred to, and the others are added. */
-function section(command: Command, sources: Map<string, string>): string {
+/** A command with headings lists all its options. The others only name the shared ones. */
+function section(command: Command, shared: string[]): string {
   const help = command.createHelp()
-  const lines = command.registeredArguments.map((argument) => lineOf(argument.name(), help.argumentDescription(argument)))
-  const repeated = new Map<string, string[]>()
-  for (const { flag, line } of optionsOf(command)) {
-    const source = sources.get(line)
-    if (source) repeated.set(source, [...(repeated.get(source) ?? []), `\`${flag}\``])
-    else {
-      lines.push(line)
-      if (line.length > repeatedLengthMax) sources.set(line, `As for \`${pathOf(command)}\``)
-    }
+  const argumentLines = command.registeredArguments.map((argument) => lineOf(argument.name(), help.argumentDescription(argument)))
+  const linesByHeading = new Map([['', argumentLines]])
+  const sharedFlags: string[] = []
+  for (const { flag, line, heading = '' } of optionsOf(command)) {
+    if (!heading && shared.includes(line)) sharedFlags.push(flag)
+    else linesByHeading.set(heading, [...(linesByHeading.get(heading) ?? []), line])
   }
-  const sentences = [command.description(), ...[...repeated].map(([source, flags]) => `${source}: ${flags.join(', ')}`)]
-  const list = lines.length > 0 ? `\n${lines.join('')}` : ''
-  return `\n### \`${help.commandUsage(command).replace(' [options]', '')}\`\n\n${sentences.join('. ')}.\n${list}`
+  const sentence = (label: string, names: string[]): string => (names.length > 0 ? ` ${label}: \`${names.join('`, `')}\`.` : '')
+  const usage = `troupe ${pathOf(command)} ${command.usage()}`.replace(' [options]', '')
+  const summary = `${command.description()}.${sentence('Aliases', command.aliases())}${sentence('Shared options', sharedFlags)}`
+  const lists = [...linesByHeading]
+    .filter(([, lines]) => lines.length > 0)
+    .map(([heading, lines]) => `${heading && `\n#### ${heading.replace(/:$/, '')}\n`}\n${lines.join('')}`)
+  return `\n### \`${usage}\`\n\n${summary}\n${lists.join('')}`
 }
 
 function reference(commands: Command[]): string {
   const shared = sharedLines(commands)
-  const sources = new Map(shared.map((line) => [line, 'Shared']))
-  const sections = commands.map((command) => section(command, sources))
+  const sections = commands.map((command) => section(command, shared))
   return `\nEach command names those that it takes.\n\n${shared.join('')}\n## Commands\n${sections.join('')}`
 }
 

@@ -13,7 +13,6 @@ export interface EnvtestOptions {
   readonly controllers?: boolean | string
   readonly nodes: number
   readonly kubernetesVersion?: string
-  readonly emulatedVersion?: string
   readonly makefile?: boolean
   readonly dir?: string
   readonly json?: boolean
@@ -29,7 +28,7 @@ export async function envtest(options: EnvtestOptions): Promise<number> {
   const settings = {
     controllers: typeof controllers === 'string' ? parseControllers(controllers) : controllers,
     nodes,
-    kubernetesVersion: readVersion(options.kubernetesVersion ?? options.emulatedVersion),
+    kubernetesVersion: readVersion(options.kubernetesVersion),
   }
   const written = makefile ? await writeMakefile({ ...settings, dir: dir && resolve(dir) }) : { path: await writeLaunchers(settings, dir) }
   print({ ...written, ...settings }, json, () => written.path)

@@ -14,7 +14,10 @@ export function addChaos(program: Command, run: Run): void {
     .addOption(clusterName())
     .option('--ephemeral', 'Run on a temporary cluster')
     .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
-    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: sim, or oci with --budget)')
+    .option(
+      '--runtime <runtime>',
+      'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget it is oci',
+    )
     .option(
       '--manifests <path>',
       'With --ephemeral or --delete-data: file or folder to apply and wait for first (repeatable)',

@@ -63,18 +63,17 @@ const entries = entriesOf(clusterOptions).flatMap(({ path, option }) => {
   if (!option.flag) return []
   const format = formats[option.format ?? 'text']
   const flag = new Flag(option.flag, helpOf(option))
-  const alias = option.alias ? new Flag(option.alias, `Alias of ${flag.long}`).conflicts(flag.attributeName()) : undefined
-  return [{ path, option, format, alias, flag: format.parse ? flag.argParser<never>(format.parse as never) : flag }]
+  return [{ path, option, format, flag: format.parse ? flag.argParser<never>(format.parse as never) : flag }]
 })
 
 /** They have no defaults in commander, so that a flag that is not given leaves the file's value alone. */
-export const clusterFlags: readonly Flag[] = entries.flatMap(({ flag, alias }) => (alias ? [flag, alias] : [flag]))
+export const clusterFlags: readonly Flag[] = entries.map(({ flag }) => flag)
 
 /** The file's options, overridden by the flags that commander parsed. Throws 'InvalidOption'. */
 export async function applyClusterFlags(file: ConfigFile, values: OptionValues): Promise<ConfigFile> {
   let options = file
-  for (const { path, format, flag, alias } of entries) {
-    const given = values[flag.attributeName()] ?? (alias && values[alias.attributeName()])
+  for (const { path, format, flag } of entries) {
+    const given = values[flag.attributeName()]
     if (given === undefined) continue
     const [first, ...dependents] = entries.filter((other) => other.path[0] === path[0]).map((other) => other.flag)
     if (flag !== first && !valueAt(options, path.slice(0, 1))) {

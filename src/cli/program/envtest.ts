@@ -1,5 +1,5 @@
 /** `troupe envtest`. */
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { integer, type Run } from './arguments.js'
 
@@ -17,7 +17,6 @@ export function addEnvtest(program: Command, run: Run): void {
       '--kubernetes-version <version>',
       `Kubernetes version: ${kubernetesVersions.join(', ')}. Default: ${defaultKubernetesVersion}, or with --makefile the project's`,
     )
-    .addOption(new Option('--emulated-version <version>', 'Alias of --kubernetes-version').conflicts('kubernetesVersion'))
     .option('--makefile', 'Print a file for MAKEFILES instead, with which `make test` uses Troupe in place of setup-envtest')
     .option('--dir <path>', 'Write the launchers here instead of under ~/.cache/troupe/envtest')
     .option('--json', 'Print JSON')

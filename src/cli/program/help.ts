@@ -1,5 +1,6 @@
 /** The groups of `troupe --help`, and the examples in each command's help. A new command needs an entry in both tables. */
 import type { Command } from 'commander'
+import { pathOf } from './command-path.js'
 
 /** Groups and their commands are printed in the order in which the commands are defined. */
 const groups: Readonly<Record<string, readonly string[]>> = {
@@ -64,6 +65,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'troupe sim --chart ./chart --values production.yaml',
     'troupe sim --seed 7',
     'troupe sim --scenario storm --seeds 100 --until-fail --shrink',
+    'troupe sim --scenario-file paxos.mjs --strategy exhaustive',
   ],
   'chaos run': ['troupe chaos run plan.yaml --ephemeral --report report.html', 'troupe chaos run --random --seed 7 --namespace shop'],
   'chaos check': ['troupe chaos check history.jsonl --model register'],
@@ -111,12 +113,12 @@ export function addGroupsAndExamples(program: Command): void {
     const group = Object.keys(groups).find((heading) => groups[heading]?.includes(command.name()))
     if (group) command.helpGroup(group)
   }
-  addExamples(program, '')
+  addExamples(program)
 }
 
-function addExamples(command: Command, path: string): readonly string[] {
-  const inherited = command.commands.flatMap((child) => addExamples(child, `${path} ${child.name()}`.trim()).slice(0, 1))
-  const lines = examples[path] ?? inherited
+function addExamples(command: Command): readonly string[] {
+  const inherited = command.commands.flatMap((child) => addExamples(child).slice(0, 1))
+  const lines = examples[pathOf(command)] ?? inherited
   if (lines.length > 0) command.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`)
   return lines
 }

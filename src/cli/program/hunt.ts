@@ -63,7 +63,10 @@ export function addHunt(program: Command, run: Run): void {
     .option('--junit <file>', 'Also write the result as JUnit XML')
     .option('--name <name>', 'Cluster name, for ps, kill and trace (default: hunt, or hunt-PID if that is taken)')
     .option('--nodes <n>', 'Number of nodes (default: 1, or as many as anti-affinity needs)', integer)
-    .option('--runtime <runtime>', 'Container runtime of the pods that the operator creates (default: sim)')
+    .option(
+      '--runtime <runtime>',
+      'Container runtime of the pods that the operator creates. Unlike in troupe up, the default is sim, whose pods run nothing',
+    )
     .option('--json', 'Print the full result as JSON')
     .option('-q, --quiet', 'Do not show progress')
     .action((command: string[], options) => run(async () => (await import('../commands/hunt.js')).runHunt(options, command)))

@@ -16,7 +16,7 @@ export function addJoin(program: Command, run: Run): void {
     .addOption(new Option('--token <token>', 'Bootstrap token, from troupe token create').env('TROUPE_TOKEN'))
     .option('--ca-cert-hash <hash>', "Hash of the cluster CA's public key: sha256:HEX")
     .option('--node-ip <ip>', "The node's address (default: the one from which this host reaches the API server)")
-    .option('--runtime <name>', 'Container runtime: cri, process or sim (default: cri)')
+    .option('--runtime <name>', 'Container runtime: cri, process or sim. Unlike in troupe up, the default is cri')
     .option('--container-runtime-endpoint <url>', "Socket of the CRI runtime (default: containerd's)")
     .option('--pod-network <mode>', 'routes, or external to use the network plugin of the cluster (default: routes)')
     .option('--cni-conf-dir <dir>', 'Where the runtime reads its CNI configuration (default: /etc/cni/net.d)')

@@ -2,6 +2,7 @@
 
 import { Command } from 'commander'
 import { troupeVersion } from '../../base/version.js'
+import { addAliases } from './aliases.js'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
@@ -9,6 +10,7 @@ import { addDashboard } from './dashboard.js'
 import { addDoctor } from './doctor.js'
 import { addEnvtest } from './envtest.js'
 import { addFederation } from './federation.js'
+import { addFlagGroups } from './flag-groups.js'
 import { addGroupsAndExamples } from './help.js'
 import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
@@ -52,6 +54,8 @@ export function buildProgram(run: Run): Command {
   addTrace(program, run)
   addStudy(program, run)
   addStore(program, run)
+  addAliases(program)
+  addFlagGroups(program)
   addGroupsAndExamples(program)
   return program
 }

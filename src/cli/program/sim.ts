@@ -3,9 +3,9 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { integer, integers, type Run, repeated } from './arguments.js'
+import { manifestGroup } from './flag-groups.js'
 
-const manifestGroup = 'Checking manifests:'
-/** The flags outside that group that a check of manifests also uses. */
+/** The flags outside `manifestGroup` that a check of manifests also uses. */
 const sharedFlags = ['seed', 'seeds', 'shrink', 'json']
 
 export function addSim(program: Command, run: Run): void {
@@ -15,7 +15,7 @@ export function addSim(program: Command, run: Run): void {
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
     .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 2 or 4)', integer)
     .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race, tour or controllers (default: crashes)')
-    .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
+    .option('--scenario-file <file>', 'JavaScript module that exports your own scenario, or a system of actors as for troupe study check')
     .option(
       '--strategy <name>',
       'Search strategy. Event ordering: random, pct:D, fair-pct:D, delay:K or portfolio. swarm also varies faults and topology by seed; directed tries one fault point per run; exhaustive visits every state of a system that declares its faults, and otherwise tries every order of events that are due within 5 ms of each other',
@@ -42,7 +42,6 @@ export function addSim(program: Command, run: Run): void {
     .addOption(
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )
-    .optionsGroup(manifestGroup)
     .option('--manifests <paths...>', 'Check these files, folders or kustomizations; - reads standard input')
     .option('--chart <chart>', 'Check this Helm chart: a folder, an archive or a reference', once)
     .option('--values <file>', 'Values file for the chart (repeatable)', repeated)

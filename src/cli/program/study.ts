@@ -3,6 +3,8 @@ import type { Command } from 'commander'
 import { integers, type Run } from './arguments.js'
 import { addStudySite } from './study-site.js'
 
+const otherStrategies = 'To visit every state instead, run troupe sim --scenario-file FILE --strategy exhaustive'
+
 export function addStudy(program: Command, run: Run): void {
   program
     .command('step')
@@ -54,7 +56,11 @@ export function addStudy(program: Command, run: Run): void {
     .action((name: string, directory: string, options) => run(async () => (await commands()).copy(name, directory, options)))
   study
     .command('check')
-    .description('Model-check a lesson that you edited, or any system of actors; exits 1 with a shrunk counterexample')
+    .summary('Model-check a lesson that you edited, or any system of actors')
+    .description(
+      `Model-check a lesson that you edited, or any system of actors, in up to 3000 random runs; exits 1 with a shrunk counterexample. ${otherStrategies}`,
+    )
+    .showHelpAfterError(`(Run with --help for usage. This command tries random runs. ${otherStrategies}.)`)
     .argument('<file>', 'JavaScript module whose default export is a system')
     .option('--trace <file>', 'Write the trace of the counterexample; the extension sets the format, such as .html')
     .option('--json', 'Print JSON')

@@ -1,5 +1,6 @@
 /** Warns about flags that have no effect in combination with others. They are not errors, because released versions accept them. */
 import type { Command, OptionValues } from 'commander'
+import { pathOf } from './command-path.js'
 
 /** Flags, when they have no effect, and the reason to print. */
 type Rule = readonly [flags: readonly string[], applies: (options: OptionValues) => unknown, reason: string]
@@ -34,10 +35,8 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   ],
 }
 
-const pathOf = ({ parent }: Command, name: string): string => (parent?.parent ? `${pathOf(parent, parent.name())} ${name}` : name)
-
 export function warnAboutUnusedFlags(command: Command): void {
-  const path = pathOf(command, command.name())
+  const path = pathOf(command)
   const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
   for (const [flags, applies, reason] of rules[path] ?? rules[command.parent?.name() ?? ''] ?? [])
     for (const { long = '' } of applies(command.opts()) ? given : [])

@@ -172,7 +172,6 @@ export const clusterOptions = {
    */
   kubernetesVersion: option(typed<string>({ inCall: either(string, number), inFile: either(string, number), format: 'text' }), {
     flag: '--kubernetes-version <version>',
-    alias: '--emulated-version <version>',
     help: "Kubernetes version: 1.34 to 1.37 (default: the data directory's version, or 1.36)",
     // The data directory itself records it, also for the library.
     isOneOff: true,
@@ -197,7 +196,7 @@ export const clusterOptions = {
     default: 'auto',
     flag: '--runtime <list>',
     format: 'runtimes',
-    help: 'Container runtime: oci, cri, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci, and sim on Windows',
+    help: 'Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a preference list such as oci,process. auto is process, but oci if the data directory uses it, and sim on Windows',
   }),
   /** Only for `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
   container: option({

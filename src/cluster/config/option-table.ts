@@ -48,10 +48,8 @@ export interface OptionType<T> {
 interface OptionDetails {
   /** The allowed values. They are checked at the start, after the flags have overridden the file. */
   readonly range?: Schema<unknown>
-  /** The flag of `troupe up`, in commander's syntax. */
+  /** The flag of `troupe up`, in commander's syntax. It needs a heading in src/cli/program/flag-groups.ts. */
   readonly flag?: string
-  /** A second name of the flag, in the same syntax. */
-  readonly alias?: string
   /** The flag's line in `--help`. The default is appended. */
   readonly help?: string
   /** Overrides the format of the option's type. */

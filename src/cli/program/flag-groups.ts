@@ -1,0 +1,87 @@
+/** The headings under which a command with many flags lists them, in `--help` and in docs/reference/cli.md. */
+import { type Command, Help, type HelpConfiguration } from 'commander'
+import { pathOf, withDescendants } from './command-path.js'
+
+/** `troupe sim` accepts the flags of this group only when it checks manifests. */
+export const manifestGroup = 'Checking manifests:'
+
+/** By command and heading: flag names, separated by spaces. Headings and flags are printed in this order. */
+export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  up: {
+    'Common options:': 'name nodes runtime addons kubernetes-version manifests kubeconfig config detach ephemeral',
+    'Output:': 'json quiet verbose help',
+    'Running in Docker or Podman:': 'in publish base-image',
+    'Nodes and pods:': 'node-label node-taint skip-nodes stand-ins container-runtime-endpoint',
+    'Networking:': 'host port advertise-address tls-san host-loopback-port',
+    'Starting and stopping:': 'start-timeout stop-grace-period forget',
+    'Data and backups:': 'data-dir restore backup-dir backup-interval backup-keep',
+    'Optional features:': 'addon-option chaos federation cluster-failure-threshold',
+    'Kubernetes components:': 'disable kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kubelet-arg kube-proxy-arg',
+    'External etcd:': 'store etcd-cafile etcd-certfile etcd-keyfile etcd-prefix pki take-over',
+    'Advanced:': 'apiservers replicas etcd-port fsync raft-profile why-history spares processes shared-threads hang-timeout seed',
+  },
+  hunt: {
+    'Common options:': 'project manifests sample budget jobs plan',
+    'Running the operator:': 'chart values set namespace deployment image in-cluster service-account replicas',
+    'Workload:': 'workload workload-command explore field',
+    'Faults:': 'faults random seed',
+    'Verdict:': 'accepted fail-on allow-partial ignore allow-drift check reset',
+    'Output:': 'out report junit json quiet help',
+    'Cluster:': 'runtime nodes stand-ins name',
+    'Time limits:': 'timeout settle recovery repair-timeout install-timeout start-timeout reset-timeout',
+    'Advanced:': 'resume shard no-shrink whole-runs',
+  },
+  sim: {
+    'Common options:': 'seed seeds shrink json help',
+    [manifestGroup]: 'manifests chart values set release upgrade-to namespace kubernetes-version steps accepted junit report',
+    'Running a scenario:': 'scenario scenario-file plan until-fail log verbose',
+    'Search strategies:': 'strategy target points orders depth states',
+    'Replaying a failure:': 'schedule skip-faults',
+    'Advanced:': 'coverage mutant',
+  },
+  'chaos run': {
+    'Common options:': 'name ephemeral manifests seed duration',
+    'Generated faults:': 'random budget faults namespace dry-run allow-partial',
+    'Temporary cluster:': 'runtime nodes start-timeout power-loss no-power-loss client-node',
+    'Output:': 'report junit histories save-plan json help',
+    'Advanced:': 'shrink-runs delete-data',
+  },
+  join: {
+    'Common options:': 'token ca-cert-hash node-name runtime data-dir timeout',
+    'Networking:': 'node-ip pod-network cni-conf-dir kubelet-port',
+    'Output:': 'json quiet verbose help',
+    'Advanced:': 'container-runtime-endpoint kubelet-arg disable',
+  },
+}
+
+/** A longer flag gets a line of its own, so that the descriptions fit in 80 columns. */
+const flagWidthMax = 30
+
+/** Commander would print the groups and their flags in the order of their definitions. */
+function layoutFor(order: readonly string[]): HelpConfiguration {
+  const standard = new Help()
+  return {
+    visibleOptions: (command) => standard.visibleOptions(command).sort((a, b) => order.indexOf(a.name()) - order.indexOf(b.name())),
+    groupItems: (_, visible, groupOf) => standard.groupItems(visible, visible, groupOf),
+    padWidth: (command, help) => Math.min(standard.padWidth(command, help), flagWidthMax),
+    formatItem(term, width, description, help) {
+      if (term.length <= width) return standard.formatItem.call(help, term, width, description, help)
+      return `  ${term}\n${standard.formatItem.call(help, '', width, description, help)}`
+    },
+  }
+}
+
+/** Call it when the command tree is complete. */
+export function addFlagGroups(program: Command): void {
+  for (const command of withDescendants(program)) {
+    const groups = flagGroups[pathOf(command)]
+    if (!groups) continue
+    const headings = new Map(Object.entries(groups).flatMap(([heading, names]) => names.split(' ').map((name) => [name, heading] as const)))
+    // Commands share the program's help flag, which must stay without a group.
+    command.helpOption('-h, --help', 'Show help').configureHelp(layoutFor([...headings.keys()]))
+    for (const flag of command.createHelp().visibleOptions(command)) {
+      const heading = headings.get(flag.name())
+      if (heading) flag.helpGroup(heading)
+    }
+  }
+}
