@@ -8,7 +8,7 @@ export interface NodeConfig {
   readonly taints: readonly Taint[]
 }
 
-/** Throws 'InvalidOption'. The API server checks the parts. */
+/** Parses 'KEY[=VALUE]:EFFECT'. Throws 'InvalidOption' for another form; the API server validates the three parts. */
 export function taintOf(taint: Taint | string): Taint {
   if (typeof taint !== 'string') return taint
   const [, key, value, effect] = /^([^=:]+)(?:=([^:]*))?:(\w+)$/.exec(taint) ?? []
@@ -16,30 +16,51 @@ export function taintOf(taint: Taint | string): Taint {
   return { key, ...(value && { value }), effect } as Taint
 }
 
-const forms = {
-  nodeLabels: { text: 'NODE:KEY=VALUE', pattern: /^([^:=]+):([^=]+=[^=]*)$/ },
-  nodeTaints: { text: 'NODE:KEY[=VALUE]:EFFECT', pattern: /^([^:=]+):([^:=][^:]*:\w+)$/ },
+/** The syntax of each option's items. A pattern captures the node's name, and then its label or taint. */
+const itemForms = {
+  nodeLabels: { syntax: 'NODE:KEY=VALUE', pattern: /^([^:=]+):([^=]+=[^=]*)$/ },
+  nodeTaints: { syntax: 'NODE:KEY[=VALUE]:EFFECT', pattern: /^([^:=]+):([^:=][^:]*:\w+)$/ },
 }
 
-/** By node name. Throws 'InvalidOption'. */
-export function nodeConfigsOf(options: ClusterOptions, names: readonly string[]): Record<string, NodeConfig> {
-  const read = (option: keyof typeof forms) =>
-    (options[option] ?? []).map((item) => {
-      const [, node = '', text = ''] = forms[option].pattern.exec(item) ?? []
-      if (names.includes(node)) return { node, text }
-      const problem = node ? `but "${node}" is not among the cluster's ${names.length} nodes` : `it must be ${forms[option].text}`
-      throw new CodedError('InvalidOption', `Cannot start a cluster: ${option} has "${item}", ${problem}`, { details: { option } })
-    })
-  const [labels, taints] = [read('nodeLabels'), read('nodeTaints')]
-  const configOf = (name: string): NodeConfig => ({
-    labels: Object.fromEntries(labels.filter(({ node }) => node === name).map(({ text }) => text.split('='))),
-    taints: taints.filter(({ node }) => node === name).map(({ text }) => taintOf(text)),
-  })
-  return Object.fromEntries([...new Set([...labels, ...taints].map(({ node }) => node))].map((name) => [name, configOf(name)]))
+/** Groups an option's items by node: 'node-2:tier=db' becomes 'tier=db' under 'node-2'. Throws 'InvalidOption'. */
+function itemsByNode(options: ClusterOptions, option: keyof typeof itemForms, nodeNames: readonly string[]): Map<string, string[]> {
+  const { syntax, pattern } = itemForms[option]
+  const byNode = new Map<string, string[]>()
+  for (const item of options[option] ?? []) {
+    const invalid = (problem: string): CodedError =>
+      new CodedError('InvalidOption', `Cannot start a cluster: ${option} has "${item}", ${problem}`, { details: { option } })
+    const [, node, labelOrTaint] = pattern.exec(item) ?? []
+    if (!node || !labelOrTaint) throw invalid(`it must be ${syntax}`)
+    if (!nodeNames.includes(node)) throw invalid(`but "${node}" is not among the cluster's ${nodeNames.length} nodes`)
+    byNode.set(node, [...(byNode.get(node) ?? []), labelOrTaint])
+  }
+  return byNode
 }
 
-/** The labels for a kubelet's configuration: those of every node, with the node's own where the kubelet would otherwise overwrite them. */
+/** The labels and taints of each node that has any, by node name. Throws 'InvalidOption'. */
+export function nodeConfigsOf(options: ClusterOptions, nodeNames: readonly string[]): Record<string, NodeConfig> {
+  const labelsByNode = itemsByNode(options, 'nodeLabels', nodeNames)
+  const taintsByNode = itemsByNode(options, 'nodeTaints', nodeNames)
+  const configs: Record<string, NodeConfig> = {}
+  for (const node of new Set([...labelsByNode.keys(), ...taintsByNode.keys()])) {
+    const labels = labelsByNode.get(node) ?? []
+    const taints = taintsByNode.get(node) ?? []
+    configs[node] = { labels: Object.fromEntries(labels.map((label) => label.split('='))), taints: taints.map(taintOf) }
+  }
+  return configs
+}
+
+/** The labels that every kubelet sets without being configured to. */
+const builtInLabel = /^(beta\.)?kubernetes\.io\/(hostname|os|arch)$/
+
+/**
+ * The labels to configure one node's kubelet with.
+ *
+ * A node's own labels are written straight to its Node. The kubelet then adds its built-in labels and those common to all nodes, which
+ * would overwrite an own label with the same key. So for those keys, the kubelet is given the node's own value.
+ */
 export function kubeletLabelsOf(own: NodeConfig['labels'], common: NodeConfig['labels'] = {}): NodeConfig['labels'] {
-  const isKubelets = (key: string): boolean => /^(beta\.)?kubernetes\.io\/(hostname|os|arch)$/.test(key) || common[key] !== undefined
-  return { ...common, ...Object.fromEntries(Object.entries(own).filter(([key]) => isKubelets(key))) }
+  const isSetByKubelet = (key: string): boolean => builtInLabel.test(key) || common[key] !== undefined
+  const overrides = Object.entries(own).filter(([key]) => isSetByKubelet(key))
+  return { ...common, ...Object.fromEntries(overrides) }
 }
