@@ -7,13 +7,15 @@ const pagesIn = (folder, extension = '.md') =>
   readdirSync(join(root, folder), { recursive: true })
     .filter((file) => file.endsWith(extension))
     .map((file) => join(root, folder, file))
-const anchorsOf = (page) =>
+const readAnchors = (page) =>
   [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) =>
     title
       .toLowerCase()
       .replace(/[^\w -]/g, '')
       .replaceAll(' ', '-'),
   )
+const anchors = new Map()
+const anchorsOf = (page) => anchors.get(page) ?? anchors.set(page, readAnchors(page)).get(page)
 const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src')].flatMap((page) =>
   [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
     page,

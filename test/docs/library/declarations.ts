@@ -1,0 +1,60 @@
+/** The package's entry points and their exports, as TypeScript's checker sees them. */
+import { readFileSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import ts from 'typescript'
+
+export const root = resolve(import.meta.dirname, '../../../..')
+const readJson = (file: string) => JSON.parse(readFileSync(join(root, file), 'utf8'))
+
+const sources = Object.entries(readJson('package.json').exports)
+  .filter(([, target]) => typeof target !== 'string')
+  .map(([path, target]) => ({
+    name: `troupe${path.slice(1)}`,
+    file: join(root, (target.import ?? target).types.replace(/dist\/(.*)\.d\.c?ts/, '$1.ts')),
+  }))
+const { options } = ts.convertCompilerOptionsFromJson(readJson('tsconfig.json').compilerOptions, root)
+const program = ts.createProgram(
+  sources.map(({ file }) => file),
+  { ...options, typeRoots: [join(root, 'node_modules/@types')] },
+)
+export const checker = program.getTypeChecker()
+
+/** Follows imports and re-exports to the declared symbol. */
+export const targetOf = (symbol: ts.Symbol): ts.Symbol => (symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol)
+
+export interface EntryPoint {
+  readonly name: string
+  /** The name under which each symbol is exported. */
+  readonly exports: ReadonlyMap<ts.Symbol, string>
+}
+
+export const entryPoints: EntryPoint[] = sources.map(({ name, file }) => {
+  const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)))
+  return { name, exports: new Map(exported.map((symbol) => [targetOf(symbol), symbol.name])) }
+})
+
+export const fileOf = (node: ts.Node): string => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/')
+
+/** False for the declarations of JavaScript, Node, other packages and the Kubernetes API. */
+export const isOwn = (node: ts.Node): boolean => /^src\/(?!api\/types\/|api\/meta\/status)/.test(fileOf(node))
+
+/** The doc comment as Markdown. */
+export function proseOf(documented: ts.Symbol | ts.Signature): string {
+  const deprecated = documented.getJsDocTags(checker).find(({ name }) => name === 'deprecated')
+  const comment = ts.displayPartsToString(documented.getDocumentationComment(checker))
+  return markdownOf(deprecated ? `${comment} **Deprecated.** ${ts.displayPartsToString(deprecated.text)}` : comment)
+}
+
+/** Joins wrapped lines, links the manual's pages, and escapes what would be read as HTML or emphasis. Code stays as it is. */
+export function markdownOf(comment: string): string {
+  const convert = (text: string): string =>
+    text
+      .replace(/(?<!\n)\n(?!\n|- |$)/g, ' ')
+      .replace(/<|(?<!\*)\*(?!\*)/g, '\\$&')
+      .replace(/docs\/((?:\w+\/)?([\w-]+)\.md(#[\w-]+)?)/g, '[$2](../$1)')
+  return comment
+    .split(/(\n*```[\s\S]*?```\n*|`[^`]*`)/)
+    .map((part, index) => (index % 2 === 0 ? convert(part) : part))
+    .join('')
+    .trim()
+}
