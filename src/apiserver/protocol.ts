@@ -22,10 +22,13 @@ import type { KubeletClientSettings } from './kubelets/protocol.js'
 
 /** An HTTP request. Header names are lower-case. */
 export interface ApiRequest {
+  /** The HTTP method, such as 'GET'. */
   readonly method: string
   /** Path and query: '/api/v1/namespaces/default/pods?limit=500'. */
   readonly path: string
+  /** The request's headers, by lower-case name. */
   readonly headers?: Readonly<Record<string, string>>
+  /** The encoded body. */
   readonly body?: Uint8Array
   /** Why an actor writes. HTTPS has no equivalent. */
   readonly cause?: Cause

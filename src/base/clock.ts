@@ -23,6 +23,7 @@ export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer'
 export interface TimerPurpose {
   /** A heartbeat repeats for ever in an idle cluster, and is not reported. */
   readonly kind: TaskKind | 'heartbeat'
+  /** Describes the timer in reports of pending work. */
   readonly what: string
   /** If the timer is one step of a longer wait: when that wait ends, on Clock.monotonic(). */
   readonly dueAt?: number

@@ -13,8 +13,11 @@ export interface WireError {
 
 /** An error with a stable, documented `code`. `details` must be JSON-serializable. */
 export class CodedError extends Error {
+  /** The name of the error's class. */
   override readonly name: string = 'CodedError'
+  /** Identifies the kind of error. See docs/reference/errors.md. */
   readonly code: string
+  /** Data about the error. Its form depends on the code. */
   readonly details?: unknown
   constructor(code: string, message: string, options?: { details?: unknown; cause?: unknown }) {
     super(message, options?.cause === undefined ? undefined : { cause: options.cause })

@@ -4,17 +4,26 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** One line of a log; `fields` is plain data. */
 export interface LogRecord {
+  /** When it was logged, in milliseconds since 1970. */
   readonly at: number
+  /** The severity. */
   readonly level: LogLevel
+  /** The actor that logged it. */
   readonly actor: string
+  /** The text of the line. */
   readonly message: string
+  /** Structured values that belong to the message. */
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
 export interface Logger {
+  /** Logs a detail that matters only when debugging. */
   debug(message: string, fields?: Record<string, unknown>): void
+  /** Logs a normal event. */
   info(message: string, fields?: Record<string, unknown>): void
+  /** Logs a problem that the actor can continue after. */
   warn(message: string, fields?: Record<string, unknown>): void
+  /** Logs a failure. */
   error(message: string, fields?: Record<string, unknown>): void
 }
 

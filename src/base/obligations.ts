@@ -22,10 +22,11 @@ export interface Obligation {
 
 /** The fields that all results share. */
 export interface Assessment {
+  /** The verdict. A run that found no failure but lacks the evidence for a pass is 'inconclusive'. */
   readonly outcome: Outcome
   /** What the run measured. */
   readonly checked: readonly string[]
-  /** What it did not, starting with whatever prevents a pass. */
+  /** What the run did not measure, starting with whatever prevents a pass. */
   readonly notChecked: readonly string[]
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string

@@ -23,8 +23,11 @@ export const clientOf = ({ transport, clock }: Pick<FaultTarget, 'transport' | '
 
 /** A lifecycle event of an actor. */
 export interface ActorEvent {
+  /** What happened to the actor. */
   readonly type: 'running' | 'ended' | 'degraded'
+  /** The actor's name. */
   readonly actor: string
+  /** Why it exited. */
   readonly reason?: string
 }
 
@@ -99,11 +102,15 @@ export interface NodeControl {
 }
 
 export interface FaultTarget {
+  /** Acts on nodes and their containers. Absent in the simulator. */
   readonly nodes?: NodeControl
   /** The part of `nodes` that the simulator has. */
   readonly machines?: Pick<NodeControl, 'powerOff'>
+  /** Runs commands in real pods and connects to their Services. Absent in the simulator. */
   readonly pods?: PodAccess
+  /** Whether the cluster runs on threads or in the simulator. */
   readonly name: ExecutionMode
+  /** The clock that times the faults. */
   readonly clock: Clock
   /** Returns all actors, running or not, in supervision tree order. */
   actors(): readonly TargetActor[]
@@ -119,7 +126,9 @@ export interface FaultTarget {
   readonly slowdown?: Slowdown
   /** The recent crashes that no fault caused. Absent in the simulator, which reports its own. */
   crashes?(): readonly { readonly actor: string; readonly message: string }[]
+  /** Injects faults into actors. */
   readonly faults: FaultHost
+  /** Calls the listener when an actor starts, exits or becomes degraded. */
   onEvent(listener: (event: ActorEvent) => void): { cancel(): void }
   /** Aborted when the cluster starts to shut down, after which no actor restarts. */
   readonly signal?: AbortSignal

@@ -20,7 +20,9 @@ import { workloadLabel } from './vocabulary.js'
 export type StoreReader = Pick<StoreClient, 'range' | 'watch'>
 
 export interface MonitorSummary {
+  /** The number of Nodes. */
   readonly nodes: number
+  /** The number of workloads that are watched. */
   readonly workloads: number
   /** One line for each workload that is worse off than at the start. */
   readonly worse: readonly string[]
@@ -52,9 +54,11 @@ export interface ClusterMonitor {
   disturb(object: string, killsContainers: boolean): void
   /** Counts the node's pods as down in `logs`, which their status does not show. */
   nodeStopped?(node: string): void
+  /** Describes how the workloads have fared since the monitor started. */
   summary(): MonitorSummary
   /** The invariants that have been violated so far. */
   violations(): Violation[]
+  /** The latest version of each object that the monitor has seen. */
   objects(): KubeObject[]
   /** The time limits of invariants do not run while a fault is active. */
   fault(id: string, phase: 'begin' | 'end'): void
@@ -62,6 +66,7 @@ export interface ClusterMonitor {
   expect(invariant: string, object: string): void
   /** Catches up with the store. Every later write other than a heartbeat violates QuietMeansNoWrites. */
   declareIdle(): Promise<void>
+  /** Stops watching the cluster. */
   stop(): void
 }
 

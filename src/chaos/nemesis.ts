@@ -38,6 +38,7 @@ import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult
 export interface RunOptions {
   /** Ends the plan early. All faults are healed, and the verdict is 'aborted'. */
   readonly signal?: AbortSignal
+  /** Called with each event of the run as it happens. */
   readonly onEvent?: (event: ChaosEvent) => void
   /** Options of the client that writes and reads during the plan, or false for no client. */
   readonly workload?: WorkloadOptions | false

@@ -4,7 +4,9 @@ import { percentile } from './report/parts.js'
 export interface Sample {
   /** When it began. */
   readonly atMs: number
+  /** How long it took. */
   readonly ms: number
+  /** Whether it succeeded. */
   readonly ok: boolean
   /** A rejected comparison is no sign of an outage. */
   readonly kind?: 'read' | 'write' | 'rejected'
@@ -17,7 +19,9 @@ export interface Sample {
 }
 
 export interface Interval {
+  /** When it began, in milliseconds since the start of the run. */
   readonly fromMs: number
+  /** When it ended or was last observed. */
   readonly toMs: number
   /** For an outage of operations: when the first of them had failed or was overdue. Its cause can be as late as this. */
   readonly evidentMs?: number

@@ -8,8 +8,12 @@ import type { Plan, ProbePhase } from './plan/plan.js'
 import type { ExecutionMode } from './vocabulary.js'
 import type { WorkloadResult } from './workload.js'
 
-export type ChaosEvent = { readonly atMs: number } & (
+export type ChaosEvent = {
+  /** Milliseconds since the start of the run. */
+  readonly atMs: number
+} & (
   | { readonly type: 'begun'; readonly plan: string; readonly within: 'safe' | 'unsafe' }
+  /** A step injected its fault into `actors`. Later events of this injection have the same `id`. */
   | {
       readonly type: 'injected'
       readonly step: string
@@ -23,8 +27,11 @@ export type ChaosEvent = { readonly atMs: number } & (
     }
   /** A fault took effect for the first time. */
   | { readonly type: 'acted'; readonly step: string; readonly id: string }
+  /** A fault ended, after taking effect `hits` times. */
   | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number; readonly inForceMs?: number }
+  /** One of Troupe's actors started, exited or became degraded. */
   | { readonly type: 'actor'; readonly event: 'running' | 'ended' | 'degraded'; readonly actor: string; readonly reason?: string }
+  /** A probe made one check. */
   | {
       readonly type: 'probe'
       readonly probe: string
@@ -38,7 +45,9 @@ export type ChaosEvent = { readonly atMs: number } & (
       /** The check neither passed nor failed: it could not run, or the machine was overloaded. */
       readonly inconclusive?: boolean
     }
+  /** The run entered another phase. */
   | { readonly type: 'phase'; readonly phase: 'before' | 'during' | 'healed' | 'after' }
+  /** The run is over. */
   | { readonly type: 'ended'; readonly verdict: Verdict }
 )
 
@@ -49,38 +58,52 @@ export type ChaosEvent = { readonly atMs: number } & (
  * - aborted: the run ended early.
  */
 export interface Verdict {
+  /** 'inconclusive' means that nothing failed, but the evidence for a pass is missing. 'aborted' means that the run was stopped early. */
   readonly outcome: 'passed' | 'failed' | 'inconclusive' | 'aborted'
   /** Whether the system must tolerate the plan's faults. A failure under an 'unsafe' plan is not a bug. */
   readonly within: 'safe' | 'unsafe'
+  /** Why the run did not pass. */
   readonly reasons: readonly string[]
 }
 
 export interface StepResult {
+  /** The step's name in the plan. */
   readonly name: string
+  /** How often the fault was injected. */
   readonly injections: number
+  /** How often it took effect, such as the number of requests that it failed. */
   readonly hits: number
-  /** For a lasting fault: how long it was really in force, and how long the plan asked for. */
+  /** For a lasting fault: how long it was really in force. */
   readonly inForceMs?: number
+  /** For a lasting fault: how long the plan asked for. */
   readonly plannedMs?: number
+  /** Whether the run may pass although the step had no effect. */
   readonly optional?: boolean
 }
 
 export interface ProbeResult {
+  /** The probe's name in the plan. */
   readonly name: string
+  /** The phase that these counts cover. */
   readonly phase: ProbePhase
+  /** The number of checks. */
   readonly looks: number
+  /** The number of checks that failed. */
   readonly failures: number
+  /** What the last failed check found. */
   readonly lastFound?: string
   /** The output of the last command that failed. */
   readonly lastOutput?: string
   /** Checks that neither passed nor failed. */
   readonly inconclusive?: number
-  /** In phase 'during': for how long checks failed, out of the time observed. */
+  /** In phase 'during': for how long checks failed. */
   readonly failedMs?: number
+  /** In phase 'during': for how long the probe was observed. */
   readonly observedMs?: number
 }
 
 export interface ClientResult extends HistoryResult {
+  /** The client's name in the plan. */
   readonly name: string
   /** The lines that it printed, up to a malformed one, and the run's own as the process `nemesis`. */
   readonly history: string
@@ -90,9 +113,11 @@ export interface ClientResult extends HistoryResult {
 
 /** How long the clients went on between the end of the faults and their final reads. */
 export interface ObservationResult {
+  /** The length of the whole observation. */
   readonly observedMs: number
   /** The time at its end without errors, restarts or a change of role. It is less than `periodMs` if the wait gave up. */
   readonly quietMs: number
+  /** The quiet time that the run waited for. */
   readonly periodMs: number
   /** What last started the period again. */
   readonly lastChange?: string
@@ -100,29 +125,42 @@ export interface ObservationResult {
 
 /** An actor's outage, from its exit until it is ready again. */
 export interface Recovery {
+  /** The actor's name. */
   readonly actor: string
+  /** When it exited, in milliseconds since the start of the run. */
   readonly atMs: number
-  /** Absent if the actor had not recovered by the end of the run. */
+  /** The length of the outage. Absent if the actor had not recovered by the end of the run. */
   readonly ms?: number
+  /** Why it exited. */
   readonly reason: string
 }
 
 export interface ChaosResult {
+  /** The plan that ran, with its defaults filled in. */
   readonly plan: Plan
+  /** Whether it ran on a live cluster or in the simulator. */
   readonly stage: ExecutionMode
-  /** Wall-clock time, in milliseconds since 1970. */
+  /** When the run began, in milliseconds since 1970. */
   readonly startedAt: number
+  /** The length of the whole run, including the recovery. */
   readonly lengthMs: number
+  /** What happened during the run, in order. */
   readonly events: readonly ChaosEvent[]
+  /** What each step of the plan achieved. */
   readonly steps: readonly StepResult[]
+  /** One entry for each probe and phase. */
   readonly probes: readonly ProbeResult[]
   /** What the user's application did. `recoveries` and `workload` are about Troupe's own actors and store. */
   readonly application?: ApplicationResult
+  /** The outages of Troupe's own actors. */
   readonly recoveries: readonly Recovery[]
+  /** The writes of Troupe's own client. Absent if it did not run. */
   readonly workload?: WorkloadResult
   /** Those of the plan's clients that were started. */
   readonly clients?: readonly ClientResult[]
+  /** How long the plan's clients were observed after the faults. */
   readonly observation?: ObservationResult
+  /** The outcome and the reasons for it. */
   readonly verdict: Verdict
   /** The verdict's outcome, in the terms that all of Troupe's results share: an aborted run is inconclusive. */
   readonly outcome?: Outcome
@@ -134,8 +172,9 @@ export interface ChaosResult {
   readonly warnings?: readonly string[]
   /** The workloads that ended worse than they began, whatever the verdict. */
   readonly worse?: readonly string[]
-  /** What the verdict covers, and what it does not. */
+  /** What the verdict covers. */
   readonly checked?: readonly string[]
+  /** What the verdict does not cover. */
   readonly notChecked?: readonly string[]
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string

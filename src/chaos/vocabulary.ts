@@ -63,8 +63,11 @@ export type Pick = 'all' | 'one' | 'leader' | number
 
 /** An actor, as listed by a FaultTarget. */
 export interface TargetActor {
+  /** The actor's unique name, such as 'store-1'. */
   readonly name: string
+  /** The kind of actor, such as 'store-replica'. */
   readonly role: string
+  /** Whether it is running now. */
   readonly running: boolean
 }
 

@@ -22,17 +22,24 @@ export interface WorkloadOptions {
 
 /** One write. `atMs` is its start, relative to the start of the workload, and `ms` is its latency. */
 export interface Write {
+  /** When it began, in milliseconds since the start of the workload. */
   readonly atMs: number
+  /** Its latency. */
   readonly ms: number
+  /** 'unknown' means that it may or may not have been stored, as after a server error. */
   readonly outcome: 'acknowledged' | 'refused' | 'unknown'
   /** The HTTP status code, or the error message if there was no response. */
   readonly answer: string
 }
 
 export interface WorkloadResult {
+  /** The individual writes. */
   readonly writes: readonly Write[]
+  /** The number of writes that succeeded. */
   readonly acknowledged: number
+  /** The number of writes that the API server rejected. */
   readonly refused: number
+  /** The number of writes that may or may not have been stored. */
   readonly unknown: number
   /** Describes each key whose final value is wrong. */
   readonly lost: readonly string[]

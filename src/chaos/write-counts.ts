@@ -1,8 +1,9 @@
 /** Counts a client's acknowledged writes over time, for the chart of lost writes. */
 
 export interface WriteCounts {
-  /** Without the lost ones. */
+  /** The number of acknowledged writes, without the lost ones. */
   readonly acknowledged: number
+  /** The number of acknowledged writes that were lost. */
   readonly lost: number
 }
 

@@ -18,6 +18,7 @@ import type { SupervisedWorker, Supervisor } from '../kernel/supervision/supervi
 
 /** Something that one of Troupe's actors is doing. */
 export interface BusyActor {
+  /** The actor's name. */
   readonly actor: string
   /** A description for people. Its wording can change. */
   readonly what: string
@@ -25,6 +26,7 @@ export interface BusyActor {
 
 /** Something that one of Troupe's actors will do when a timer fires. */
 export interface PendingTimer extends BusyActor {
+  /** The time until the timer fires. */
   readonly inMs: number
 }
 

@@ -19,7 +19,9 @@ import { decodeWatch, type WatchEvent } from './watch-stream.js'
 export const causeOption = Symbol('cause')
 
 export interface CallOptions {
+  /** Aborting it cancels the call. */
   readonly signal?: AbortSignal
+  /** The time limit of the request, in milliseconds. */
   readonly timeoutMs?: number
 }
 
@@ -33,56 +35,75 @@ interface ObjectOptions extends CallOptions {
 interface WriteOptions extends ObjectOptions {
   /** Default: the server derives it from the User-Agent. */
   readonly fieldManager?: string
+  /** Validates the request without storing anything. */
   readonly dryRun?: boolean
 }
 
 export interface ListOptions extends CallOptions {
-  /** Default: all namespaces. */
+  /** The namespace to list. Default: all namespaces. */
   readonly namespace?: string
+  /** Selects objects by label, such as 'app=web'. */
   readonly labelSelector?: string
+  /** Selects objects by field, such as 'spec.nodeName=node-1'. */
   readonly fieldSelector?: string
   /** Default: a linearizable read of the latest state. */
   readonly resourceVersion?: string
+  /** Whether the list must be at exactly `resourceVersion`, or may be newer. */
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan'
+  /** The most objects in one page. */
   readonly limit?: number
+  /** The previous page's `continue` token. */
   readonly continue?: string
   /** Request PartialObjectMetadata: only apiVersion, kind and metadata. */
   readonly metadataOnly?: boolean
 }
 
 interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue' | 'resourceVersionMatch'> {
+  /** Asks for BOOKMARK events, which only report the current resourceVersion. */
   readonly allowWatchBookmarks?: boolean
   /** Lets the server leave managedFields out of events. */
   readonly omitManagedFields?: boolean
+  /** The server ends the watch after this time. */
   readonly timeoutSeconds?: number
 }
 
 export interface DeleteOptions extends ObjectOptions {
+  /** The time that a pod gets to stop. Default: the pod's own grace period. */
   readonly gracePeriodSeconds?: number
+  /** Whether dependents are deleted after the object, deleted before it, or kept. */
   readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan'
+  /** The request fails with a conflict unless the object still has these. */
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
+  /** Validates the request without storing anything. */
   readonly dryRun?: boolean
 }
 
 interface DeleteCollectionOptions extends DeleteOptions {
+  /** Selects objects by label, such as 'app=web'. */
   readonly labelSelector?: string
+  /** Selects objects by field, such as 'spec.nodeName=node-1'. */
   readonly fieldSelector?: string
 }
 
 type PatchType = 'merge' | 'strategic' | 'json' | 'apply'
 
 export interface ListResult<T> {
+  /** The objects of this page. */
   readonly items: T[]
+  /** The version of the list, from which a watch can start. */
   readonly resourceVersion: string
+  /** The token for the next page, if there is one. */
   readonly continue: string
 }
 
 export interface Client {
+  /** Reads one object, and rejects if it does not exist. */
   get<T extends ApiObject>(
     resource: ResourceType<T>,
     name: string,
     options?: ObjectOptions & { readonly metadataOnly?: boolean },
   ): Promise<T>
+  /** Lists the matching objects, or one page of them with `limit`. */
   list<T extends ApiObject>(resource: ResourceType<T>, options?: ListOptions): Promise<ListResult<T>>
   /** Opens a watch, and resolves when the server has accepted it. The iterable throws the errors of decodeWatch. */
   watch<T extends ApiObject>(resource: ResourceType<T>, options?: WatchOptions): Promise<AsyncIterable<WatchEvent<T>>>
@@ -92,8 +113,11 @@ export interface Client {
     object: T | Creatable<T>,
     options?: WriteOptions & { readonly name?: string },
   ): Promise<T>
+  /** Replaces an object. It fails with a conflict if the object's resourceVersion is out of date. */
   update<T extends ApiObject>(resource: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>
+  /** Replaces an object's status, through the `status` subresource. */
   updateStatus<T extends ApiObject>(resource: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>
+  /** Patches an object, and returns the result. */
   patch<T extends ApiObject>(
     resource: ResourceType<T>,
     name: string,
@@ -109,6 +133,7 @@ export interface Client {
   ): Promise<T>
   /** Returns the object if it still exists because of finalizers or a grace period. Otherwise returns its final state or a Status. */
   delete<T extends ApiObject>(resource: ResourceType<T>, name: string, options?: DeleteOptions): Promise<T | Status>
+  /** Deletes all objects that match the selectors. */
   deleteCollection(resource: ResourceType, options?: DeleteCollectionOptions): Promise<void>
   /** Requests any path, such as discovery, health or metrics. A JSON response is decoded, and any other is returned as text. */
   raw(request: ApiRequest, options?: CallOptions): Promise<unknown>

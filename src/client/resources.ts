@@ -42,11 +42,15 @@ export type { ApiObject }
 
 /** Identifies a resource. `T`, the type of its objects, exists only at compile time. */
 export interface ResourceType<T extends ApiObject = ApiObject> {
+  /** The API group, or '' for the core group. */
   readonly group: string
+  /** The API version, such as 'v1'. */
   readonly version: string
   /** The plural name used in paths. */
   readonly resource: string
+  /** The kind, such as 'Deployment'. */
   readonly kind: string
+  /** Whether its objects belong to a namespace. */
   readonly namespaced: boolean
   /** Never set; carries T. */
   readonly objectType?: T

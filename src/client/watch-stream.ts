@@ -9,7 +9,9 @@ import type { ApiObject } from './resources.js'
 import { apiErrorOf } from './status-error.js'
 
 export interface WatchEvent<T extends ApiObject = ApiObject> {
+  /** What happened to the object. A BOOKMARK only reports the current resourceVersion. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'
+  /** The new version, or the last one if the object was deleted. */
   readonly object: T
 }
 

@@ -17,8 +17,11 @@ import type { Status } from './status/types.js'
 
 /** Progress of one step of a cluster's start. */
 export interface Progress {
+  /** The part of the cluster that is being prepared. */
   readonly step: 'directory' | 'certificates' | 'actors' | 'api' | 'nodes'
+  /** The number of the step's items that are finished. */
   readonly done: number
+  /** The number of the step's items in all. */
   readonly of: number
 }
 
@@ -27,6 +30,7 @@ export type ClusterEvent = SupervisionEvent | HostEvent
 
 /** A running cluster. */
 export interface Cluster extends TestApi, AsyncDisposable {
+  /** The cluster's name. */
   readonly name: string
   /** URL of the API server: https://127.0.0.1:PORT. */
   readonly server: string
@@ -36,6 +40,7 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly kubeconfig: string
   /** Path of the administrator's kubeconfig file. */
   readonly kubeconfigPath: string
+  /** Path of the data directory. */
   readonly dataDir: string
   /** The container runtime that was chosen, and what it lacks on this machine. */
   readonly runtime: ClusterRuntime

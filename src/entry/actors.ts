@@ -52,6 +52,7 @@ export interface RunOptions {
   readonly seed?: string | number
   /** Writes the trace to this file. The extension sets the format: .html, .ndjson, .json (Perfetto), .shiviz, .mmd or .txt. */
   readonly trace?: string
+  /** Receives the log records of all actors. */
   readonly onLog?: (record: LogRecord) => void
   /** Ends the run, which then rejects with code 'Aborted'. */
   readonly signal?: AbortSignal
@@ -83,7 +84,9 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
 }
 
 export interface Outcome extends Partial<Assessment> {
+  /** The run's seed. */
   readonly seed: string
+  /** False if the run failed. It is true for an inconclusive run too. */
   readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
   readonly message: string
@@ -103,7 +106,9 @@ export interface SimulatedOutcome extends Outcome {
 }
 
 export interface SweepOutcome extends Partial<Assessment> {
+  /** The number of runs. */
   readonly runs: number
+  /** The runs that failed. */
   readonly failed: readonly SimulatedOutcome[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
   readonly crashed?: readonly SimulatedOutcome[]

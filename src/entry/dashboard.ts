@@ -22,6 +22,7 @@ export interface DashboardOptions {
 export interface Dashboard extends AsyncDisposable {
   /** Contains the token, which gives full control of the cluster. */
   readonly url: string
+  /** The port that it listens on, at 127.0.0.1. */
   readonly port: number
   /** A URL that works once, within two minutes. */
   singleUseUrl(): string

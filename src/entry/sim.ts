@@ -88,6 +88,7 @@ export interface SimOptions {
   readonly targets?: readonly string[]
   /** Names of planted bugs to enable. See docs/internals/mutants.md. */
   readonly mutants?: readonly string[]
+  /** Records which messages and faults the run exercised, in the result's `coverage`. */
   readonly coverage?: boolean
 }
 
@@ -97,7 +98,9 @@ export interface SimRun extends RunResult {
 }
 
 export interface SimRuns extends Partial<Assessment> {
+  /** The number of runs. */
   readonly runs: number
+  /** The runs that failed. */
   readonly failed: readonly SimRun[]
   /** The other runs that had an undeclared crash. Absent if there are none. */
   readonly crashed?: readonly SimRun[]
@@ -113,6 +116,7 @@ export interface Abortable {
 export interface ManyOptions extends Omit<SimOptions, 'schedule'>, Abortable {
   /** Stops at the first failed run. */
   readonly untilFail?: boolean
+  /** Called with the result of each run. */
   readonly onRun?: (run: SimRun) => void
 }
 

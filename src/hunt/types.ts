@@ -28,11 +28,20 @@ export const harms = ['data-loss', 'outage', 'leak', 'misconfiguration', 'unrepa
 export type Harm = (typeof harms)[number]
 export const errorCodes = [500, 503, 429] as const
 
-export type WorkloadStep = { readonly namespace?: string; readonly timeout?: string | number } & (
+export type WorkloadStep = {
+  /** The namespace of objects that name none. */
+  readonly namespace?: string
+  /** The time limit of this step, such as '2m'. Default: the hunt's `timeoutMs`. */
+  readonly timeout?: string | number
+} & (
   | { readonly apply: ManifestSource }
+  /** Changes the object 'TYPE/NAME' with a JSON merge patch. */
   | { readonly patch: string; readonly merge: object }
+  /** Deletes objects, and waits until they are gone. */
   | { readonly delete: ManifestSource }
+  /** Waits until the object 'TYPE/NAME' meets a condition. */
   | { readonly wait: string; readonly for: string }
+  /** Waits until a field of the object has this value. */
   | { readonly wait: string; readonly field: string; readonly equals: unknown }
 )
 
@@ -75,7 +84,7 @@ export interface HuntOptions {
   readonly fields?: readonly string[]
   /** NAME or NAMESPACE/NAME. Default: the operator has all permissions. */
   readonly serviceAccount?: string
-  /** Each must have a point, or the hunt is inconclusive. Default: all that apply. */
+  /** The faults to inject. Each must have a point, or the hunt is inconclusive. Default: all that apply. */
   readonly faults?: readonly HuntFault[]
   /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. An invariant's name turns its check off. */
   readonly ignore?: readonly string[]
@@ -125,25 +134,32 @@ export interface HuntOptions {
   readonly timeoutMs?: number
   /** Limit for resetting the cluster, and for the `reset` command. Default 60,000. */
   readonly resetTimeoutMs?: number
-  /** Default: one node or as many as anti-affinity needs, the sim runtime and one store replica. */
+  /** Options of the clusters. Default: one node or as many as anti-affinity needs, the sim runtime and one store replica. */
   readonly cluster?: Omit<ClusterOptions, 'manifests' | 'signal' | 'dataDir' | 'store'>
+  /** Aborting it stops the hunt, which then rejects. The error's `details.result` has the result so far, if there is one. */
   readonly signal?: AbortSignal
   /** Called for each job's cluster before its first run. Every run starts from the state that it leaves. */
   readonly setup?: (cluster: Cluster) => unknown
   /** Called for each job's cluster when it has started. Unlike `setup`, it does not limit the default of `jobs`. */
   readonly onCluster?: (cluster: Cluster, stopped: AbortSignal) => unknown
+  /** Called when the hunt moves on to another run or step. */
   readonly onProgress?: (progress: HuntProgress) => void
   /** Called with the result so far, once the points are known and after each one. It can be saved for `resume`. */
   readonly onResult?: (result: HuntResult) => unknown
 }
 
 export interface HuntProgress {
+  /** What the hunt is doing. 'learning' is the runs without faults, and 'confirming' repeats a point that failed. */
   readonly phase: 'learning' | 'testing' | 'confirming' | 'installing' | 'shrinking'
+  /** The number of runs, points or findings that come before the current one in this phase. */
   readonly done: number
+  /** Their number in all. */
   readonly of: number
+  /** The number of findings so far. */
   readonly findings: number
   /** An estimate of the time until the last point, or the rest of the budget. Absent while neither is known. */
   readonly remainingMs?: number
+  /** The current run, in words. */
   readonly description: string
   /** While learning, the workload's current step. */
   readonly step?: string
@@ -156,6 +172,7 @@ export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint
 
 /** One request of the operator. */
 export interface RequestPosition {
+  /** The number of the workload's change that it belongs to, from 1. 0 is the operator's start. */
   readonly change: number
   /** Such as 'update widgets.example.com/status'. */
   readonly request: string
@@ -166,30 +183,38 @@ export interface RequestPosition {
 }
 
 export interface WritePoint extends RequestPosition {
+  /** Crashes the operator after or before the write, loses the write's response, or makes the write conflict. */
   readonly fault: 'crash-after' | 'crash-before' | 'lost-response' | 'conflict'
 }
 
 export interface ErrorPoint extends RequestPosition {
+  /** Fails the request. */
   readonly fault: 'api-error'
+  /** The HTTP status of the error. */
   readonly code: (typeof errorCodes)[number]
 }
 
 export interface LagPoint extends RequestPosition {
+  /** Holds back the operator's watch events for `resource`. */
   readonly fault: 'lagging-cache'
   /** Such as 'deployments.apps'. */
   readonly resource: string
 }
 
 export interface EarlyPoint extends RequestPosition {
+  /** Holds the write until the workload's next change is stored. */
   readonly fault: 'early-change'
 }
 
 export interface SlowPoint extends RequestPosition {
+  /** Delays the response to the request. */
   readonly fault: 'slow-response'
 }
 
 export interface StalePoint {
+  /** Restarts the operator with an outdated view of the cluster. */
   readonly fault: 'stale-view'
+  /** The number of the workload's change whose state is shown, from 1. */
   readonly change: number
   /** Watch caches lag independently. With 'changed', only the resource types of the change are stale. */
   readonly resources: 'all' | 'changed'
@@ -200,13 +225,18 @@ export interface StalePoint {
 }
 
 export interface MissedPoint {
+  /** Stalls the operator's watches during one or more changes, and then ends them with 410 Gone. */
   readonly fault: 'missed-event'
+  /** The number of the first of those changes, from 1. */
   readonly change: number
+  /** The number of the last of them. */
   readonly through: number
 }
 
 export interface DriftPoint {
+  /** Edits or deletes an object that the operator manages. */
   readonly fault: 'drift'
+  /** The number of the workload's change that it belongs to, from 1. 0 is the operator's start. */
   readonly change: number
   /** Such as 'ConfigMap default/web'. */
   readonly object: string
@@ -215,19 +245,26 @@ export interface DriftPoint {
 }
 
 export interface ChangePoint {
+  /** The kind of fault. See docs/reference/hunt.md. */
   readonly fault: 'restart' | 'unready-pods' | 'hand-over' | 'deposed-leader'
+  /** The number of the workload's change that it belongs to, from 1. 0 is the operator's start. */
   readonly change: number
 }
 
 /** Sets a field such as ['spec', 'replicas']. Without a value, it removes the field. */
 export interface SampleChange {
+  /** The keys and list indexes that lead to the field. */
   readonly path: readonly (string | number)[]
+  /** The new value. */
   readonly value?: unknown
 }
 
 export interface HuntPlan {
+  /** Distinguishes it from a chaos plan. */
   readonly kind: 'HuntPlan'
+  /** The fault and its moment, in words. */
   readonly description: string
+  /** The fault to inject, and when. */
   readonly point: Point
   /** Further faults in the same run. */
   readonly morePoints?: readonly Point[]
@@ -240,29 +277,40 @@ export interface HuntPlan {
 export interface Difference {
   /** Such as 'ConfigMap default/web'. `*` stands for a generated name. */
   readonly object: string
+  /**
+   * How it differs from the runs without faults. 'recreated': it was deleted and created again. 'regenerated': a generated value was
+   * replaced. 'inconsistent': a copy no longer matches its source. 'transient': it was created after a fault, and is gone again.
+   */
   readonly type: 'missing' | 'extra' | 'changed' | 'recreated' | 'regenerated' | 'inconsistent' | 'transient'
-  /** Values are JSON text. An absent value means an absent field. */
+  /** The fields that differ. Values are JSON text, and an absent value means an absent field. */
   readonly fields: readonly { readonly path: string; readonly expected?: string; readonly actual?: string }[]
 }
 
 /** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', or the check of a fault or of `explore`, such as 'Duplicates'. */
 export interface Failure {
+  /** The name of the check that failed. */
   readonly check: string
+  /** What went wrong. */
   readonly message: string
 }
 
 export interface TimelineEntry {
+  /** Milliseconds since the start of the run. */
   readonly atMs: number
+  /** What acted. */
   readonly source: 'workload' | 'operator' | 'fault'
+  /** What happened, in words. */
   readonly message: string
 }
 
 export interface Evidence {
-  /** The first one is the object that went wrong first. */
+  /** How objects differ from the runs without faults. The first is the object that went wrong first. */
   readonly differences: readonly Difference[]
+  /** The checks that failed. */
   readonly failures: readonly Failure[]
   /** `troupe why` for the first few objects that are wrong. */
   readonly causes?: readonly Explanation[]
+  /** What the workload, the operator and the faults did, in order. */
   readonly timeline: readonly TimelineEntry[]
   /** The operator's last lines of output. */
   readonly output: readonly string[]
@@ -272,7 +320,9 @@ export interface Evidence {
 export type PointKind = HuntFault | 'plan' | 'random' | 'explore'
 
 export interface AcceptedFinding {
+  /** The finding's id, as the report prints it. */
   readonly id: string
+  /** Why the finding is acceptable. */
   readonly reason: string
   /** A fault that shows the finding. With it, a hunt of only that fault can report the entry as stale. */
   readonly fault?: PointKind
@@ -298,7 +348,9 @@ export interface Finding extends Evidence {
   readonly isBelowThreshold?: boolean
   /** The reason from the `accepted` option. Such a finding does not fail the hunt. */
   readonly accepted?: string
+  /** The kind of fault that showed it. */
   readonly fault: PointKind
+  /** The fault and its moment, in words. */
   readonly description: string
   /** The points that show these symptoms under one class of fault share the finding. */
   readonly symptoms?: readonly string[]
@@ -310,14 +362,18 @@ export interface Finding extends Evidence {
 
 /** What a fault really did, in the unit that docs/reference/hunt.md gives for it. */
 export interface Effect {
+  /** The kind of fault, or 'plan' for a chaos plan. */
   readonly fault: HuntFault | 'plan'
+  /** The size of the effect. */
   readonly measured: number
 }
 
 export interface PointResult {
   /** The same point has the same id in every hunt. */
   readonly id?: string
+  /** The kind of fault. */
   readonly fault: PointKind
+  /** The fault and its moment, in words. */
   readonly description: string
   /** unconfirmed: a failure did not repeat, or load may explain it. not-reached: the fault never acted. skipped: it was not tested. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
@@ -336,14 +392,15 @@ export interface PointResult {
 export interface HuntResult extends Assessment {
   /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted`, `failOn` and `allowPartial` permit. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
-  /** Empty for an operator in pods. */
+  /** The operator and its arguments. Empty for an operator in pods. */
   readonly command: readonly string[]
   /** The chart or Deployment of an operator in pods. */
   readonly deployed?: string
-  /** The worst first. */
+  /** The problems that were found, the worst first. */
   readonly findings: readonly Finding[]
   /** One for each entry of the `accepted` option. */
   readonly accepted?: readonly AcceptedResult[]
+  /** The outcome of each point, which is one fault at one moment. */
   readonly points: readonly PointResult[]
   /** Fields and objects that differed between fault-free runs. */
   readonly varying: readonly string[]
@@ -351,9 +408,11 @@ export interface HuntResult extends Assessment {
   readonly notes: readonly string[]
   /** Identifies the options that must be the same to resume this hunt. */
   readonly fingerprint?: string
-  /** As in a plan. */
+  /** For a workload made from a sample, the changes between its creation and deletion. */
   readonly sampleChanges?: readonly SampleChange[]
+  /** The length of the whole hunt. */
   readonly durationMs: number
+  /** The rate at which points were tested. */
   readonly pointsPerMinute: number
   /** Number of clusters that tested points. */
   readonly jobs?: number

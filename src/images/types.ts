@@ -2,15 +2,23 @@
 
 /** The defaults that an image sets for its containers. Unset strings are empty. */
 export interface ImageConfig {
+  /** The program to run. A container's `command` replaces it. */
   readonly entrypoint: readonly string[]
+  /** The default arguments. A container's `args` replace them. */
   readonly cmd: readonly string[]
+  /** Environment variables, each as `NAME=VALUE`. */
   readonly env: readonly string[]
   /** `name` or `uid`, optionally followed by `:group` or `:gid`. */
   readonly user: string
+  /** The directory in which the program starts. */
   readonly workingDir: string
+  /** The signal that stops the container, such as `SIGQUIT`. */
   readonly stopSignal: string
+  /** The paths that the image declares as volumes. */
   readonly volumes: readonly string[]
+  /** The declared ports, such as `80/tcp`. */
   readonly exposedPorts: readonly string[]
+  /** The image's labels. */
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -19,20 +27,25 @@ export interface Image {
   readonly id: string
   /** Full names, such as `docker.io/library/nginx:latest`. */
   readonly repoTags: readonly string[]
+  /** Names with a manifest's digest, such as `docker.io/library/nginx@sha256:...`. */
   readonly repoDigests: readonly string[]
   /** Bytes of the layers as downloaded or imported. */
   readonly size: number
+  /** When it was built, if its configuration says so. */
   readonly created?: string
   /** Such as `linux/amd64`. */
   readonly platform: string
   /** Whether one of its names came from an archive. Such a name is never looked up in a registry. */
   readonly imported: boolean
+  /** The defaults that it sets for its containers. */
   readonly config: ImageConfig
 }
 
 /** As CRI's AuthConfig. */
 export interface RegistryCredential {
+  /** The user's name at the registry. */
   readonly username?: string | undefined
+  /** The password or access token that goes with `username`. */
   readonly password?: string | undefined
   /** An OAuth 2 refresh token, exchanged at the registry's token server. */
   readonly identityToken?: string | undefined
@@ -41,16 +54,20 @@ export interface RegistryCredential {
 }
 
 export interface ImageProgress {
+  /** What is being done with the item. */
   readonly phase: 'download' | 'read' | 'verify' | 'unpack'
   /** A layer's digest, or the archive's path in the `read` phase. */
   readonly item: string
+  /** The bytes of the item that are done. */
   readonly bytes: number
-  /** 0 when the size is unknown, as for a pipe. */
+  /** The item's size in bytes, or 0 if it is unknown, as for a pipe. */
   readonly total: number
 }
 
 export interface TransferOptions {
+  /** Aborting it cancels the call. */
   readonly signal?: AbortSignal | undefined
+  /** Called as layers are transferred, verified and unpacked. */
   readonly onProgress?: ((progress: ImageProgress) => void) | undefined
 }
 
@@ -70,6 +87,7 @@ export interface ImportOptions extends TransferOptions {
 
 /** Keeps an image in the store until it is released, the store is closed, or this process ends. */
 export interface ImageLease {
+  /** The leased image. */
   readonly image: Image
   /** All layers flattened into one directory. It is shared: do not write to it. */
   readonly rootfs: string
@@ -77,6 +95,7 @@ export interface ImageLease {
   readonly ownersPreserved: boolean
   /** File capabilities and other extended attributes that could not be restored. */
   readonly warnings: readonly string[]
+  /** Ends the lease, so that the image can be deleted. */
   release(): Promise<void>
 }
 
@@ -86,9 +105,11 @@ export interface LayerLease extends Omit<ImageLease, 'rootfs'> {
 }
 
 export interface ImageRemoval {
+  /** The names that were removed. */
   readonly untagged: readonly string[]
-  /** Image ids. */
+  /** The ids of the deleted images. */
   readonly deleted: readonly string[]
+  /** The disk space that was freed. */
   readonly reclaimedBytes: number
 }
 
@@ -107,12 +128,17 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 /** A `reference` is a name with an optional tag or digest, or an image id. */
 export interface ImageStore {
+  /** Path of the store's directory. */
   readonly dir: string
+  /** Looks an image up in the store, without contacting a registry. */
   get(reference: string): Promise<Image | undefined>
+  /** Lists the stored images. */
   list(): Promise<Image[]>
+  /** Downloads an image from its registry, unless the pull policy lets a stored one serve. */
   pull(reference: string, options?: PullOptions): Promise<Image>
   /** Adds the images of an OCI layout directory, or of a `docker save` or OCI archive, plain or compressed with gzip or zstd. */
   import(archive: string | AsyncIterable<Uint8Array>, options?: ImportOptions): Promise<Image[]>
+  /** Unpacks a stored image into one directory, and keeps it until the lease is released. */
   acquire(reference: string, options?: TransferOptions): Promise<ImageLease>
   /** Removes a tag, and the image with its last tag. Throws `ImageInUse` instead of deleting a leased image. */
   remove(reference: string): Promise<ImageRemoval>

@@ -41,10 +41,13 @@ export interface JoinOptions extends NodeOptions, Pick<ClusterOptions, 'onLog'> 
 export interface JoinedNode
   extends Pick<Cluster, 'state' | 'status' | 'dataDir' | 'actors' | 'crashes' | 'kill' | 'journal'>,
     AsyncDisposable {
+  /** The name of its Node. */
   readonly name: string
   /** The API server in use. */
   readonly server: string
+  /** The address at which the cluster reaches this node. */
   readonly nodeIp: string
+  /** The range from which its pods get their addresses. */
   readonly podCidr: string
   /** A kubeconfig with the node's own credentials. */
   readonly kubeconfigPath: string

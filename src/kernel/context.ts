@@ -16,13 +16,19 @@ import type { Stream } from './stream.js'
 import type { OutsideTracer } from './tracer.js'
 
 export interface Context {
+  /** This actor's address. */
   readonly self: Address
+  /** The actor's time and timers. They are virtual in the simulator. */
   readonly clock: Clock
   /** A clock that ignores clock advances (offset-clock.ts). Use it for I/O timeouts. */
   readonly steadyClock?: Clock
+  /** The actor's seeded random numbers. */
   readonly random: Random
+  /** Generates identifiers. */
   readonly ids: Ids
+  /** Writes to the actor's log. */
   readonly log: Logger
+  /** The actor's Prometheus metrics. */
   readonly metrics: Metrics
   /** Aborted when the actor is asked to stop, before Instance.terminate is called. */
   readonly signal: AbortSignal
@@ -69,8 +75,11 @@ export interface SupervisorRequest {
 }
 
 export interface MonitorEvent {
+  /** Whether the actor has started or exited. */
   readonly type: 'up' | 'down'
+  /** The incarnation that did so. */
   readonly address: Address
+  /** Why it exited. */
   readonly reason?: string
 }
 

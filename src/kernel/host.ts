@@ -50,7 +50,9 @@ export interface ExitReason {
    * - 'hung', 'out-of-memory': a watchdog terminated it.
    */
   readonly type: 'shutdown' | 'killed' | 'crashed' | 'hung' | 'out-of-memory'
+  /** The reason in words. */
   readonly message: string
+  /** The code of the error that crashed it, if it has one. */
   readonly code?: string
   /** On threads: the stack trace of a crash, or of an error thrown while it stopped. */
   readonly stack?: string | undefined

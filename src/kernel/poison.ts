@@ -13,7 +13,9 @@ import type { Envelope } from './envelope.js'
 
 /** The message that caused a crash. */
 export interface Culprit {
+  /** Whether it was a request, a one-way message or the opening of a stream. */
   readonly type: 'call' | 'cast' | 'open'
+  /** The method that it called. */
   readonly method: string
   /** A hash of type, method and params, as 16 hex digits. */
   readonly digest: string
@@ -25,6 +27,7 @@ export interface Culprit {
 
 /** A parked message. */
 export interface Parked extends Culprit {
+  /** The actor that it crashed. */
   readonly actor: string
   /** The number of crashes it has caused. */
   readonly crashes: number

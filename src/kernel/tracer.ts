@@ -6,12 +6,19 @@ import type { Envelope, Trace } from './envelope.js'
 
 /** A send or receive event. `count` is the actor's own vector clock entry after it. */
 export interface TraceEvent {
+  /** When it happened, in milliseconds on the actor's monotonic clock. */
   readonly at: number
+  /** Whether this actor sent or received the message. */
   readonly direction: 'sent' | 'received'
+  /** The other actor. */
   readonly peer: string
+  /** The kind of message. */
   readonly type: Envelope['type']
+  /** The method that the message calls, if any. */
   readonly method?: string
+  /** The id in the message's envelope, if it has one. */
   readonly id?: number
+  /** The actor's own vector clock entry after the event. */
   readonly count: number
   /** The peer is no actor, such as an HTTPS client. It records nothing itself. */
   readonly isOutside?: true

@@ -17,9 +17,13 @@ export interface ReportedWait {
 
 /** An edge of the graph. */
 export interface Wait {
+  /** The actor that waits. */
   readonly caller: string
+  /** The actor that has not responded. */
   readonly callee: string
+  /** The method that was called. */
   readonly method: string
+  /** Identifies the call. */
   readonly id: string
   /** Milliseconds it has been outstanding. */
   readonly ageMs: number

@@ -6,6 +6,7 @@ import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 
 /** A crash matches if it meets every field that is set. */
 export interface ExpectedCrash {
+  /** The actor's name. */
   readonly actor?: string
   /** Part of the error's message, or a pattern. An assertion or programming error matches only an entry that sets it. */
   readonly message?: string | RegExp
@@ -13,8 +14,11 @@ export interface ExpectedCrash {
 
 /** Crashes of one actor with one message. Kills are not crashes. */
 export interface Crash {
+  /** The actor's name. */
   readonly actor: string
+  /** The error's message. */
   readonly message: string
+  /** How often it crashed with this message. */
   readonly count: number
   /** Whether `expectedCrashes` declares it. */
   readonly expected: boolean

@@ -25,13 +25,16 @@ export interface ExhaustOptions {
 }
 
 interface OrderRun {
+  /** The run's position in the search. */
   readonly number: number
+  /** The run's result. */
   readonly result: SimulationResult
   /** The interleaving, in the format of `--schedule`. */
   readonly schedule: string
 }
 
 export interface Exhausted extends Partial<Assessment> {
+  /** The number of interleavings that were run. */
   readonly orders: number
   /** Whether every interleaving of the first `depth` decisions was run. */
   readonly complete: boolean

@@ -20,6 +20,7 @@ import type { Enter, OwnActor, RejectionScope } from './own-actor.js'
 export interface ReconcileRequest {
   /** Empty for cluster-scoped objects. */
   readonly namespace: string
+  /** The object's name. */
   readonly name: string
 }
 
@@ -27,6 +28,7 @@ export interface ReconcileRequest {
 export interface CachedReader {
   /** Returns undefined if the object is not cached. Throws if the resource is not in `watches`, `owns` or `reads`. */
   get<T extends ApiObject>(resource: ResourceType<T>, name: string, namespace?: string): T | undefined
+  /** Returns the cached objects, or only those in a namespace or with certain labels. */
   list<T extends ApiObject>(
     resource: ResourceType<T>,
     options?: { readonly namespace?: string; readonly labels?: Readonly<Record<string, string>> },
@@ -55,6 +57,7 @@ export interface OwnController {
   readonly owns?: readonly ResourceType[]
   /** Other resources to cache. Their changes do not trigger a reconcile. */
   readonly reads?: readonly ResourceType[]
+  /** Brings one object to its desired state. It is retried with backoff if it throws an ordinary error. */
   readonly reconcile: Reconcile
 }
 

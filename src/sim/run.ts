@@ -49,6 +49,7 @@ export interface RunSpec {
 }
 
 export interface RunResult extends SimulationResult, RunAssessment {
+  /** The scenario's name. */
   readonly scenario: string
   /** The strategy used. For 'portfolio' and 'swarm', the one they selected. */
   readonly strategy: string
@@ -62,6 +63,7 @@ export interface RunResult extends SimulationResult, RunAssessment {
   readonly plan?: Plan
   /** The scheduling decisions that departed from time order, in the format of `--schedule`. */
   readonly deviations: string
+  /** With the `coverage` option: the messages and faults that the run exercised. */
   readonly coverage?: Coverage
   /** The faults that a system's scenario asked for, in order. `skip` numbers these. */
   readonly injected?: readonly string[]

@@ -23,8 +23,11 @@ import type { RaftInspector } from './raft-probe.js'
 
 /** The handle through which a scenario controls the simulated cluster. */
 export interface ScenarioContext {
+  /** The scenario's own actor context, with the virtual clock and seeded random numbers. */
   readonly context: Context
+  /** Reads and writes API objects as an administrator. */
   readonly client: Client
+  /** The root of the cluster's supervision tree. */
   readonly supervisor: Supervisor
   /** The names of the store's replicas. */
   readonly replicas: readonly string[]

@@ -83,13 +83,17 @@ export interface DrivenSimulation {
 }
 
 export interface SimulationResult {
+  /** The run's seed. */
   readonly seed: string
+  /** False if the run failed. It is true for an inconclusive run too. */
   readonly ok: boolean
   /** The reason for the failure. Empty if the run passed. */
   readonly message: string
   /** A hash of every event. Within one version of Troupe, the same seed gives the same hash. */
   readonly hash: string
+  /** The number of events that the simulator ran. */
   readonly events: number
+  /** The length of the run in virtual time. */
   readonly virtualMs: number
   /** The actors that crashed. Kills are not listed. Absent if there were none. */
   readonly crashes?: readonly Crash[]

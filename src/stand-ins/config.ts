@@ -2,11 +2,15 @@
 
 /** It needs `ports` or `exec`. In the patterns, `*` matches any text. */
 export interface StandIn {
+  /** Identifies it in messages and in `{port:NAME}`. */
   readonly name: string
-  /** Patterns that a running container must match. */
+  /** A pattern for the pod's namespace. Default: any. */
   readonly namespace?: string
+  /** A pattern for the pod's name. Default: any. */
   readonly pod?: string
+  /** A pattern for the name of a running container. Default: any. */
   readonly container?: string
+  /** A pattern for that container's image. Default: any. */
   readonly image?: string
   /** The pod's TCP ports. */
   readonly ports?: readonly number[]
@@ -14,7 +18,9 @@ export interface StandIn {
   readonly exec?: string
   /** What a port sends before it closes the connection, or the output of an exec. */
   readonly reply?: string
+  /** The error output of an exec. */
   readonly stderr?: string
+  /** The exit code of an exec. Default 0. */
   readonly exitCode?: number
   /** The first match responds. Other requests get 404. */
   readonly http?: readonly StandInResponse[]
@@ -24,15 +30,18 @@ export interface StandIn {
   readonly hostPort?: number
   /** Each cluster has its own server, which every reset restarts with an empty {dir}. */
   readonly fresh?: boolean
-  /** Default: 120. */
+  /** The time that the server of `command` has to open its port. Default 120. */
   readonly startSeconds?: number
 }
 
 export interface StandInResponse {
+  /** The HTTP method that a request must have. Default: any. */
   readonly method?: string
   /** A pattern for the path without its query. */
   readonly path?: string
+  /** The response's status. Default 200. */
   readonly status?: number
+  /** The response's headers. */
   readonly headers?: Readonly<Record<string, string>>
   /** Anything but a string is sent as JSON. */
   readonly body?: unknown

@@ -157,23 +157,35 @@ export interface WatchItem {
 }
 
 export interface ReplicaStatus {
+  /** Its Raft member id. */
   readonly id: number
+  /** Such as 'store-1'. */
   readonly name: string
   /** 'learner' is a non-voting member, or one that has not yet learned of its promotion. */
   readonly role: 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner'
+  /** The latest Raft term that it knows. */
   readonly term: number
+  /** The leader's member id, or 0 if it knows none. */
   readonly leader: number
+  /** The index of the last log entry that it knows to be committed. */
   readonly commitIndex: number
+  /** The index of the last log entry that it has applied. */
   readonly appliedIndex: number
+  /** The index of the last entry in its log. */
   readonly lastIndex: number
+  /** The latest revision of its keys. */
   readonly revision: number
+  /** The revision before which history has been discarded. */
   readonly compactRevision: number
+  /** The number of live keys. */
   readonly keys: number
   /** The sum of the checksums of all live keys at appliedIndex. Equal on replicas at the same index. */
   readonly hash: number
   /** The size of all retained versions, which the quota limits. */
   readonly bytes: number
+  /** The number of leases. */
   readonly leases: number
+  /** The alarms that are raised. */
   readonly alarms: readonly Alarm[]
   /** Set while it is not keeping up with a majority. It then serves no linearizable reads, writes or watches. */
   readonly stalled?: boolean
@@ -218,6 +230,7 @@ export interface LeaseTimes {
 export interface Alarm {
   /** The replica that raised it. */
   readonly member: number
+  /** 'noSpace': the quota is used up. 'corrupt': a replica's data is damaged. */
   readonly type: 'noSpace' | 'corrupt'
 }
 
@@ -231,6 +244,7 @@ export interface HashResult {
 
 /** A Raft member and its replication progress. */
 export interface MemberStatus {
+  /** Its Raft member id. */
   readonly id: number
   /** The name of the replica that hosts it. */
   readonly name: string
@@ -238,6 +252,7 @@ export interface MemberStatus {
   readonly role: 'voter' | 'learner' | 'joint'
   /** Replication progress, which only the leader knows. */
   readonly matchIndex?: number
+  /** Whether the leader has heard from it recently. */
   readonly active?: boolean
 }
 

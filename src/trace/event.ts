@@ -24,15 +24,19 @@ export type TraceKind = (typeof traceKinds)[number]
 export interface TraceRecord {
   /** Milliseconds since the header's epochMs, to the microsecond. */
   readonly at: number
+  /** The actor at which it happened. */
   readonly actor: string
+  /** Which start of that actor it belongs to. */
   readonly incarnation: number
   /** The actor's index in vector clocks, or -1 if the record belongs to no actor, such as that of an outside client. */
   readonly slot: number
+  /** What happened. */
   readonly kind: TraceKind
   /** The vector clock after the event, indexed by slot. An incarnation's own entries are higher than those of its predecessor. */
   readonly clock: readonly number[]
   /** For 'sent' and 'received', the other actor. */
   readonly peer?: string
+  /** For a message, its kind. */
   readonly type?: Envelope['type']
   /** The method. For a response or a stream item, that of its request. */
   readonly method?: string
@@ -54,6 +58,7 @@ export interface TraceRecord {
 
 /** How the viewer presents a trace. */
 export interface TracePresentation {
+  /** The heading of the viewer's page. */
   readonly title?: string
   /** A question for the reader, shown under the title. */
   readonly question?: string
@@ -65,9 +70,11 @@ export interface TracePresentation {
 
 /** The first line of a trace file. */
 export interface TraceHeader extends TracePresentation {
+  /** The version of the file format. */
   readonly troupeTrace: 1
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
+  /** Whether a simulation or a live cluster was recorded. */
   readonly source: 'simulation' | 'cluster'
   /** The origin of `at`, in milliseconds since 1970. */
   readonly epochMs: number
@@ -78,7 +85,9 @@ export interface TraceHeader extends TracePresentation {
 }
 
 export interface TraceFile {
+  /** Describes the recording. */
   readonly header: TraceHeader
+  /** The recorded events. */
   readonly records: readonly TraceRecord[]
 }
 

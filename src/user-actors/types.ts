@@ -18,7 +18,9 @@ export type Actor<Config = undefined, H extends object = Handlers> = (context: A
 
 type UntypedActor = Actor<never, Record<string, (message?: unknown) => unknown>>
 type MethodsOf<T> = T extends Handlers ? T : { [K in keyof T as T[K] extends Handler ? K : never]: Extract<T[K], Handler> }
+/** The message handlers of an actor: the methods of the object that it returns. */
 type HandlersOf<A extends Actor<never, object>> = Extract<MethodsOf<Awaited<ReturnType<A>>>, Handlers>
+/** The argument list for sending to a handler. The message is optional if the handler accepts `undefined`. */
 type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0] ? [message?: Parameters<F>[0]] : [message: Parameters<F>[0]]
 
 /** Refers to an actor by name, across restarts. Messages and replies are copied. They are JSON values, Sets, Maps, Dates, BigInts or bytes. */
@@ -38,24 +40,32 @@ export interface Environment {
   actor<A extends Actor<never, object> = UntypedActor>(name: string): ActorRef<HandlersOf<A>>
   /** Milliseconds since 1970. */
   now(): number
+  /** Resolves after `ms` milliseconds, which are virtual in a simulation. */
   sleep(ms: number): Promise<void>
+  /** Random numbers from the run's seed. */
   readonly random: Random
+  /** Writes log records, which the `onLog` option receives. */
   readonly log: Logger
 }
 
 /** Values, of the same types as messages, that survive the actor's crashes, until the run ends. A write is atomic. */
 export interface StableStorage {
+  /** Returns the stored value, or undefined if there is none. */
   get<T = unknown>(key: string): T | undefined
-  /** `undefined` deletes the key. */
+  /** Stores a value. `undefined` deletes the key. */
   set(key: string, value: unknown): void
 }
 
 export interface ActorContext extends Environment {
+  /** The actor's name. */
   readonly name: string
   /** 1 at the first start, and one more at each restart. */
   readonly incarnation: number
+  /** Values that survive the actor's crashes. */
   readonly storage: StableStorage
+  /** Calls `run` once, after `ms` milliseconds. */
   after(ms: number, run: () => unknown): Timer
+  /** Calls `run` every `ms` milliseconds. */
   every(ms: number, run: () => unknown): Timer
   /** Reports each start and exit of another actor. Partitions do not affect it. */
   monitor(name: string, listener: (state: 'up' | 'down') => unknown): { cancel(): void }
@@ -77,18 +87,23 @@ export interface SupervisorOptions {
   readonly strategy?: 'one-for-one' | 'rest-for-one' | 'one-for-all'
   /** The supervisor gives up after more than `maxRestarts` (default 10) within `periodMs` (default 5000). */
   readonly maxRestarts?: number
+  /** The time within which restarts count towards `maxRestarts`. Default 5000. */
   readonly periodMs?: number
-  /** Default 0. */
+  /** The wait before a child is restarted. Default 0. */
   readonly restartDelayMs?: number
 }
 
 export interface WorkerDefinition extends WorkerOptions<unknown> {
+  /** Distinguishes it from a supervisor. */
   readonly type: 'worker'
+  /** The function that is called at each start. */
   readonly actor: Actor<never>
 }
 
 export interface SupervisorDefinition extends SupervisorOptions {
+  /** Distinguishes it from a worker. */
   readonly type: 'supervisor'
+  /** Its workers and supervisors by name, in the order in which they start. */
   readonly children: Readonly<Record<string, WorkerDefinition | SupervisorDefinition>>
 }
 
@@ -112,6 +127,7 @@ export interface System extends Environment {
   pause(actors: Names): Promise<Heal>
   /** Cuts the network between two groups. Casts are lost; calls and replies wait until it heals. */
   partition(one: Names, other: Names): Promise<Heal>
+  /** Delays the messages from one group to another by `ms` milliseconds. */
   delay(from: Names, to: Names, ms: number): Promise<Heal>
   /** Loses casts. The default probability is 1. */
   drop(from: Names, to: Names, probability?: number): Promise<Heal>
@@ -129,7 +145,9 @@ export interface FaultBudget {
   readonly reorders?: number
   /** Timers that fire while messages are in flight. Those messages become late. */
   readonly delays?: number
+  /** Cuts of the network between actors. */
   readonly partitions?: number
+  /** Crashes of actors, which lose everything but their storage. */
   readonly crashes?: number
   /** The actors that may crash. Default: all. */
   readonly crashable?: readonly string[]
@@ -148,15 +166,19 @@ export type Properties = Readonly<Record<string, (actors: States) => boolean>>
 
 /** What the recorded operations would return if they ran one at a time. */
 export interface SequentialSpec {
+  /** The state before the first operation. */
   readonly initial: unknown
+  /** Returns the state after an operation, and the output that the operation must have. */
   // biome-ignore lint/suspicious/noExplicitAny: as in States.
   apply(state: any, input: any): { readonly state: unknown; readonly output?: unknown }
 }
 
 export interface SystemOptions {
-  /** The trace viewer shows the title and the question. */
+  /** The heading in the trace viewer. */
   readonly title?: string
+  /** A question for the reader, which the trace viewer shows under the title. */
   readonly question?: string
+  /** The top of the supervision tree. */
   readonly root: SupervisorDefinition
   /** Runs when every actor has started. The run ends when it returns, and fails if it throws. */
   readonly scenario: (system: System) => unknown
@@ -177,6 +199,7 @@ export interface SystemOptions {
 }
 
 export interface SystemDefinition extends SystemOptions {
+  /** Marks the result of defineSystem(). */
   readonly type: 'actor-system'
   /** Evaluates the system's module again, with new variables. The loader sets it, so that the model checker can find shared state. */
   readonly reload?: () => Promise<SystemDefinition | undefined>

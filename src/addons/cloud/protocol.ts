@@ -6,12 +6,19 @@ import type { Protocol } from '../../kernel/protocol.js'
 export interface CloudInstance {
   /** Also the name of its Node. */
   readonly name: string
+  /** The Node's `spec.providerID`. */
   readonly providerID: string
+  /** Whether the machine is powered on. */
   readonly state: 'running' | 'stopped'
+  /** The instance type, which names the runtime, such as 'troupe.sim'. */
   readonly type: string
+  /** Always 'local'. */
   readonly region: string
+  /** The machine's topology zone. */
   readonly zone: string
+  /** The node's IP address. */
   readonly address: string
+  /** The range from which its pods get their addresses. */
   readonly podCidr: string
 }
 

@@ -4,15 +4,18 @@
 export const whyPath = '/debug/troupe/why'
 
 export interface ObjectName {
-  /** '' for the core group. */
+  /** The API group, or '' for the core group. */
   readonly group: string
+  /** The kind, such as 'Deployment'. */
   readonly kind: string
   /** '' for a cluster-scoped object. */
   readonly namespace: string
+  /** The object's name. */
   readonly name: string
 }
 
 export interface ObjectVersion extends ObjectName {
+  /** The `metadata.resourceVersion` of this version. */
   readonly resourceVersion: string
 }
 
@@ -28,6 +31,7 @@ export interface Trigger {
 }
 
 export interface TriggerSource extends ObjectVersion {
+  /** What happened to the object. */
   readonly change: 'added' | 'modified' | 'deleted'
   /** Set if a list revealed the change. The actor did not see the events before that list. */
   readonly list?: 'start' | 'relist'
@@ -35,6 +39,7 @@ export interface TriggerSource extends ObjectVersion {
 
 /** What one of Troupe's actors sends with a write. */
 export interface Cause {
+  /** What queued the work that made the write. */
   readonly trigger?: Trigger | undefined
   /** The version of the reconciled object that the actor read. */
   readonly read?: ObjectVersion | undefined
@@ -51,6 +56,7 @@ export interface FieldChange {
   readonly path: string
   /** The new value. It is kept only for a few fields that hold no secrets, such as replica counts and phases. */
   readonly value?: string | number | boolean
+  /** Set if the write removed the field. */
   readonly removed?: true
 }
 
@@ -68,6 +74,7 @@ export interface CauseStep extends Cause {
   readonly object: ObjectVersion
   /** RFC 3339, by the API server's clock. */
   readonly time: string
+  /** The fields that the write changed. */
   readonly changes: readonly FieldChange[]
   /** Set if the write changed more fields than `changes` lists. */
   readonly moreChanges?: true
@@ -88,11 +95,13 @@ export interface ChainCut {
    * recorded the write, or its writer named no cause. `forbidden`: the user may not read the next object. `too-long`: a limit was reached.
    */
   readonly reason: 'dropped' | 'restarted' | 'unrecorded' | 'forbidden' | 'too-long'
+  /** The reason in words. */
   readonly message: string
 }
 
 /** Something that an object waits for now. */
 export interface Blocker {
+  /** The object that `message` is about. */
   readonly object: ObjectName
   /** One word, such as 'Unschedulable', 'Finalizer' or 'NotFound'. docs/reference/why.md lists them. */
   readonly reason: string
@@ -109,13 +118,15 @@ export interface Blocker {
 }
 
 export interface Explanation {
+  /** The object that was asked about. */
   readonly object: ObjectName
   /** `deletion` if the object is gone or terminating and nothing else was asked. `write` if a resourceVersion was. */
   readonly question: 'existence' | 'deletion' | 'field' | 'write'
+  /** The field's path, for the question `field`. */
   readonly field?: string
-  /** Oldest first. */
+  /** The writes that led to it, oldest first. */
   readonly steps: readonly CauseStep[]
-  /** Absent if the first step is the first cause. */
+  /** Why the chain is incomplete. Absent if the first step is the first cause. */
   readonly cut?: ChainCut
   /** What the object waits for now. Absent if nothing was found, and for the question `write`. */
   readonly blockers?: readonly Blocker[]
@@ -132,6 +143,8 @@ export interface WhyOptions {
   readonly field?: string | undefined
   /** Explains the write that produced this version of the object, or else the last one before it. */
   readonly resourceVersion?: string | undefined
+  /** The time limit of the call, in milliseconds. */
   readonly timeoutMs?: number | undefined
+  /** Aborting it cancels the call. */
   readonly signal?: AbortSignal | undefined
 }

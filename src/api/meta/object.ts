@@ -5,8 +5,11 @@ export type { LabelSelector, ManagedFieldsEntry, ObjectMeta, OwnerReference } fr
 
 /** The fields that all API objects have. The generated types (Pod, Deployment and so on) are subtypes of it. */
 export interface ApiObject {
+  /** The API group and version, such as 'apps/v1'. */
   apiVersion: string
+  /** The kind, such as 'Deployment'. */
   kind: string
+  /** The name, namespace, labels and other standard metadata. */
   metadata: ObjectMeta
 }
 

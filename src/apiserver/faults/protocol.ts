@@ -7,13 +7,17 @@
 export interface RequestSelector {
   /** The sending actor's name or role. An HTTPS request never matches. */
   readonly actor?: readonly string[]
+  /** The authenticated user's name. */
   readonly user?: readonly string[]
+  /** The request's User-Agent header. */
   readonly userAgent?: readonly string[]
   /** get, list, watch, create, update, patch, delete or deletecollection, or the groups `read` and `write`. */
   readonly verb?: readonly string[]
   /** As for kubectl or RBAC: `pods`, `Pod`, `po`, `deployments.apps`, `pods/status`, `pod/web`. */
   readonly resource?: readonly string[]
+  /** The subresource, such as `status` or `scale`. */
   readonly subresource?: readonly string[]
+  /** The namespace in the request's URL. */
   readonly namespace?: readonly string[]
   /** A create has no name in its URL, so a selector for a specific name never matches it. */
   readonly name?: readonly string[]

@@ -5,17 +5,20 @@ import type { ClientOperation } from './history-reader.js'
 import type { Translation } from './translate.js'
 
 export interface ShownOperation {
+  /** The client process that ran it. */
   readonly process: string
   /** Such as `read → 3`. */
   readonly text: string
-  /** The lines of its invocation and its completion. There is no `endLine` if the outcome is unknown. */
+  /** The line of its invocation in the history. */
   readonly line: number
+  /** The line of its completion. Absent if the outcome is unknown. */
   readonly endLine?: number
   /** Set if the operation cannot be ordered. The others are its context. */
   readonly problem?: string
 }
 
 export interface Anomaly {
+  /** What is wrong with the history. */
   readonly summary: string
   /** Absent if the client names no key. */
   readonly key?: string

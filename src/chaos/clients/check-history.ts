@@ -10,15 +10,21 @@ import { type CheckedModel, dequeued, isRead, isTransactional, type ModelName, o
 import { groupBy, isOk } from './streams.js'
 
 export interface HistoryResult {
+  /** The data type that the history was checked against. */
   readonly model: ModelName
+  /** The verdict on this history. */
   readonly outcome: Outcome
+  /** Why it did not pass. */
   readonly reasons: readonly string[]
   /** How many operations had each outcome. `info` includes those that never completed. */
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number }
-  /** What the outcome covers, and what it does not. Results of earlier releases have no `checked`. */
+  /** What the outcome covers. Results of earlier releases lack it. */
   readonly checked?: readonly string[]
+  /** What the outcome does not cover. */
   readonly notChecked: readonly string[]
+  /** The operations that contradict the model, if any were found. */
   readonly anomaly?: Anomaly
+  /** Set if acknowledged writes were lost. */
   readonly loss?: Loss
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
@@ -26,7 +32,9 @@ export interface HistoryResult {
 
 /** The acknowledged writes that the last read of their key lacks, over all keys. */
 export interface Loss {
+  /** The number of lost writes. */
   readonly lost: number
+  /** The number of all acknowledged writes, including the lost ones. */
   readonly acknowledged: number
   /** Set if the history does not show exactly which writes were lost, as with a counter. */
   readonly atLeast?: boolean

@@ -21,6 +21,7 @@ export class ClusterState {
   readonly #dependents = new Map<string, Map<string, KubeObject>>()
   readonly #gone = new Map<string, number>()
   readonly #faults = new Set<string>()
+  /** The time of the latest event, in milliseconds on the run's clock. */
   timeMs = Number.NEGATIVE_INFINITY
   /** The time of the last fault event, or of the first event if there was no fault. */
   calmSinceMs = Number.NEGATIVE_INFINITY
@@ -32,6 +33,7 @@ export class ClusterState {
     return this.#faults.size
   }
 
+  /** Looks an object up by its kind, namespace and name. */
   get<T = KubeObject>(groupKind: string, namespace: string | undefined, name: string): T | undefined {
     return this.#kinds.get(groupKind)?.get(idOf(namespace, name)) as T | undefined
   }
@@ -41,10 +43,12 @@ export class ClusterState {
     return [...(this.#kinds.get(groupKind)?.values() ?? [])] as T[]
   }
 
+  /** All existing objects, of every kind. */
   everything(): KubeObject[] {
     return [...this.#byUid.values()]
   }
 
+  /** Looks an existing object up by its uid. */
   byUid<T = KubeObject>(uid: string): T | undefined {
     return this.#byUid.get(uid) as T | undefined
   }

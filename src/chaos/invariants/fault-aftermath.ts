@@ -14,6 +14,7 @@ import { containersOf, hasCompleted } from './pod-health.js'
 export interface Aftereffect {
   /** Such as `Deployment default/web`. */
   readonly workload: string
+  /** What delays or has ended the workload, in words. */
   readonly cause: string
   /** The name of the Job that has ended. */
   readonly job?: string | undefined

@@ -12,6 +12,7 @@ import type { ObjectEvent } from './observed.js'
 
 /** A change to an object. `previous` is undefined if the object had not been seen before. */
 interface ObjectChange extends ObjectEvent {
+  /** The version before the change. */
   readonly previous: KubeObject | undefined
 }
 
@@ -19,6 +20,7 @@ interface ObjectChange extends ObjectEvent {
 export interface Finding {
   /** The objects involved, such as `Pod default/web-1`. */
   readonly objects: readonly string[]
+  /** What is wrong. */
   readonly message: string
 }
 

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 
 /** One watch event for one object. */
 export interface ObjectEvent {
+  /** What happened to the object. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   /** The new version. For DELETED, the last version with the resourceVersion of the deletion. */
   readonly object: KubeObject

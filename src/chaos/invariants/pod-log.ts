@@ -8,11 +8,14 @@ export interface PodIncident {
   type: 'restarted' | 'replaced' | 'lost'
   /** When the container or the pod ended. */
   readonly atMs: number
+  /** Names the pod or the container. */
   readonly what: string
 }
 
 export interface WorkloadLog {
+  /** Such as `Deployment default/web`. */
   readonly workload: string
+  /** The restarts and losses of its pods. */
   readonly incidents: PodIncident[]
   /** From the loss of its last ready pod until it had one again. */
   readonly outages: { readonly fromMs: number; toMs?: number }[]

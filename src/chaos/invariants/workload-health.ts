@@ -19,7 +19,9 @@ import { describeProblem, hasCompleted, isService, isUp, recentCrashMs, restarts
 import type { Violation } from './violation.js'
 
 export interface RecoveryLimits {
+  /** The time allowed for recovery after the faults. */
   readonly settleMs?: number
+  /** How long a pod that restarted or was replaced must stay ready. */
   readonly stableForMs?: number | undefined
 }
 

@@ -45,6 +45,7 @@ type Value<Key, T> = T extends number
     : T extends readonly unknown[]
       ? T
       : Written<T>
+/** `T` as a plan spells it: fields with defaults are optional, durations can be text, and one string can stand for a list. */
 type Written<T> = T extends object
   ? { readonly [Key in keyof T as Exclude<Key, Defaulted>]: Value<Key, T[Key]> } & {
       readonly [Key in keyof T as Extract<Key, Defaulted>]?: Value<Key, T[Key]>
@@ -55,14 +56,23 @@ type Written<T> = T extends object
 export type FaultInput = Written<Fault> | (Omit<Written<OperationOf<'command'>>, 'pod'> & { readonly pod: PodInput })
 
 export interface StepInput {
+  /** Must be unique among the steps. Default: the position and type, such as '1-kill'. */
   readonly name?: string
+  /** The fault to inject, or the operation to perform. */
   readonly fault: FaultInput
+  /** The delay from the start of the plan, or from the trigger. Default 0. */
   readonly at?: Duration
+  /** The duration of a lasting fault. Default: until the end of the plan. */
   readonly for?: Duration
+  /** Repeats the step at this interval. A step has at most one of `every`, `schedule` and `when`. */
   readonly every?: Duration
+  /** The maximum number of injections. Default: unlimited with `every`, and 1 with `when`. */
   readonly times?: number
+  /** The run may pass although this step had no effect, provided that another had. */
   readonly optional?: boolean
+  /** Repeats the step on a cron schedule. */
   readonly schedule?: Written<StepSchedule>
+  /** Starts the step at the `count`-th matching request or actor event, instead of at a time. */
   readonly when?:
     | {
         readonly requests: Written<RequestSelector>
@@ -79,27 +89,43 @@ type PodInput = string | Partial<PodRef>
 interface ServiceInput {
   /** `NAME` or `NAMESPACE/NAME`. */
   readonly service: string
+  /** The number or name of the Service's port. */
   readonly port?: number | string
+  /** The pod to connect from. Default: a node. */
   readonly from?: PodInput
 }
 
 export interface ClientInput {
+  /** Must be unique among the plan's clients. */
   readonly name: string
+  /** The data type that its history is checked against. See docs/reference/histories.md. */
   readonly model: PlanClient['model']
+  /** The program that prints the operations. */
   readonly command: OneOrMore<string>
+  /** Where it runs. Default: on the host. */
   readonly pod?: PodInput
+  /** The limit for its first successful operation, and for its exit once its stdin is closed. Default 60 s. */
   readonly timeout?: Duration
 }
 
 export interface ProbeInput {
+  /** Must be unique among the probes. */
   readonly name: string
+  /** When to check, relative to the faults. Default: 'before' and 'after'. */
   readonly phases?: OneOrMore<ProbePhase>
+  /** The interval between checks. Default 1 s. */
   readonly every?: Duration
+  /** The time limit of one check. Default 5 s. */
   readonly timeout?: Duration
+  /** The fraction of the plan's duration for which 'during' checks may fail. Default 0. */
   readonly tolerance?: number
+  /** Stops the plan when the tolerance is used up. */
   readonly abort?: boolean
+  /** Allows no retries and no tolerance. */
   readonly strict?: boolean
+  /** The number of 'before' or 'after' checks in a row that must pass. Default 1. */
   readonly successThreshold?: number
+  /** What to check. See docs/reference/chaos-plans.md for each type. */
   readonly check:
     | { readonly type: 'http'; readonly url: string; readonly status?: number }
     | ({ readonly type: 'http'; readonly path?: string; readonly status?: number } & ServiceInput)
@@ -118,16 +144,27 @@ export interface ProbeInput {
 }
 
 export interface PlanInput {
+  /** The plan's name in results and reports. */
   readonly name: string
+  /** The length of the fault phase, at most a day. All faults are healed when it ends. */
   readonly duration: Duration
+  /** The time allowed afterwards for recovery. Default 60 s. */
   readonly settle?: Duration
+  /** How long a pod that restarted or was replaced must stay ready. See docs/reference/chaos-plans.md#convergence. */
   readonly stableFor?: Duration
+  /** How long clients go on after the faults. See docs/reference/chaos-plans.md#the-observation-period. */
   readonly observe?: Duration
+  /** Syncs the power-loss volumes before the steps start, so that a power cut spares the installation. Default false. */
   readonly syncVolumes?: boolean
+  /** Seeds the plan's random choices. Default 1. */
   readonly seed?: string | number
+  /** Where it may run: 'threads' (live clusters), 'sim' (the simulator) or 'any' (the default). */
   readonly stage?: Plan['stage']
+  /** The faults and operations, each with its timing. */
   readonly steps?: readonly StepInput[]
+  /** Checks that must pass before, during or after the faults. */
   readonly probes?: readonly ProbeInput[]
+  /** Your programs that use the application meanwhile, and whose histories are checked. */
   readonly clients?: readonly ClientInput[]
 }
 

@@ -13,6 +13,7 @@ import type { PodRef } from './references.js'
 import type { StepSchedule } from './schedule.js'
 
 export interface Plan {
+  /** The plan's name in results and reports. */
   readonly name: string
   /** The execution mode that the plan is for. Default: 'any'. */
   readonly stage: ExecutionMode | 'any'
@@ -22,14 +23,17 @@ export interface Plan {
   readonly durationMs: number
   /** The time allowed afterwards for recovery and for the `after` probes to pass. */
   readonly settleMs: number
-  /** How long a pod that restarted or was replaced must stay ready, at least. Default: see invariants/workload-health.ts. */
+  /** How long a pod that restarted or was replaced must stay ready, at least. Default: see docs/reference/chaos-plans.md#convergence. */
   readonly stableForMs?: number
-  /** How long clients go on after the faults while nothing happens. Default: see observation.ts. */
+  /** How long clients go on after the faults while nothing happens. Default: see docs/reference/chaos-plans.md#the-observation-period. */
   readonly observeMs?: number
   /** Syncs the power-loss volumes before the steps start, so that a power cut spares the installation. */
   readonly syncVolumes?: boolean
+  /** The faults and operations, each with its timing. */
   readonly steps: readonly Step[]
+  /** Checks that must pass before, during or after the faults. */
   readonly probes: readonly Probe[]
+  /** Your programs that use the application meanwhile, and whose histories are checked. */
   readonly clients?: readonly PlanClient[]
   /** From parsing: the fields that had no value. */
   readonly warnings?: readonly string[]
@@ -48,7 +52,9 @@ export interface ServiceRef {
 export interface PlanClient {
   /** Must be unique in the plan. */
   readonly name: string
+  /** The data type that its history is checked against. See docs/reference/histories.md. */
   readonly model: ModelName
+  /** The program and its arguments. */
   readonly command: readonly string[]
   /** Where it runs. Default: on the host. */
   readonly pod?: PodRef
@@ -59,6 +65,7 @@ export interface PlanClient {
 export interface Step {
   /** Must be unique in the plan. */
   readonly name: string
+  /** The fault to inject, or the operation to perform. */
   readonly fault: Fault
   /** The delay from the start of the plan, or from the trigger. */
   readonly atMs: number
@@ -72,6 +79,7 @@ export interface Step {
   readonly optional?: boolean
   /** Starts the step on an event instead of at a time. */
   readonly when?: Trigger
+  /** Repeats the step on a cron schedule. */
   readonly schedule?: StepSchedule
   /** From Chaos Mesh modes: how many actors of a fault parameter each injection affects. */
   readonly sample?: Readonly<Record<string, Sample>>
@@ -99,9 +107,11 @@ export type ProbePhase = 'before' | 'during' | 'after'
 export interface Probe {
   /** Must be unique in the plan. */
   readonly name: string
+  /** When to check, relative to the faults. */
   readonly phases: readonly ProbePhase[]
   /** The interval between checks in phase 'during'. */
   readonly everyMs: number
+  /** The time limit of one check. */
   readonly timeoutMs: number
   /** The fraction of the time of phase 'during' for which checks may fail. */
   readonly tolerance: number
@@ -111,6 +121,7 @@ export interface Probe {
   readonly strict?: boolean
   /** In phases 'before' and 'after', the number of checks in a row that must pass. Default 1. */
   readonly successThreshold?: number
+  /** What to check. */
   readonly check: Check
 }
 

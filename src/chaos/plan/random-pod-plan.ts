@@ -12,6 +12,7 @@ import { parseNamespace } from './references.js'
 import { mayHaveTraffic, refusalOf, testPodsOf, type Workload, workloadsIn } from './workloads.js'
 
 export interface GeneratedPlan {
+  /** The plan, ready to run. */
   readonly plan: Plan
   /** The pods and faults that were left out, and why. */
   readonly skipped: readonly string[]

@@ -3,10 +3,13 @@ import { type PlanReader, refusePlan, show } from './plan-reader.js'
 
 /** A pod by its name, or any running pod with these labels. */
 export interface PodRef {
+  /** The pod's namespace. */
   readonly namespace: string
+  /** The pod's name. */
   readonly name?: string
+  /** Labels that the pod must have, instead of a name. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Default: as for kubectl exec. */
+  /** The container's name. Default: the one that kubectl exec would use. */
   readonly container?: string
 }
 

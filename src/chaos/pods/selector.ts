@@ -13,6 +13,7 @@ export type PodNames = Readonly<Record<string, readonly string[]>>
 
 /** A pod has the role if the command exits with 0 in it. */
 export interface PodRole {
+  /** The program and its arguments. */
   readonly command: readonly string[]
   /** Default: the container that kubectl exec would use. */
   readonly container?: string
@@ -26,13 +27,21 @@ export interface PodRole {
 export interface PodSelector {
   /** Default: the namespace `default`. */
   readonly namespaces?: readonly string[]
+  /** Pod names by namespace. */
   readonly pods?: PodNames
+  /** Labels that the pod must have. */
   readonly labelSelectors?: Labels
+  /** Requirements on the pod's labels, as in `matchExpressions`. */
   readonly expressionSelectors?: readonly { readonly key: string; readonly operator: string; readonly values?: string[] }[]
+  /** Annotations that the pod must have. */
   readonly annotationSelectors?: Labels
+  /** Values that the pod's fields must have, by path, such as `metadata.name`. */
   readonly fieldSelectors?: Labels
+  /** The phases that the pod may be in, such as 'Running'. */
   readonly podPhaseSelectors?: readonly string[]
+  /** The names of the nodes that the pod may be on. */
   readonly nodes?: readonly string[]
+  /** Labels that the pod's node must have. */
   readonly nodeSelectors?: Labels
   /** Narrows the other fields' matches, including `pods`, at the moment of injection. Chaos Mesh does not have it. */
   readonly role?: PodRole
@@ -41,6 +50,7 @@ export interface PodSelector {
 export const modes = ['one', 'all', 'fixed', 'fixed-percent', 'random-max-percent'] as const
 
 export interface Sample {
+  /** How many of the matches are affected, as in Chaos Mesh. */
   readonly mode: (typeof modes)[number]
   /** The count or percentage of the mode. */
   readonly value?: number

@@ -8,6 +8,7 @@ export type RuntimePreference = RuntimeName | 'auto' | `${RuntimeName},${string}
 
 /** The runtime that a cluster uses. */
 export interface ClusterRuntime {
+  /** The runtime that was chosen from the `runtime` option. */
   readonly name: RuntimeName
   /** Such as "crun, rootless". */
   readonly detail: string

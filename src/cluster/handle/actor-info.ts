@@ -3,10 +3,13 @@ import { CodedError } from '../../base/errors.js'
 import { type ChildState, isAlive, type Supervisor, type TreeNode } from '../../kernel/supervision/supervisor.js'
 
 export interface ActorInfo {
+  /** The actor's unique name, such as 'store-1'. */
   readonly name: string
+  /** The kind of actor, such as 'store-replica'. */
   readonly role: string
   /** Names of the supervisors above it, the root first. */
   readonly path: readonly string[]
+  /** Its state, as its supervisor sees it. */
   readonly state: ChildState
   /** True while an on-demand actor has no thread because it has no work. Its state is 'running'. */
   readonly dormant?: boolean
@@ -16,11 +19,15 @@ export interface ActorInfo {
   readonly problems?: readonly string[]
   /** One more than its restarts. */
   readonly incarnation: number
+  /** How often it has been restarted. */
   readonly restarts: number
   /** Number of queued messages. Undefined if the actor does not respond. */
   readonly mailbox?: number
+  /** The number of messages that this incarnation has handled. */
   readonly handled?: number
+  /** The number of messages that it recorded as undeliverable. */
   readonly deadLetters?: number
+  /** The JavaScript heap that its thread uses. */
   readonly heapBytes?: number
   /** Memory outside the heap: buffers. */
   readonly externalBytes?: number

@@ -40,7 +40,9 @@ export interface ChaosRun extends AsyncIterable<ChaosEvent> {
 }
 
 export interface InjectedFault {
+  /** Identifies the fault, for healing it. */
   readonly id: string
+  /** The names of the actors that it acts on. */
   readonly actors: readonly string[]
   /** Resolves with how often the fault has taken effect so far. For a one-time fault, it waits for the final count. */
   hits(): Promise<number>

@@ -18,8 +18,11 @@ export interface ObjectOptions extends NamespaceOptions {
 }
 
 export interface ListOptions extends NamespaceOptions {
+  /** Includes the objects of every namespace. */
   readonly allNamespaces?: boolean
+  /** Selects objects by label, such as 'app=web'. */
   readonly labelSelector?: string
+  /** Selects objects by field, such as 'spec.nodeName=node-1'. */
   readonly fieldSelector?: string
 }
 
@@ -29,7 +32,9 @@ export interface PatchOptions extends ObjectOptions, WriteOptions {
 }
 
 export interface DeleteOptions extends Omit<WriteOptions, 'fieldManager'> {
+  /** The time that a pod gets to stop. Default: the pod's own grace period. */
   readonly gracePeriodSeconds?: number
+  /** Whether dependents are deleted after the object, deleted before it, or kept. */
   readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan'
   /** Rejects with 'Conflict' unless the object still has these. */
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
@@ -37,15 +42,19 @@ export interface DeleteOptions extends Omit<WriteOptions, 'fieldManager'> {
 
 /** The response of /version. */
 export interface VersionInfo {
+  /** The major version of Kubernetes: '1'. */
   readonly major: string
+  /** The minor version, such as '36'. */
   readonly minor: string
   /** Such as 'v1.36.0'. */
   readonly gitVersion: string
+  /** The operating system and architecture, such as 'linux/amd64'. */
   readonly platform: string
 }
 
 /** An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. */
 export interface ClusterClient {
+  /** Reads one object, and rejects if it does not exist. */
   get<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, options?: ObjectOptions): Promise<ObjectOf<Ref, T>>
   /** Returns all matching objects, or the first `limit`. */
   list<T = never, Type extends string = string>(
@@ -57,13 +66,15 @@ export interface ClusterClient {
    * cluster stops. `timeoutMs` limits the wait for each event, and is off by default.
    */
   watch<T = never, Type extends string = string>(type: Type, options?: ListOptions): AsyncIterable<ObjectEvent<ObjectOf<Type, T>>>
-  /** The result has the type argument's type, or else the object's. */
+  /** Creates an object. The result has the type argument's type, or else the object's. */
   create<T = never, Given extends object = never, Result = Created<Given, T>>(
     object: Given | OtherFields,
     options?: WriteOptions,
   ): Promise<Result>
+  /** Replaces an object. It fails with a conflict if the object's resourceVersion is out of date. */
   update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
   update<T extends ObjectModel>(object: T, options?: ObjectOptions & WriteOptions): Promise<Stored<T>>
+  /** Patches an object, and returns the result. */
   patch<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
   /** Requests deletion, without waiting for finalizers. */
   delete(ref: AnyRef, options?: DeleteOptions): Promise<void>
@@ -77,6 +88,7 @@ export interface ClusterClient {
   apiResources(options?: CallOptions): Promise<ApiResource[]>
   /** Like `kubectl api-versions`: 'apps/v1' and so on, sorted. */
   apiVersions(options?: CallOptions): Promise<string[]>
+  /** Returns the API server's version. */
   version(options?: CallOptions): Promise<VersionInfo>
   /** Like `kubectl get --raw`, for any method. Returns parsed JSON, or text. A watch or a followed log is refused. */
   raw<T = Unstructured[string]>(path: string, options?: RawOptions): Promise<T>

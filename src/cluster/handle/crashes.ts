@@ -11,7 +11,9 @@ export interface ActorCrash {
   readonly at: number
   /** With `status-refused` the actor goes on: it is a controller or the scheduler, and wrote a status which the API server found invalid. */
   readonly type: 'crashed' | 'hung' | 'out-of-memory' | 'status-refused'
+  /** The error's message. */
   readonly message: string
+  /** The stack trace, if there is one. */
   readonly stack?: string
 }
 

@@ -7,6 +7,7 @@ import { Crashes } from './crashes.js'
 import { createEventStream } from './event-stream.js'
 
 export interface JournalEntry extends LogRecord {
+  /** Whether it is a line of an actor's log or a supervision event. */
   readonly kind: 'log' | 'event'
   /** The type of an event, such as 'ended' or 'restarting'. 'dropped' marks a gap, when a follower has read too slowly. */
   readonly type?: string
@@ -17,12 +18,13 @@ export interface JournalEntry extends LogRecord {
 export interface JournalQuery {
   /** An actor's name; `*` is a wildcard. */
   readonly actor?: string | undefined
-  /** Default: both kinds. */
+  /** Returns only log records, or only supervision events. Default: both. */
   readonly kind?: JournalEntry['kind'] | undefined
   /** Start with at most this many past entries. */
   readonly tail?: number | undefined
   /** Continue with new entries until the signal is aborted or the cluster stops. */
   readonly follow?: boolean | undefined
+  /** Aborting it ends the iteration. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -85,8 +85,11 @@ export type ObjectOf<Ref, Given = never> = [Given] extends [never]
 
 /** An object whose type does not promise an apiVersion, kind and name, such as a model of client-node. They are checked at run time. */
 export type ObjectModel = object & {
+  /** The API group and version, such as 'apps/v1'. */
   readonly apiVersion?: string | undefined
+  /** The kind, such as 'Deployment'. */
   readonly kind?: string | undefined
+  /** Names the object. */
   readonly metadata?: { readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined
 }
 

@@ -7,7 +7,9 @@ import { isExpired } from '../../client/status-error.js'
 import type { Connection } from './connection.js'
 
 export interface ObjectEvent<T> {
+  /** What happened to the object. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
+  /** The new version, or the last one if the object was deleted. */
   readonly object: T
 }
 

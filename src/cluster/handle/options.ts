@@ -15,8 +15,9 @@ export const sourceText = (part: unknown): string | undefined =>
 export const isManifestPath = (text: string): boolean => !/\n|: |^\s*([{[]|$)/.test(text)
 
 export interface CallOptions {
-  /** Default 30,000. */
+  /** The time limit of the call, in milliseconds. Default 30,000. */
   readonly timeoutMs?: number | undefined
+  /** Aborting it cancels the call. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -28,6 +29,6 @@ export interface NamespaceOptions extends CallOptions {
 export interface WriteOptions extends NamespaceOptions {
   /** Validates the request and stores nothing. The object's namespace and CRD must already exist. */
   readonly dryRun?: boolean
-  /** Default 'troupe'. */
+  /** The name under which managedFields records the write. Default 'troupe'. */
   readonly fieldManager?: string
 }

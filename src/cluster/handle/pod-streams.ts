@@ -20,19 +20,27 @@ export interface ContainerOptions extends NamespaceOptions {
 export interface LogOptions extends ContainerOptions {
   /** The log of the container's previous run. */
   readonly previous?: boolean
+  /** Returns only this many lines from the end. */
   readonly tailLines?: number
+  /** Starts each line with its time, in RFC 3339. */
   readonly timestamps?: boolean
+  /** Returns only the lines that are at most this old. */
   readonly sinceSeconds?: number
+  /** Cuts the log off after this many bytes. */
   readonly limitBytes?: number
 }
 
 export interface ExecOptions extends ContainerOptions {
+  /** The command's standard input. */
   readonly stdin?: string | Uint8Array
 }
 
 export interface ExecResult {
+  /** The command's standard output. */
   readonly stdout: string
+  /** The command's standard error. */
   readonly stderr: string
+  /** The command's exit code. */
   readonly exitCode: number
 }
 

@@ -17,7 +17,7 @@ import { hasCondition } from './wait-condition.js'
 export interface CrashOptions extends ContainerOptions {
   /** 1 to 255. Default 1, or 137 with the reason 'OOMKilled'. */
   readonly exitCode?: number
-  /** Default 'Error'. */
+  /** The reason in the container's terminated state. Default 'Error'. */
   readonly reason?: 'Error' | 'OOMKilled'
   /** The termination message. The status has its last 4 KiB. */
   readonly message?: string

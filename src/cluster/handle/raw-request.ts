@@ -5,7 +5,7 @@ import type { ApiRequest } from '../../client/transport.js'
 import type { CallOptions } from './options.js'
 
 export interface RawOptions extends CallOptions {
-  /** Default 'GET'. */
+  /** The HTTP method. Default 'GET'. */
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** Text and bytes are sent as they are, and any other value as JSON. */
   readonly body?: string | object

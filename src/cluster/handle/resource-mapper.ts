@@ -21,11 +21,17 @@ export interface ApiResource {
   readonly name: string
   /** Such as 'apps/v1'. */
   readonly apiVersion: string
+  /** The kind, such as 'Deployment'. */
   readonly kind: string
+  /** Whether its objects belong to a namespace. */
   readonly namespaced: boolean
+  /** Abbreviations, such as 'deploy'. */
   readonly shortNames: readonly string[]
+  /** The groups of resources that include it, such as 'all'. */
   readonly categories: readonly string[]
+  /** The supported verbs, such as 'get' and 'watch'. */
   readonly verbs: readonly string[]
+  /** Such as 'status' and 'scale'. */
   readonly subresources: readonly string[]
 }
 

@@ -5,6 +5,7 @@ import type { MemberStatus, ReplicaStatus, StoreProtocol } from '../../store/pro
 
 /** One replica, and how far it is behind. */
 interface StoreReplica {
+  /** Such as 'store-1'. */
   readonly name: string
   /**
    * 'healthy': it has just served a linearizable read; 'behind': it knows a leader, but is not keeping up with it; 'removed': removed on
@@ -13,6 +14,7 @@ interface StoreReplica {
   readonly health: 'healthy' | 'behind' | 'no leader' | 'joining' | 'removed' | 'down'
   /** Number of committed log entries that it has not applied. */
   readonly lag?: number
+  /** What the replica reports about itself, if it responds. */
   readonly status?: ReplicaStatus
   /** Why it is not healthy. */
   readonly message?: string
@@ -21,19 +23,24 @@ interface StoreReplica {
 export interface StoreStatus {
   /** The leader's name. */
   readonly leader?: string
+  /** The current Raft term. */
   readonly term: number
+  /** The index of the last committed Raft log entry. */
   readonly commitIndex: number
+  /** The store's current revision, from which resourceVersions come. */
   readonly revision: number
   /** Bytes of keys and values. */
   readonly bytes: number
+  /** The state of each replica. */
   readonly replicas: readonly StoreReplica[]
 }
 
 export interface ClusterStore {
+  /** Reports the leader and the health of each replica. */
   status(): Promise<StoreStatus>
-  /** Rejects with 'NoLeader'. */
+  /** Lists the Raft members. Rejects with 'NoLeader'. */
   members(): Promise<readonly MemberStatus[]>
-  /** Rejects with 'MemberRefused' and 'NoLeader'. */
+  /** Adds a removed replica back, removes one, or promotes a learner. Rejects with 'MemberRefused' and 'NoLeader'. */
   changeMember(action: 'add' | 'remove' | 'promote', name: string): Promise<void>
   /** Transfers leadership to the named replica, or chooses one. Resolves to the new leader. Rejects with 'InvalidRequest' and 'NoLeader'. */
   moveLeader(to?: string): Promise<string>

@@ -11,6 +11,7 @@ import { createTraceRecorder } from '../../trace/recorder.js'
 
 /** A live recording that can be iterated once. Records are ordered per actor, not across actors. */
 export interface TraceRecording extends AsyncIterable<TraceRecord> {
+  /** Describes the recording. It is the first line of a trace file. */
   readonly header: TraceHeader
 }
 

@@ -39,6 +39,7 @@ export interface TestApi {
     condition: WaitCondition<ObjectOf<Ref, T>>,
     options?: NamespaceOptions,
   ): Promise<ObjectOf<Ref, T>>
+  /** Reads and writes API objects as an administrator. */
   readonly client: ClusterClient
   /**
    * Resolves when Troupe's actors have seen every earlier write and have no work left, with their pending timers. It does not wait for
@@ -52,16 +53,21 @@ export interface TestApi {
    * SIGTERM and 1 s. Rejects with 'ResetIncomplete' if the result differs; see docs/guides/embed.md#what-may-differ.
    */
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
+  /** Reads and advances the cluster's time. */
   readonly clock: ClusterClock
+  /** Adds, stops, starts and removes nodes. */
   readonly nodes: ClusterNodes
   /** Changes running pods on the sim runtime. */
   readonly pods: ClusterPods
+  /** Lists and destroys the machines of the cloud add-on. */
   readonly cloud: ClusterCloud
+  /** Manages the bootstrap tokens with which nodes join. */
   readonly tokens: ClusterTokens
   /** The pod and actor logs that the logs add-on has collected. */
   readonly logs: ClusterLogs
   /** A kubeconfig, as text, that authenticates as a user or ServiceAccount. It grants no permissions. */
   kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
+  /** Connects the cluster to a webhook server that runs on this host. */
   readonly webhooks: ClusterWebhooks
   /** A report of crashes, unhealthy actors, nodes and pods, with log tails and recent events. */
   diagnostics(): Promise<string>
@@ -69,6 +75,7 @@ export interface TestApi {
 
 /** A handle for reset(). It is valid only for the cluster that returned it. */
 export interface Checkpoint {
+  /** The store's revision when the checkpoint was taken. */
   readonly resourceVersion: string
 }
 
@@ -82,6 +89,7 @@ export interface ClusterClock {
 export interface NodeOptions extends CallOptions {
   /** Default: the next free node-N. */
   readonly name?: string
+  /** Labels to add to the Node. */
   readonly labels?: Readonly<Record<string, string>>
   /** Objects, or text such as 'gpu=true:NoSchedule'. */
   readonly taints?: readonly (Taint | string)[]
@@ -91,6 +99,7 @@ export interface NodeOptions extends CallOptions {
 
 /** The machines of the cloud add-on. Both methods throw 'AddonDisabled' without it. */
 export interface ClusterCloud {
+  /** Lists the machines, running or stopped. */
   instances(): CloudInstance[]
   /** Destroys a machine and its containers. The add-on then deletes its Node. Throws 'NoSuchNode'. */
   deleteInstance(name: string, options?: CallOptions): Promise<void>
@@ -98,6 +107,7 @@ export interface ClusterCloud {
 
 /** stop(), start() and remove() throw 'NoSuchNode'. */
 export interface ClusterNodes {
+  /** Lists the nodes that this cluster runs itself. */
   list(): { readonly name: string; readonly state: 'running' | 'stopped' }[]
   /** Resolves when the node is Ready. A `dataDir` remembers it. On `process` and `oci`, the cluster must have started with a node. */
   add(options?: NodeOptions): Promise<Node>

@@ -10,11 +10,15 @@ import type { ManifestSource } from './options.js'
 
 /** The webhook server's address and credentials, for https.createServer() and listen(). */
 export interface WebhookServing {
+  /** The address to listen on. */
   readonly host: string
+  /** The port to listen on. */
   readonly port: number
-  /** PEM, like `key` and `ca`. */
+  /** The server's certificate (PEM). */
   readonly cert: string
+  /** The server's private key (PEM). */
   readonly key: string
+  /** The certificate (PEM) of the CA that signed `cert`. */
   readonly ca: string
   /** A folder with tls.crt, tls.key and ca.crt. */
   readonly certDir: string

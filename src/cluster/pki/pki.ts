@@ -23,9 +23,11 @@ export interface ClusterPki extends Pki {
 export interface EtcdAccess {
   /** URLs, one for each replica. */
   readonly endpoints: readonly string[]
-  /** PEM files: the CA that verifies the servers, and the client's certificate and key. */
+  /** Path of the CA certificate (PEM) that verifies the servers. */
   readonly ca: string
+  /** Path of the client certificate (PEM). */
   readonly certificate: string
+  /** Path of the client key (PEM). */
   readonly key: string
 }
 

@@ -2,6 +2,7 @@
 export interface Problem {
   /** The actor's name, or the part that it concerns: `store`, `api`, `data-directory`, `certificates`, `stand-ins` or `node`. */
   readonly actor: string
+  /** What is wrong. */
   readonly message: string
 }
 

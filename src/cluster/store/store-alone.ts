@@ -38,6 +38,7 @@ export type StoreOptions = Pick<ClusterOptions, (typeof optionNames)[number]>
 export interface Store extends AsyncDisposable {
   /** Endpoints and client certificate files for the etcd API. */
   readonly etcd: EtcdAccess
+  /** Path of the data directory. */
   readonly dataDir: string
   /** Kills a replica, as a crash would; its supervisor starts it again. Throws 'NoSuchActor'. Resolves when it is dead. */
   kill(name: string): Promise<void>

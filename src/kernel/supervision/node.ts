@@ -14,6 +14,7 @@ import type { ChildSpec } from './child-spec.js'
 export type ChildState = 'waiting' | 'starting' | 'running' | 'backing-off' | 'stopping' | 'stopped' | 'failed' | 'degraded'
 
 export interface SupervisionEvent {
+  /** When it happened, in milliseconds since 1970. */
   readonly at: number
   /**
    * - 'escalated': a supervisor gave up and reported a failure to its parent.
@@ -36,8 +37,11 @@ export interface SupervisionEvent {
     | 'removed'
   /** The worker's or supervisor's name. */
   readonly name: string
+  /** Which start of the worker it concerns, from 1. */
   readonly incarnation?: number
+  /** The exit that led to the event. */
   readonly reason?: ExitReason
+  /** For 'restarting' and 'degraded': the time until the next start. */
   readonly delayMs?: number
   /** For 'degraded', 'retrying' and 'recovered': the supervisor that gave up. */
   readonly supervisor?: string
@@ -47,7 +51,9 @@ export interface SupervisionEvent {
 export interface Degradation {
   /** Wall time at which the supervisor first gave up. */
   readonly since: number
+  /** Why the supervisor gave up. */
   readonly reason: string
+  /** How often it has retried the child since. */
   readonly retries: number
 }
 

@@ -37,7 +37,9 @@ export interface RehearsalSpec {
 
 /** A finding or a note, as one run saw it. */
 export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'object' | 'story' | 'why' | 'remedy' | 'workloads'> {
+  /** The path of the field to change. */
   readonly field: FieldPath
+  /** Whether it is only a note, which never fails the check. */
   readonly isNote: boolean
   /** The kind of step in which it was seen. */
   readonly step: string
@@ -46,10 +48,13 @@ export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'ob
 }
 
 export interface RehearsalReport {
+  /** The findings and notes of this run. */
   readonly sightings: readonly Sighting[]
+  /** The states of its pods and nodes over time. */
   readonly timeline: PodTimeline
   /** By step, the number of objects or pods that it acted on. */
   readonly hits: Readonly<Record<string, number>>
+  /** What the run could not know, and took to be so. */
   readonly assumed: readonly string[]
   /** The workloads that missed later steps because of a lasting problem. */
   readonly broken: readonly string[]

@@ -34,21 +34,25 @@ export type ManifestRule =
   | 'bare-pod'
 
 export interface ManifestObject {
+  /** The kind, such as 'Deployment'. */
   readonly kind: string
   /** '' for a cluster-scoped object. */
   readonly namespace: string
+  /** The object's name. */
   readonly name: string
 }
 
 export interface StoryLine {
   /** Virtual time since the start of the run, as in its timeline. */
   readonly atMs: number
+  /** What happened. */
   readonly text: string
 }
 
 export interface ManifestFinding {
   /** `RULE/NAMESPACE/KIND/NAME`, which is the same in every check. */
   readonly id: string
+  /** The rule that it breaks. See docs/reference/manifests.md. */
   readonly rule: ManifestRule
   /** What goes wrong, in one sentence. */
   readonly message: string
@@ -56,10 +60,13 @@ export interface ManifestFinding {
   readonly object: ManifestObject
   /** Such as `spec.template.spec.affinity`. It is '' for the whole object. */
   readonly field: string
+  /** Where to make the change in your files. */
   readonly location: SourceLocation
+  /** The events that led to it, in order. */
   readonly story: readonly StoryLine[]
   /** What `troupe why` said at that moment. */
   readonly why?: Explanation
+  /** How to fix it. */
   readonly remedy: string
   /** The seeds that showed it. */
   readonly seeds: readonly string[]
@@ -75,7 +82,9 @@ export interface ManifestFinding {
 
 /** A state lasts until the next one. */
 interface StateChange<State> {
+  /** Virtual time since the start of the run. */
   readonly atMs: number
+  /** The state from then on. */
   readonly state: State
 }
 
@@ -85,9 +94,13 @@ export type NodeState = 'ready' | 'cordoned' | 'stopped'
 
 /** The pods and nodes of one run, over virtual time. */
 export interface PodTimeline {
+  /** The run's seed. */
   readonly seed: string
+  /** The parts of the run, such as a rollout or a drain, with their times. */
   readonly phases: readonly { readonly title: string; readonly fromMs: number; readonly toMs: number }[]
+  /** Each node and its states. */
   readonly nodes: readonly { readonly name: string; readonly zone: string; readonly states: readonly StateChange<NodeState>[] }[]
+  /** Each pod and its states. */
   readonly pods: readonly {
     readonly name: string
     /** Such as `Deployment default/web`. */
@@ -99,11 +112,14 @@ export interface PodTimeline {
 }
 
 export interface AcceptedManifestFinding {
+  /** The finding's id, as the report prints it. */
   readonly id: string
+  /** Why the finding is acceptable. */
   readonly reason: string
 }
 
 export interface ManifestResult extends Assessment {
+  /** The problems that were found. Each fails the check unless it is accepted. */
   readonly findings: readonly ManifestFinding[]
   /** Expected consequences, and problems that depend on a guess. They never fail the check. */
   readonly notes: readonly ManifestFinding[]
@@ -113,8 +129,11 @@ export interface ManifestResult extends Assessment {
   readonly accepted: readonly (AcceptedManifestFinding & { readonly status: 'found' | 'stale' | 'untested'; readonly gap?: string })[]
   /** Such as `Deployment default/web`. */
   readonly workloads: readonly string[]
+  /** The number of nodes in the simulated cluster. */
   readonly nodes: number
+  /** The number of zones that they are spread over. */
   readonly zones: number
+  /** The seeds that were run. */
   readonly seeds: readonly string[]
   /** The first seed's run, and then the other runs that findings and notes refer to. */
   readonly timelines: readonly PodTimeline[]

@@ -8,8 +8,11 @@ export type Budget = Readonly<Record<FaultKind, number>>
 
 /** Something that can happen next. A schedule is a list of these ids, joined by commas. */
 export interface ChoiceView {
+  /** Names the step in a schedule. */
   readonly id: string
+  /** The kind of step. */
   readonly type: 'deliver' | 'drop' | 'duplicate' | 'timer' | 'crash' | 'restart' | 'partition' | 'heal'
+  /** The step in words. */
   readonly text: string
   /** The receiver, or the actor whose timer fires or that crashes or restarts. */
   readonly actor?: string
@@ -20,16 +23,22 @@ export interface ChoiceView {
 }
 
 export interface MessageView {
+  /** The sender. */
   readonly from: string
+  /** The receiver. */
   readonly to: string
+  /** A one-way message, a request, a request's result or failure, or a monitor's notification. */
   readonly type: 'cast' | 'call' | 'result' | 'failure' | 'monitor'
+  /** The name of the handler that it concerns. */
   readonly method: string
   /** As JSON text. Empty for a message without a value. */
   readonly value: string
 }
 
 export interface ActorView {
+  /** The actor's name. */
   readonly name: string
+  /** Whether it is running. */
   readonly up: boolean
   /** Its stored values and, while it runs, what it exposes. */
   readonly state: Readonly<Record<string, unknown>>
@@ -39,10 +48,13 @@ export interface ActorView {
 
 /** An operation of a history that is not linearizable. Values are JSON text, and `call` and `return` number the history's events. */
 export interface OperationView {
+  /** The input that was passed to `system.record()`. */
   readonly input: string
+  /** The position of its invocation in the history. */
   readonly call: number
   /** Absent if it failed or did not return. */
   readonly return?: number
+  /** What it returned. */
   readonly output?: string
   /** Its place in the longest valid order, from 1. */
   readonly place?: number
@@ -51,9 +63,11 @@ export interface OperationView {
 }
 
 export interface Verdict {
+  /** The verdict on this run. */
   readonly outcome: 'passed' | 'failed' | 'inconclusive'
   /** The property that failed, such as an invariant's name. Empty otherwise. */
   readonly property: string
+  /** Why the run did not pass. */
   readonly message: string
   /** Set if the property is 'linearizable'. */
   readonly operations?: readonly OperationView[]
@@ -61,14 +75,19 @@ export interface Verdict {
 
 /** A run, up to some step. */
 export interface ModelRun {
+  /** The seed of the actors' random numbers. */
   readonly seed: string
   /** The id of each step, joined by commas. With the seed, it replays the run. */
   readonly schedule: string
+  /** A hash of the run, which a replay must reproduce. */
   readonly hash: string
+  /** The steps that were taken, in order. */
   readonly steps: readonly ChoiceView[]
   /** Virtual milliseconds. */
   readonly at: number
+  /** The state of each actor after the last step. */
   readonly actors: readonly ActorView[]
+  /** The messages that were sent but not yet delivered. */
   readonly inFlight: readonly MessageView[]
   /** The faults that may still be chosen. */
   readonly budget: Budget
@@ -80,12 +99,15 @@ export interface ModelRun {
   readonly verdict?: Verdict
   /** What the scenario returned. */
   readonly value?: unknown
+  /** The run's trace, for the viewer. */
   readonly trace: TraceFile
 }
 
 /** What an exhaustive search covered. */
 export interface Covered {
+  /** The number of states that were visited. */
   readonly states: number
+  /** The number of steps between states that were tried. */
   readonly transitions: number
   /** Transitions that partial-order reduction left out. */
   readonly skipped: number
@@ -101,6 +123,7 @@ export interface Covered {
 export interface CheckResult extends Assessment {
   /** One or two sentences on what was covered. */
   readonly summary: string
+  /** The number of runs that were tried. */
   readonly runs: number
   /** A failing run, shrunk. */
   readonly counterexample?: ModelRun

@@ -13,8 +13,9 @@ import { unfinishedWork } from './unfinished-work.js'
 export interface ResetDifference {
   /** Such as 'Job default/migrate'. For an encrypted object, its key in the store. */
   readonly object: string
+  /** What has happened to it since the checkpoint. */
   readonly change: 'created' | 'changed' | 'deleted'
-  /** Of a changed object. */
+  /** The fields that differ in a changed object. */
   readonly fields: readonly string[]
   /** The actors that wrote it. For a write that bypassed this host's API servers, its latest field manager, if any. */
   readonly writers: readonly string[]
