@@ -1,9 +1,11 @@
 /**
- * Runs one incarnation of an actor: the behaviour's instance, its mailbox, its sessions with peers and its Context. The host (thread/ or
- * sim/) supplies a Platform, incoming links and directory events. Everything in this file is the same on threads and in the simulator.
+ * Runs one incarnation of an actor: the behaviour's instance, its mailbox and its Context. peers.ts has its sessions.
+ * The host (thread/ or sim/) supplies a Platform, incoming links and directory events. Everything in this file is the same on threads and
+ * in the simulator.
  *
  * A stopped actor has no effects: it handles no messages, fires no timers and sends nothing.
  */
+
 import type { Clock, Timer } from '../base/clock.js'
 import { CodedError, messageOf, type WireError } from '../base/errors.js'
 import { createIds } from '../base/ids.js'
@@ -13,69 +15,26 @@ import { createMetrics } from '../base/metrics.js'
 import { type ActivityQuery, type ActivityReport, ActivityTracker, startingReport } from './activity.js'
 import { type Address, formatAddress } from './address.js'
 import type { Behaviour, Instance } from './behaviour.js'
-import type { ActorRef, Context, MonitorEvent } from './context.js'
+import type { Context, MonitorEvent } from './context.js'
 import { createDeadLetters, type DeadLetterReason, type DeadLetterReport } from './dead-letters.js'
 import { createDirectory } from './directory.js'
 import type { Envelope } from './envelope.js'
 import { createFaultSet, type FaultSpec } from './faults.js'
 import { createFaultyClock, guardClock } from './faulty-clock.js'
-import { createFaultyLink } from './faulty-link.js'
 import { createHandlers } from './handlers.js'
 import type { Link } from './link.js'
 import { createMailbox, laneOf } from './mailbox.js'
 import { type ClockOffset, OffsetClock } from './offset-clock.js'
+import { Peers } from './peers.js'
 import type { Platform } from './platform.js'
 import { createPoisonFilter, culpritOf, isRequest, type PoisonState, type RequestEnvelope } from './poison.js'
 import type { Protocol } from './protocol.js'
 import { ResetTracker } from './resets.js'
-import { Session, type SessionHost } from './session.js'
+import type { ActorHealth, RunningActor } from './running-actor.js'
+import type { Session, SessionHost } from './session.js'
 import type { StreamHandle } from './stream-end.js'
 import { createTracer, type TraceEvent, type TraceObserver } from './tracer.js'
 import { createWaitReporter } from './wait-report.js'
-
-/** An actor's response to a health check. */
-export interface ActorHealth {
-  readonly mailbox: number
-  readonly handled: number
-  /** `handled`, broken down by sender. */
-  readonly handledFrom: Readonly<Record<string, number>>
-  readonly deadLetters: Readonly<Record<string, number>>
-  /** Number of outstanding calls, by callee name. */
-  readonly waitingFor: Readonly<Record<string, number>>
-  /** Heap in use, or 0 if the host cannot measure it. */
-  readonly heapBytes: number
-  /** Problems reported through Context.problem(), and injected faults that block the actor. Absent if there are none. */
-  readonly problems?: readonly string[]
-  readonly paused?: boolean
-}
-
-export interface RunningActor {
-  /** Accepts a link that a peer opened. */
-  accept(link: Link): void
-  directory(event: MonitorEvent): void
-  health(): ActorHealth
-  activity(query: ActivityQuery): ActivityReport
-  inspect(): unknown
-  metrics(): string
-  trace(): TraceEvent[]
-  /** Injects a fault (see faults.ts). */
-  fault(spec: FaultSpec): void
-  /** Removes a fault and returns its hit count. */
-  heal(id: string): number
-  hits(id: string): number
-  setClockOffset(offset: ClockOffset): void
-  /** Reports every later message event to `observer`. Pass undefined to stop. */
-  observe(observer: TraceObserver | undefined): void
-  deadLetters(): DeadLetterReport
-  /** Replaces the list of parked messages, which the actor rejects. */
-  park(parked: PoisonState['parked']): void
-  /** Fails an outstanding call with code 'Deadlock'. `wait` is the id of its ReportedWait. */
-  failCall(wait: string, message: string): void
-  /** Stops gracefully: aborts the context's signal, awaits Instance.terminate, then halts. */
-  stop(): Promise<void>
-  /** Stops immediately, without calling Instance.terminate. */
-  halt(): void
-}
 
 /** Number of messages handled before the actor yields to timers and I/O. */
 const messagesPerTurn = 128
@@ -123,20 +82,15 @@ class Actor implements RunningActor, SessionHost {
   readonly #resets: ResetTracker
   readonly #problems = new Map<string, string>()
   readonly #stopping = new AbortController()
-  /** The session used to send to each peer, by name. A dead incarnation's session is replaced, never reused. */
-  readonly #sessions = new Map<string, Session>()
-  /** All open sessions, including those that peers initiated. */
-  readonly #open = new Set<Session>()
+  readonly #peers: Peers
   #instance: Instance<Protocol> | undefined
   #stopped = false
   #turnScheduled = false
   #handled = 0
   readonly #handledFrom = new Map<string, number>()
   readonly #faults
-  #links = 0
   /** Callbacks that came due while the actor was paused. They run when the pause is healed. */
   #deferredByPause: (() => void)[] = []
-  #sessionCount = 0
   readonly #handlers
   readonly #poison
   readonly #waits
@@ -157,6 +111,14 @@ class Actor implements RunningActor, SessionHost {
     this.#directory = createDirectory((run) => platform.defer(() => this.#unlessPaused(run)))
     this.tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic(), platform.tracing)
     this.#deadLetters = createDeadLetters(this.#metrics, () => platform.clock.now())
+    this.#peers = new Peers(this, {
+      self,
+      platform,
+      directory: this.#directory,
+      faults: this.#faults,
+      deadLetters: this.#deadLetters,
+      signal: this.#stopping.signal,
+    })
     this.#reportsCurrentMessage = reportsCurrentMessage
     this.#handlers = createHandlers({
       name: self.name,
@@ -168,7 +130,7 @@ class Actor implements RunningActor, SessionHost {
     this.#poison = createPoisonFilter(() => platform.clock.monotonic())
     this.#waits = createWaitReporter({
       after: (delayMs, run) => this.after(delayMs, run),
-      waits: () => [...this.#open].flatMap((session) => session.waits()),
+      waits: () => [...this.#peers.open].flatMap((session) => session.waits()),
       report: (waits) => platform.waiting?.(waits),
     })
     platform.manyListeners?.(this.#stopping.signal)
@@ -196,7 +158,7 @@ class Actor implements RunningActor, SessionHost {
       log,
       metrics: this.#metrics,
       signal: this.#stopping.signal,
-      actor: <P extends Protocol>(name: string) => this.#ref<P>(name),
+      actor: <P extends Protocol>(name: string) => this.#peers.ref<P>(name),
       running: () => this.#directory.running(),
       monitor: (name, listener) => this.#directory.monitor(name, listener),
       spawn: (label, run) => {
@@ -282,58 +244,7 @@ class Actor implements RunningActor, SessionHost {
     return this.#faults.of('actor').reduce((sum, fault) => sum + (fault.type === 'slow' ? fault.perMessageMs : 0), 0)
   }
 
-  #withFaults(link: Link): Link {
-    const { clock, random } = this.#platform
-    const { name } = link.peer
-    const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#stopping.signal }
-    return createFaultyLink(link, { faults: this.#faults, clock, random: random.fork(`faults/${name}/${++this.#links}`), late })
-  }
-
-  // Outgoing messages.
-
-  #ref<P extends Protocol>(name: string): ActorRef<P> {
-    const notRunning = () => new CodedError('ActorNotRunning', `Cannot reach "${name}": it is not running`)
-    return {
-      name,
-      call: (method, params, options = {}) => {
-        const session = this.#sessionWith(name)
-        return (session ? session.call(method, params, options) : Promise.reject(notRunning())) as never
-      },
-      cast: (method, params) => {
-        const session = this.#sessionWith(name)
-        if (session) session.cast(method, params)
-        else this.#deadLetters.add({ reason: 'not-running', from: formatAddress(this.#self), to: name, type: 'cast', method })
-      },
-      stream: (method, params, options = {}) => {
-        const session = this.#sessionWith(name) ?? this.#deadSession(name)
-        return session.stream(method, params, options) as never
-      },
-    }
-  }
-
-  /** Returns the session with the running incarnation of `name`, connecting if needed. Undefined if that actor is not running. */
-  #sessionWith(name: string): Session | undefined {
-    if (this.#stopped) return undefined
-    const address = this.#directory.lookup(name)
-    if (!address) return undefined
-    const open = this.#sessions.get(name)
-    if (open?.open && open.isWith(address)) return open
-    const session = new Session(this, name, ++this.#sessionCount, address.incarnation)
-    this.#sessions.set(name, session)
-    this.#open.add(session)
-    this.#platform.connect(address).then(
-      (link) => session.attach(this.#withFaults(link)),
-      (error) => session.shut('ActorNotRunning', messageOf(error)),
-    )
-    return session
-  }
-
-  #deadSession(name: string): Session {
-    const session = new Session(this, name, ++this.#sessionCount)
-    // Deferred, so that the caller receives its stream before the stream ends.
-    this.#platform.defer(() => session.shut('ActorNotRunning', 'it is not running'))
-    return session
-  }
+  // Sessions.
 
   after(delayMs: number, run: () => void): Timer {
     return this.#clock.after(delayMs, run)
@@ -348,29 +259,22 @@ class Actor implements RunningActor, SessionHost {
   }
 
   failCall(wait: string, message: string): void {
-    const [serial, id] = wait.split('.').map(Number)
-    for (const session of this.#open) if (session.serial === serial) session.failCall(id ?? 0, 'Deadlock', message)
+    this.#peers.failCall(wait, message)
   }
 
-  // Incoming messages.
-
   accept(link: Link): void {
-    if (this.#stopped) return link.close()
-    // If both sides connected at once, both links stay open. A response returns on the link that carried its request.
-    const session = new Session(this, link.peer.name, ++this.#sessionCount)
-    this.#open.add(session)
-    session.attach(this.#withFaults(link))
-    const open = this.#sessions.get(link.peer.name)
-    if (!open?.open) this.#sessions.set(link.peer.name, session)
+    this.#peers.accept(link)
   }
 
   closed(session: Session): void {
-    this.#open.delete(session)
-    // A link closes only when one of its actors exits, so this reveals the peer's death before the host announces it.
-    const peer = session.peerAddress
-    if (peer && !this.#stopped) this.#directory.update({ type: 'down', address: peer, reason: 'its link closed' })
-    if (this.#sessions.get(session.peerName) === session) this.#sessions.delete(session.peerName)
+    this.#peers.closed(session)
   }
+
+  directory(event: MonitorEvent): void {
+    this.#peers.update(event)
+  }
+
+  // Incoming messages.
 
   deadLetter(reason: DeadLetterReason, session: Session, envelope?: Envelope): void {
     const self = formatAddress(this.#self)
@@ -447,23 +351,10 @@ class Actor implements RunningActor, SessionHost {
     this.#handlers.open(session, envelope, stream)
   }
 
-  directory(event: MonitorEvent): void {
-    if (this.#stopped) return
-    this.#directory.update(event)
-    // An established link closes by itself after its last frame. The timer covers a session that is still connecting.
-    if (event.type === 'down' && this.#sessions.has(event.address.name))
-      this.#clock.after(linkCloseGraceMs, () => this.#drop(event.address))
-  }
-
-  #drop(address: Address): void {
-    const session = this.#sessions.get(address.name)
-    if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
-  }
-
   // Inspection and shutdown.
 
   health(): ActorHealth {
-    const waiting = [...this.#open].filter((session) => session.pending > 0)
+    const waiting = [...this.#peers.open].filter((session) => session.pending > 0)
     const cutOff = this.#faults.of('message').flatMap(({ type, peers }) => (type === 'cut' || type === 'clog' ? peers : []))
     const problems = [
       ...(this.#paused ? ['It is paused by an injected fault'] : []),
@@ -488,7 +379,7 @@ class Actor implements RunningActor, SessionHost {
     if (!this.#instance) return startingReport
     const tasks = this.#activity.tasks(query, () => [
       ...(this.#mailbox.size > 0 ? [`${this.#mailbox.size} queued messages`] : []),
-      ...[...this.#open].filter(({ pending }) => pending > 0).map(({ peerName }) => `waiting for a response from ${peerName}`),
+      ...[...this.#peers.open].filter(({ pending }) => pending > 0).map(({ peerName }) => `waiting for a response from ${peerName}`),
     ])
     if (!query.reset && this.#resets.state.phase !== 'running') tasks.push({ kind: 'work', what: 'a reset' })
     return { tasks, isPaused: this.#paused }
@@ -527,7 +418,7 @@ class Actor implements RunningActor, SessionHost {
 
   halt(): void {
     if (this.#stopped) return
-    for (const session of [...this.#open]) session.shut('ActorDown', `"${this.#self.name}" stopped`)
+    this.#peers.stop()
     this.#stopped = true
     this.#offsetClock.cancelAll()
     this.#waits.stop()
@@ -535,6 +426,3 @@ class Actor implements RunningActor, SessionHost {
     this.#stopping.abort(new CodedError('Cancelled', `"${this.#self.name}" stopped`))
   }
 }
-
-/** How long a dead peer's link is left open, so that the peer's last responses are still read. */
-export const linkCloseGraceMs = 40

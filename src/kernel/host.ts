@@ -5,12 +5,12 @@
 
 import type { Timer } from '../base/clock.js'
 import type { ActivityQuery, ActivityReport } from './activity.js'
-import type { ActorHealth } from './actor.js'
 import type { Address } from './address.js'
 import type { SupervisorRequest } from './context.js'
 import type { DeadLetterReport } from './dead-letters.js'
 import type { FaultSpec } from './faults.js'
 import type { Culprit } from './poison.js'
+import type { ActorHealth } from './running-actor.js'
 import type { TraceEvent } from './tracer.js'
 
 /**

@@ -1,6 +1,6 @@
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
-import { linkCloseGraceMs } from '../../src/kernel/actor.js'
+import { linkCloseGraceMs } from '../../src/kernel/peers.js'
 import { joinAsGuest } from '../../src/kernel/thread/guest.js'
 
 const peer = (incarnation: number) => ({ role: 'test', name: 'peer', incarnation })

@@ -1,7 +1,7 @@
 /** Recording actors on threads: matching messages, crashes and slow readers. */
 import t from 'tap'
-import type { RunningActor } from '../../src/kernel/actor.js'
 import type { HostTraceEvent } from '../../src/kernel/recording.js'
+import type { RunningActor } from '../../src/kernel/running-actor.js'
 import { createThreadHost } from '../../src/kernel/thread/host.js'
 import { createTraceStream, type TraceBatch } from '../../src/kernel/thread/trace-stream.js'
 import type { TraceObserver } from '../../src/kernel/tracer.js'

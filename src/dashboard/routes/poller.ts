@@ -1,7 +1,7 @@
 /** Reads actors through their control channels, which pauses and partitions do not affect. It never waits, so a hung actor delays nothing. */
 import type { Clock } from '../../base/clock.js'
-import type { ActorHealth } from '../../kernel/actor.js'
 import type { Incarnation } from '../../kernel/host.js'
+import type { ActorHealth } from '../../kernel/running-actor.js'
 
 interface Reading<T> {
   value?: T

@@ -10,10 +10,10 @@ import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { ActivityQuery, ActivityReport } from '../activity.js'
-import type { ActorHealth } from '../actor.js'
 import type { DeadLetterReport } from '../dead-letters.js'
 import type { FaultSpec } from '../faults.js'
 import type { ClockOffset } from '../offset-clock.js'
+import type { ActorHealth } from '../running-actor.js'
 
 /** The control calls. This is an allowlist: the host can reach nothing else in the thread. */
 export interface Control {

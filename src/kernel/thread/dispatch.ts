@@ -1,5 +1,5 @@
 /** Applies the host's messages (messages.ts) to an actor or to its trace recording. Used by workers and by guests. */
-import type { RunningActor } from '../actor.js'
+import type { RunningActor } from '../running-actor.js'
 import type { ToThread } from './messages.js'
 import { createPortLink } from './port-link.js'
 import type { TraceStream } from './trace-stream.js'

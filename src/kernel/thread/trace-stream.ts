@@ -2,9 +2,10 @@
  * A thread's side of a recording. It sends the actor's message events to the host in batches, and never blocks the actor. Unacknowledged
  * and buffered events are both bounded. Events beyond the bounds are dropped, and the next batch reports their number.
  */
-import type { RunningActor } from '../actor.js'
+
 import type { Address } from '../address.js'
 import { createRecording, type Describe, type RecordedEvent } from '../recording.js'
+import type { RunningActor } from '../running-actor.js'
 
 /** The parameters of a recording, as sent to each thread. */
 export interface RecordingSpec {

@@ -1,7 +1,7 @@
 /** Inspects a paused simulation: an actor's state, or an API object. */
 import { CodedError, messageOf } from '../../base/errors.js'
 import { discover } from '../../client/discovery.js'
-import type { ActorHealth } from '../../kernel/actor.js'
+import type { ActorHealth } from '../../kernel/running-actor.js'
 import type { Wait } from '../../kernel/wait-graph.js'
 import type { SimHost } from '../host.js'
 import type { ScenarioContext } from '../scenario-context.js'
