@@ -10,27 +10,32 @@ import type { Recording } from './recording.js'
 /** The operator may have acted on a cache that was behind, never seen the state of the current change, or returned to an earlier state. */
 export type DetourKind = 'lag' | 'skip' | 'rollback'
 
-export interface Detour {
-  /** The first change whose state was skipped. */
-  readonly firstSkipped?: number
-  /** Set if a state was skipped: the objects that were deleted since. */
-  readonly deletedSinceSkip?: ReadonlySet<string>
+export interface Skip {
+  /** The first change whose state the operator never saw. */
+  readonly change: number
+  /** The objects that were deleted from that change on. */
+  readonly deletedSince: ReadonlySet<string>
   /** The skipped changes created their objects or were undone, so the operator had nothing to update. */
-  readonly hasSkippedUpdate?: boolean
+  readonly needsNoUpdate: boolean
+}
+
+export interface Detour {
+  readonly skip?: Skip | undefined
   readonly hasRolledBack?: boolean
 }
 
-export function detourOfSkips(run: Recording, skipped: readonly number[], read: FieldReader): Detour {
+/** `skipped` has the numbers of the skipped changes. Undefined if there are none. */
+export function skipOf(run: Recording, skipped: readonly number[], read: FieldReader): Skip | undefined {
   const [first] = skipped
-  if (first === undefined) return {}
+  if (first === undefined) return undefined
   const deleted = run.events.slice(run.changes[first - 1]?.offset).filter(({ type }) => type === 'DELETED')
   const span = [...skipped, Math.max(...skipped) + 1].flatMap((change) => targetsOf(run, change, read))
-  const hasSkippedUpdate = targetsOf(run, first, read).every((target) => {
+  const needsNoUpdate = targetsOf(run, first, read).every((target) => {
     const { object } = span.findLast(({ key }) => key === target.key) ?? target
     const remaining = editedPaths({ ...target, object }, read)
     return !editedPaths(target, read).some((path) => remaining.includes(path))
   })
-  return { firstSkipped: first, deletedSinceSkip: new Set(deleted.map(({ object }) => describeObject(object))), hasSkippedUpdate }
+  return { change: first, deletedSince: new Set(deleted.map(({ object }) => describeObject(object))), needsNoUpdate }
 }
 
 const claimId = (namespace: string | undefined, name: string): string =>
@@ -50,7 +55,7 @@ type Objects = { readonly objects: readonly KubeObject[]; readonly deleted: read
 
 /** The claims and volumes that `reference` retains from pods which the `actual` run never had. */
 export function leftoversOf(reference: Objects, actual: Objects): KubeObject[] {
-  const deleted = actual.detour?.deletedSinceSkip
+  const deleted = actual.detour?.skip?.deletedSince
   if (!deleted) return []
   const [mounted, existed] = [new Set(reference.objects.flatMap(claimsOf)), new Set([...actual.objects.map(describeObject), ...deleted])]
   const isExcused = (id: string): boolean => exceptions.retainedClaim.applies({ isMounted: mounted.has(id), hasExisted: existed.has(id) })

@@ -9,8 +9,7 @@ export interface FieldFacts {
   readonly expected?: string
   readonly actual?: string
   /** These three are as in Detour. */
-  readonly firstSkipped?: number
-  readonly hasSkippedUpdate?: boolean
+  readonly skip?: { readonly needsNoUpdate: boolean } | undefined
   readonly hasRolledBack?: boolean
   /** The object is a custom resource, and the operator fails to reach its application with and without the fault. */
   readonly isCutOff: boolean
@@ -23,7 +22,7 @@ const isStamp = (path: string, value = ''): boolean => /^status\.|metadata\.anno
 export const exceptions = {
   missingStamp: {
     reason: 'a time such as restartedAt is missing, because the operator never saw the update that sets it',
-    applies: ({ path, expected, actual, hasSkippedUpdate = false }: FieldFacts) => hasSkippedUpdate && !actual && isStamp(path, expected),
+    applies: ({ path, expected, actual, skip }: FieldFacts) => skip?.needsNoUpdate === true && !actual && isStamp(path, expected),
   },
   addedStamp: {
     reason: 'a time such as restartedAt was added, because returning from an old or edited state is an update',
@@ -31,10 +30,10 @@ export const exceptions = {
   },
   lazyGeneration: {
     reason: 'an observedGeneration differs, because the operator writes it only with other changes to the status',
-    applies: ({ expected, actual, firstSkipped, hasHad }: FieldFacts) =>
+    applies: ({ expected, actual, skip, hasHad }: FieldFacts) =>
       expected === generations.outdated
         ? actual === generations.current
-        : actual === generations.outdated && firstSkipped !== undefined && hasHad(actual),
+        : actual === generations.outdated && skip !== undefined && hasHad(actual),
   },
   statusWithoutApplication: {
     reason: "a custom resource's status differs, because a pass that cannot reach the application may end before it writes the status",

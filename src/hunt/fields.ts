@@ -31,6 +31,8 @@ const templateHashes = ['metadata.labels.pod-template-hash', 'metadata.labels.co
 /** The default mask also hides these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
 const chosenPaths = /^(data\.ca\.crt|spec\.clusterIP|status\.conditions|.*(volumes|volumeMounts)\.\*\.name)$/
 const assignedPaths = [...defaultMask.paths.filter((path) => !chosenPaths.test(path)), ...templateHashes]
+/** The default mask describes what Kubernetes assigns in these APIs. In any other, the same paths are the operator's work. */
+const maskedApis = /^(v1$|(apps|autoscaling|batch|policy)\/)/
 const maskByKind: Readonly<Record<string, readonly string[]>> = {
   // It depends on the time of day.
   CronJob: ['status'],
@@ -45,8 +47,7 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
   function read(object: KubeObject): Fields | undefined {
     const paths = rules.filter(([kind = '']) => matchesGlob(kind, object.kind)).map(([, path = '*']) => path)
     if (paths.includes('*') || isDerived(object)) return undefined
-    // The default mask describes what Kubernetes assigns. In a custom resource, the same paths are the operator's work.
-    return flatten(object, object.apiVersion.includes('.') ? paths : [...paths, ...maskOf(object, exact)], exact)
+    return flatten(object, [...paths, ...maskOf(object, exact)], exact)
   }
   return (object) => {
     if (!cache.has(object)) cache.set(object, read(object))
@@ -54,7 +55,8 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
   }
 }
 
-function maskOf({ kind }: KubeObject, exact: boolean): readonly string[] {
+function maskOf({ apiVersion, kind }: KubeObject, exact: boolean): readonly string[] {
+  if (!maskedApis.test(apiVersion)) return []
   return exact ? defaultMask.paths : [...assignedPaths, ...(maskByKind[kind] ?? [])]
 }
 

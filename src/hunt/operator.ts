@@ -2,7 +2,6 @@
 
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
 import { sleep } from '../base/clock.js'
-import { messageOf } from '../base/errors.js'
 import type { Started } from '../cluster/lifecycle.js'
 import { controlPlaneThread } from '../cluster/topology/placement.js'
 import type { Cluster } from '../cluster/types.js'
@@ -14,6 +13,7 @@ import { Locks } from './operator/locks.js'
 import type { Settings } from './options.js'
 import type { RunningProcess } from './ports.js'
 import { type ClientRequest, classify } from './requests.js'
+import { isWebhookDown } from './webhook-errors.js'
 
 export const operatorName = 'operator'
 
@@ -202,7 +202,7 @@ export class Operator {
         return await write()
       } catch (error) {
         const wasDown = starts !== this.#starts || !this.#isServing()
-        if (!wasDown || attempt === webhookAttemptsMax || !/failed calling webhook|conversion webhook/.test(messageOf(error))) throw error
+        if (!wasDown || attempt === webhookAttemptsMax || !isWebhookDown(error)) throw error
       }
     }
   }

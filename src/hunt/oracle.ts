@@ -1,5 +1,6 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
 
+import { order as builtInDiscovery } from '../api/generated/disabled.js'
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../chaos/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
@@ -34,7 +35,9 @@ export interface State {
 const absent: Group = { count: 0, fields: new Map() }
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
 const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
-const isCustom = ({ apiVersion }: KubeObject): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
+const groupOf = (apiVersion: string): string => apiVersion.replace(/\/?[^/]*$/, '')
+const builtInGroups = new Set(builtInDiscovery.split(' ').map(groupOf))
+const isCustom = ({ apiVersion }: KubeObject): boolean => !builtInGroups.has(groupOf(apiVersion))
 /** Such a value can agree by chance at one stage, although it is random at all of them. */
 const mayRace = (id: string, path: string): boolean => id.startsWith('Pod ') || path.startsWith('status.') || path.endsWith(orderKey)
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length

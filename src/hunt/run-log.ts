@@ -1,7 +1,7 @@
 /** Records one run: the operator's requests, the workload's changes and the timeline. It derives the states to compare from them. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
-import { type DetourKind, detourOfSkips } from './detour.js'
+import { type DetourKind, skipOf } from './detour.js'
 import type { Hooks } from './faults/fault.js'
 import { type Creation, creationsOf, deletionsOf, transientsOf } from './lifetimes.js'
 import type { StoredEvent } from './observer.js'
@@ -13,6 +13,16 @@ import type { TimelineEntry } from './types.js'
 
 export type Send = (raw: ApiRequest) => AsyncIterable<ApiFrame>
 
+type EntryKind = NonNullable<TimelineEntry['kind']>
+
+const sources: Readonly<Record<EntryKind, TimelineEntry['source']>> = {
+  change: 'workload',
+  step: 'workload',
+  start: 'operator',
+  exit: 'operator',
+  request: 'operator',
+  fault: 'fault',
+}
 const timelineEntriesMax = 2_000
 const requestsMax = 5_000
 
@@ -56,9 +66,15 @@ export class RunLog implements Recording {
     this.events = [...this.events]
   }
 
-  record(source: TimelineEntry['source'], message: string): void {
+  record(kind: EntryKind, message: string, request?: Pick<TimelineEntry, 'subject' | 'status'>): void {
+    const source = sources[kind]
     if (this.#signal.aborted || (source === 'operator' && this.timeline.length >= timelineEntriesMax)) return
-    this.timeline.push({ atMs: Math.round(this.#testbed.clock.monotonic() - this.began), source, message })
+    this.timeline.push({ atMs: Math.round(this.#testbed.clock.monotonic() - this.began), source, kind, ...request, message })
+  }
+
+  #recordRequest({ label }: ClientRequest, object: string, status: number): void {
+    const subject = object ? `${label} ${object}` : label
+    this.record('request', `${subject}: ${status}`, { subject, status })
   }
 
   excuse({ kind, metadata }: KubeObject): void {
@@ -76,7 +92,7 @@ export class RunLog implements Recording {
     const exchange: Exchange = { change: this.changes.length, request }
     if (this.requests.length < requestsMax) this.requests.push(exchange)
     const refusal = injector.respond?.(request)
-    if (refusal) this.record('operator', `${request.label}${request.object && ` ${request.object}`}: ${statusOf(refusal)}`)
+    if (refusal) this.#recordRequest(request, request.object, statusOf(refusal))
     const frames =
       refusal ?? (request.isWrite ? await this.#write(injector, exchange, () => send(raw)) : send(injector.rewrite?.(request, raw) ?? raw))
     for await (const frame of frames) {
@@ -96,7 +112,7 @@ export class RunLog implements Recording {
     const [status, event] = [statusOf(frames), effectOf(request, frames, this.events.slice(offset))]
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, status, object: stableId(event.object), event })
-    if ((event && read(event.object)) || status >= 300) this.record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
+    if ((event && read(event.object)) || status >= 300) this.#recordRequest(request, object, status)
     await injector.afterWrite?.(request, status)
     return frames
   }
@@ -104,7 +120,7 @@ export class RunLog implements Recording {
   state(): State {
     const rollback = this.#detours.find(({ kind }) => kind === 'rollback')
     const skipped = this.#detours.flatMap(({ kind, change }) => (kind === 'skip' ? change : []))
-    const detour = { ...detourOfSkips(this, skipped, this.#testbed.read), hasRolledBack: rollback !== undefined }
+    const detour = { skip: skipOf(this, skipped, this.#testbed.read), hasRolledBack: rollback !== undefined }
     const deleted = deletionsOf(this, this.faultOffset, rollback?.offset)
     const objects = this.#testbed.observer.objects()
     if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted), detour, driftedKinds: [...this.#driftedKinds] }

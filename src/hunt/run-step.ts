@@ -1,6 +1,6 @@
 /** Takes one step of the workload. With a fault, it fails as soon as the operator has had its time to recover. */
 import { sleep } from '../base/clock.js'
-import { CodedError, messageOf } from '../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RunControl } from './faults/fault.js'
 import type { RunOptions } from './run-options.js'
 import type { StateChecker } from './state-checker.js'
@@ -34,10 +34,11 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
     if (overdueAt !== undefined) checker.noteLateRepair(overdueAt)
     return clock.monotonic() - began
   } catch (error) {
-    const isIdle = over.signal.aborted
-    const problem = isIdle ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
-    const isTimeout = !isIdle && clock.monotonic() - began >= 0.99 * timeoutMs
-    throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`, { details: { isTimeout } })
+    const isGivenUp = over.signal.aborted
+    const problem = isGivenUp ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
+    const isTimeout = !isGivenUp && clock.monotonic() - began >= 0.99 * timeoutMs
+    const cause = isGivenUp ? undefined : codeOf(error)
+    throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`, { details: { isTimeout, cause } })
   } finally {
     over.abort()
   }

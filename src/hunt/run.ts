@@ -163,10 +163,10 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   #fail(error: unknown): void {
     const check = codeOf(error) ?? ''
     if (!symptomCodes.includes(check)) throw error
-    const { isTimeout = false } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean }
+    const { isTimeout = false, cause } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean; cause?: string }
     if (isTimeout && this.testbed.operator.isStarved()) this.doubt = overloadAdvice
     if (isReference(this.#options)) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
-    this.fail(check, messageOf(error))
+    this.failures.push({ check, ...(cause && { cause }), message: messageOf(error) })
     // The outside state is that of an earlier stage.
     this.checker.outside = undefined
     if ('steps' in this.testbed.workload) this.checker.recordDifferences()
@@ -178,12 +178,12 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   onStart(): void {
     this.#lifeBegan = this.testbed.clock.monotonic()
-    this.record('operator', 'Process started')
+    this.record('start', 'Process started')
   }
 
   /** Exiting on an error is a valid way to recover from a fault, but a crash loop is not. */
   onExit(message: string): void {
-    this.record('operator', `Process ${message}`)
+    this.record('exit', `Process ${message}`)
     if (isReference(this.#options)) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
     this.exits++
     if (this.isFaultActive() || this.checker.holds.size > 0) return

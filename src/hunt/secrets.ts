@@ -18,7 +18,6 @@ const isProductName = (key: string, value: string): boolean => ['type', 'provide
 const namePath = /(\.(name|namespace|kind|instance)|Name)$/
 /** The other fields of an Explanation hold names and keywords. */
 const causeTexts = ['message', 'reason', 'value']
-const requestLine = /^[a-z]+ [\w./-]+( \S+)?: \d{3}$/
 
 export class SecretValues {
   /** To whether names that contain the value stay readable. */
@@ -76,7 +75,11 @@ export class SecretValues {
           typeof value === 'string' ? this.#mask(value, !causeTexts.includes(key)) : value,
         ),
       }),
-      timeline: timeline.map((entry) => ({ ...entry, message: this.#mask(entry.message, requestLine.test(entry.message)) })),
+      timeline: timeline.map((entry) => ({
+        ...entry,
+        ...(entry.subject && { subject: this.#mask(entry.subject, true) }),
+        message: this.#mask(entry.message, entry.kind === 'request'),
+      })),
       output: output.map((line) => this.mask(line)),
     }
   }

@@ -172,7 +172,19 @@ export class StateChecker {
     return true
   }
 
-  /** This is what makes a point cheap: a run moves on as soon as it has the expected state, except around its fault. */
+  /**
+   * How long the operator must be idle before the run moves on. Points are cheap because most stages reach the last row. The first row
+   * that applies decides:
+   *
+   *   the run has no state to expect                         the settle time
+   *   a fault is active, so nothing will be compared         half of the configured settle time
+   *   the state is wrong, and a write could repair it        the settle time and the recovery time
+   *   the state is wrong for good                            the settle time
+   *   a fault still waits for its request in this change     the time in which that request is due
+   *   a fault has just acted, or a checkpoint is needed      the settle time
+   *   a fault may still come in this change or the next      the settle time
+   *   otherwise                                              passEndMs
+   */
   #idleMsNeeded(): number {
     const { test } = this.#options
     const { settleMs } = this.#run

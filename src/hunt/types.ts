@@ -290,6 +290,8 @@ export interface Difference {
 export interface Failure {
   /** The name of the check that failed. */
   readonly check: string
+  /** For 'WorkloadFailed': the code of the error that ended the step, such as 'NotSettled'. */
+  readonly cause?: string
   /** What went wrong. */
   readonly message: string
 }
@@ -299,6 +301,12 @@ export interface TimelineEntry {
   readonly atMs: number
   /** What acted. */
   readonly source: 'workload' | 'operator' | 'fault'
+  /** A workload's change or other step, the operator's start, exit or request, or a fault. Versions before 0.3.0 left it out. */
+  readonly kind?: 'change' | 'step' | 'start' | 'exit' | 'request' | 'fault'
+  /** For a request: its verb, resource and object, as in 'create services default/web'. */
+  readonly subject?: string
+  /** For a request: the HTTP status of the response. */
+  readonly status?: number
   /** What happened, in words. */
   readonly message: string
 }

@@ -86,7 +86,7 @@ export class WorkloadRunner {
   async #takeStep(step: Step): Promise<boolean> {
     if (!step.names) {
       await this.hurry.unlessWanted(this.#signal, (signal) => {
-        this.#run.record('workload', step.description)
+        this.#run.record('step', step.description)
         return this.#runStep(step, signal)
       })
       return true
@@ -142,7 +142,7 @@ export class WorkloadRunner {
     await this.#injector.beforeChange?.()
     this.#checker.changedAt = this.#testbed.clock.monotonic()
     this.#run.changes.push({ description, names, offset: this.#run.events.length })
-    this.#run.record('workload', `Change ${this.#run.changes.length}: ${description}`)
+    this.#run.record('change', `Change ${this.#run.changes.length}: ${description}`)
   }
 
   async #runStep(step: Step, signal: AbortSignal): Promise<void> {

@@ -130,10 +130,10 @@ const observed = (observedGeneration) => ({
 // Title, the generations that are observed at two stages without faults and at the second with one, its detour, and whether that differs.
 for (const [title, reference, actual, detour, differs] of [
   ['a generation that only the faulted run observes', [2, 1], 2, {}, false],
-  ['an outdated generation after a skip, if that also happens without faults', [1, 2], 1, { firstSkipped: 1 }, false],
+  ['an outdated generation after a skip, if that also happens without faults', [1, 2], 1, { skip: { change: 1 } }, false],
   ['that generation without a skip', [1, 2], 1, {}, true],
-  ['that generation, if it is always current without faults', [2, 2], 1, { firstSkipped: 1 }, true],
-  ['a generation that is lost', [1, 1], undefined, { firstSkipped: 1 }, true],
+  ['that generation, if it is always current without faults', [2, 2], 1, { skip: { change: 1 } }, true],
+  ['a generation that is lost', [1, 1], undefined, { skip: { change: 1 } }, true],
 ])
   t.equal(new Oracle([reference.map(observed)], read).compare(1, { ...observed(actual), detour }).length > 0, differs, title)
 

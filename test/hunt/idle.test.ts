@@ -1,5 +1,7 @@
 /** The wait for an idle operator, on a clock that jumps to each timer. */
+
 import t from 'tap'
+import { untilStaleWorkIsDone } from '../../src/hunt/faults/fault.js'
 import { hasPendingContainer } from '../../src/hunt/pending-containers.js'
 import { untilIdle } from '../../src/hunt/testbed.js'
 
@@ -86,4 +88,28 @@ t.test('an operator that waits for a CPU gets three timeouts', async (t) => {
   await t.rejects(wait(busyUntil(100_000), 500), { code: 'NotSettled' })
   await t.resolves(wait(busyUntil(100_000), 500, true))
   await t.rejects(wait(busyUntil(200_000), 500, true), { code: 'NotSettled' })
+})
+
+t.test('a fault that gives up waiting for a pass says so', async (t) => {
+  async function notesAfter(passMs) {
+    let now = 0
+    const after = (delayMs, fire) => {
+      now += delayMs
+      queueMicrotask(fire)
+      return { cancel() {} }
+    }
+    const testbed = {
+      clock: { monotonic: () => now, after },
+      observer: { catchUp: async () => {} },
+      operator: { isConnected: true, isStarved: () => false, isStarting: () => false, isBusy: () => false },
+      queues: { mark: async () => async () => now < passMs },
+      settings: { timeoutMs: 5_000 },
+      settle: async () => true,
+      notes: new Set(),
+    }
+    await untilStaleWorkIsDone({ testbed, writes: [], exits: 0, signal: new AbortController().signal }, 100, 0)
+    return [...testbed.notes]
+  }
+  t.match(await notesAfter(60_000), [/a pass that did not end within/])
+  t.same(await notesAfter(2_000), [])
 })

@@ -160,3 +160,12 @@ t.test("a pod's new name in a status is not a regenerated value", async (t) => {
     oracle.compare(0, state(head, [{ before: thing({ head: 'old' }), after: thing({ head }) }])).map(({ type }) => type)
   t.same([types('head-new'), types('invented')], [[], ['regenerated']])
 })
+
+t.test('only the status of a custom resource is excused, whatever its group is called', async (t) => {
+  const isExcused = (apiVersion) => {
+    const state = (ready) => ({ objects: [{ ...thing({ ready }), apiVersion }], deleted: [], connectionErrors: ['connection refused'] })
+    return new Oracle([[state(1)]], createFieldReader([])).compare(0, state(2)).length === 0
+  }
+  const custom = ['gateway.networking.k8s.io/v1', 'cluster.x-k8s.io/v1']
+  t.same([...custom, 'networking.k8s.io/v1', 'apps/v1', 'v1'].filter(isExcused), custom)
+})

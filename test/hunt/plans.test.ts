@@ -89,7 +89,11 @@ t.test('the values of Secrets are masked wherever they appear', async (t) => {
     },
     { object: 'ConfigMap default/a', fields: [{ path: 'data.url', actual: JSON.stringify('u:pa"ss$&word@h') }] },
   ]
-  const texts = { failures: [{ message: data.password }], timeline: [{ message: 'pa"ss$&word' }], output: ['second line', 'visible 123'] }
+  const texts = {
+    failures: [{ message: data.password }],
+    timeline: [{ subject: 'pa"ss$&word', message: 'pa"ss$&word' }],
+    output: ['second line', 'visible 123'],
+  }
   t.same(secrets.maskEvidence({ differences, ...texts }), {
     differences: [
       {
@@ -102,7 +106,7 @@ t.test('the values of Secrets are masked wherever they appear', async (t) => {
       { object: 'ConfigMap default/a', fields: [{ path: 'data.url', actual: '"u:<secret>@h"' }] },
     ],
     failures: [{ message: '<secret>' }],
-    timeline: [{ message: '<secret>' }],
+    timeline: [{ subject: '<secret>', message: '<secret>' }],
     output: ['<secret>', 'visible 123'],
   })
 })

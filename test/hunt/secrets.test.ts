@@ -52,7 +52,13 @@ const evidence = (secret) => ({
   ],
   failures: [],
   causes: [{ object: { name: 'postgres' }, steps: [{ verb: 'created' }], blockers: [{ message: `rejects ${secret}` }] }],
-  timeline: [{ message: 'create services default/postgres-never-created: 500' }],
+  timeline: [
+    {
+      kind: 'request',
+      subject: 'create services default/postgres-never-created',
+      message: 'create services default/postgres-never-created: 500',
+    },
+  ],
   output: [secret],
 })
 t.same(secrets.maskEvidence(evidence('postgres')), evidence('<secret>'))

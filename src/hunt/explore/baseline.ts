@@ -50,14 +50,14 @@ export class Baseline {
   crashOf({ run, snapshots }: Trial): Failure | undefined {
     const usual = this.#trials.map((trial) => trial.run)
     if (run.exits > 0 && usual.every(({ exits }) => exits === 0)) {
-      const exit = run.timeline.find(({ source, message }) => source === 'operator' && /^Process (?!started)/.test(message))
+      const exit = run.timeline.find(({ kind }) => kind === 'exit')
       return { check: 'OperatorFailed', message: `The operator crashed: ${exit?.message ?? 'it exited'}` }
     }
     const logged = run.output.find((line) => caughtCrash.test(line))
     const isReported = snapshots.some((snapshot) => this.refusal(snapshot))
     if (logged && (/panic/.test(logged) || !isReported) && !usual.some(({ output }) => output.some((line) => caughtCrash.test(line))))
       return { check: 'OperatorFailed', message: `The operator logged a crash: ${logged.trim().slice(0, 300)}` }
-    const loop = run.failures.find(({ message }) => message.includes('did not settle'))
+    const loop = run.failures.find(({ check, cause }) => (cause ?? check) === 'NotSettled')
     return loop && { check: 'NotSettled', message: loop.message }
   }
 

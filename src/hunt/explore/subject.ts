@@ -1,7 +1,9 @@
 /** The custom resource of a sample, with its CRD's schema. */
+
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Cluster } from '../../cluster/types.js'
+import { isWebhookDenial, isWebhookDown } from '../webhook-errors.js'
 import { type Field, rootField } from './field.js'
 
 export interface Subject {
@@ -19,10 +21,8 @@ export interface Subject {
 
 /** A webhook that denies a request can give any reason, or none. One that cannot be reached has rejected nothing. */
 export function isRejection(error: unknown): boolean {
-  return ['Invalid', 'BadRequest', 'Forbidden'].includes(codeOf(error) ?? '') || /denied the request/.test(messageOf(error))
+  return ['Invalid', 'BadRequest', 'Forbidden'].includes(codeOf(error) ?? '') || isWebhookDenial(error)
 }
-
-const isWebhookDown = (error: unknown): boolean => /failed calling webhook|conversion webhook/.test(messageOf(error))
 
 /** Takes the last object that has a CRD. */
 export async function findSubject(objects: readonly Unstructured[], cluster: Cluster): Promise<Subject> {

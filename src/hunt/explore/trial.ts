@@ -89,7 +89,7 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     })
     result.isUnfinished ||= outcome.isUnfinished
     result.hasForcedRollback ||= outcome.hasForcedRollback
-    const hasInvalidWrite = run.timeline.slice(offset).some(({ source, message }) => source === 'operator' && /: (400|422)$/.test(message))
+    const hasInvalidWrite = run.timeline.slice(offset).some(({ status }) => status === 400 || status === 422)
     return { objects: observer.objects(), hasInvalidWrite, connectionErrors: connectionErrorsOf(testbed) }
   }
   const steps = versions.map(

@@ -105,7 +105,8 @@ export const describeChange = ({ changes }: Recording, change: number): string =
 
 /**
  * An operator need not settle while it cannot see its own writes, so the wait also ends after a number of writes or exits. With `pauseMs`,
- * it outlasts a pass that is blocked. One that does not end may be waiting for its cache, and the next check of the state awaits it again.
+ * it outlasts a pass that is blocked. One that does not end may be waiting for its cache, so that is only a note, and the next
+ * check of the state awaits it again.
  */
 export async function untilStaleWorkIsDone(run: RunControl, idleMs: number, pauseMs?: number): Promise<void> {
   const writesMax = 2 * run.writes.length + 10
@@ -114,7 +115,9 @@ export async function untilStaleWorkIsDone(run: RunControl, idleMs: number, paus
   const wait = (): Promise<number> => untilIdle(run.testbed, () => idleMs, run.signal, isEnough)
   try {
     await wait()
-    if (pauseMs !== undefined) await outlastPauses(run.testbed, run, { pauseMs, idleMs, untilIdle: wait, isEnough }, run.signal)
+    if (pauseMs === undefined) return
+    const unfinished = await outlastPauses(run.testbed, run, { pauseMs, idleMs, untilIdle: wait, isEnough }, run.signal)
+    if (unfinished) run.testbed.notes.add(`At some points, an outdated cache caught up before the operator had finished: ${unfinished}.`)
   } catch {
     run.signal.throwIfAborted()
   }

@@ -1,4 +1,5 @@
 /** The watch of one resource stalls just before a write, while the other watches run. Then it delivers everything in order. */
+import { count } from '../../chaos/report/parts.js'
 import { isOfResource } from '../observer.js'
 import { eventsOf, type Recording, survivorsOf, type Write } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
@@ -75,10 +76,10 @@ async function triggerOtherWatches({ change, resource }: LagPoint, run: RunContr
 /** The operator may delete duplicates once it sees them, so the end state can be right. */
 function checkDuplicates(change: number, run: RunControl): void {
   const created = ({ writes }: Recording): Write[] => writes.filter((write) => write.change === change && write.event.type === 'ADDED')
-  const count = (recording: Recording, kind: string): number =>
+  const countIn = (recording: Recording, kind: string): number =>
     new Set(created(recording).flatMap(({ event }) => (event.object.kind === kind ? [event.key] : []))).size
   for (const kind of new Set(created(run).map(({ event }) => event.object.kind))) {
-    const [actual, expected] = [count(run, kind), Math.max(...run.references.map((reference) => count(reference, kind)))]
-    if (actual > expected) run.fail('Duplicates', `The operator created ${actual} objects of kind ${kind} instead of ${expected}`)
+    const [actual, expected] = [countIn(run, kind), Math.max(...run.references.map((reference) => countIn(reference, kind)))]
+    if (actual > expected) run.fail('Duplicates', `The operator created ${count(actual, 'object')} of kind ${kind} instead of ${expected}`)
   }
 }

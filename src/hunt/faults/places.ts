@@ -37,6 +37,11 @@ export interface Placed<E extends Exchange> {
   readonly text: string
 }
 
+const describeTime = (change: number): string => (change === 0 ? 'at start' : `change ${change}`)
+
+/** Rewrites the description of a request at the operator's start, for a restart during `change`. */
+export const movedFromStart = (text: string, change: number): string => text.replace(`(${describeTime(0)}`, `(${describeTime(change)}`)
+
 /** Leaves out what only some runs did. `object` is the name to show. */
 export function commonPlaces<E extends Exchange>(
   runs: Learned['runs'],
@@ -56,7 +61,7 @@ export function commonPlaces<E extends Exchange>(
     if (lists.some((list) => countIn(list) < occurrence)) return []
     const object = objectOf(exchange)
     const isAmbiguous = occurrence > 1 && (isStable || !object)
-    const when = `${change === 0 ? 'at start' : `change ${change}`}${isAmbiguous ? `, occurrence ${occurrence}` : ''}`
+    const when = `${describeTime(change)}${isAmbiguous ? `, occurrence ${occurrence}` : ''}`
     return [{ place: { ...selector, occurrence }, exchange, text: `"${`${request.label} ${object}`.trim()}" (${when})` }]
   })
 }

@@ -25,7 +25,10 @@ const rules: readonly (readonly [reason: string, rule: Rule])[] = [
 
 const hasRequest = (point: Point): point is RequestPoint => 'request' in point
 
-/** Points that are alike on their own can differ beside another fault, so random runs lose only the housekeeping. */
+/**
+ * Applies the rules in order, and notes how many points each left out. Random runs get only the first rule, because points that are alike
+ * on their own can differ beside another fault.
+ */
 export function prune(candidates: readonly Candidate[], learned: Learned): Candidate[] {
   let kept = [...candidates]
   const reasons: string[] = []
@@ -39,7 +42,7 @@ export function prune(candidates: readonly Candidate[], learned: Learned): Candi
   return kept
 }
 
-/** Then two moments with the same API objects can still differ. */
+/** Whether there is state outside the API, as in a database or a real pod. If so, equal API objects do not make two moments equal. */
 const hasOutsideState = ({ testbed: { settings, cluster } }: Learned): boolean =>
   Boolean(settings.check ?? settings.reset) || cluster.runtime.name !== 'sim'
 
@@ -60,7 +63,10 @@ function onInformer({ runs: [run] }: Learned): ReturnType<Rule> {
   }
 }
 
-/** Only in short runs, where the operator remembers neither change. An early change also depends on the change that follows. */
+/**
+ * Leaves out a point if an earlier change leads from the same state to the same state, and has the same point. This needs short runs, in
+ * which the operator remembers neither change. Points of early-change stay, because they also depend on the change that follows.
+ */
 function inRepeatedChange(learned: Learned, points: readonly RequestPoint[]): ReturnType<Rule> {
   if (!allowsShortRuns(learned.testbed)) return () => false
   const { changes } = learned.runs[0]
@@ -74,7 +80,7 @@ function inRepeatedChange(learned: Learned, points: readonly RequestPoint[]): Re
   }
 }
 
-/** The objects that the run has written. Of those that the operator neither reads nor writes, it cannot know. */
+/** The objects after a change, as text to compare. It omits varying fields, and the resources that the operator never requests. */
 function stateAfter(run: Recording, change: number, { testbed: { read }, varying }: Learned): string {
   const requests = [...new Map(run.requests.map(({ request }) => [request.qualified, request])).values()]
   const events = run.events.slice(0, run.changes[change]?.offset)
@@ -91,10 +97,14 @@ function withSecondServerError(_: Learned, points: readonly RequestPoint[]): Ret
   return (point) => point.fault === 'api-error' && point.code === 503 && keys.has(keyOf(point, { code: 500 }))
 }
 
-/** The first such write keeps its points. So does the last step of a counter, because no later write would repair its loss. */
+/**
+ * Leaves out a point on an update that makes the same edits as an earlier one of its change, apart from times and status counters. The
+ * last step of a counter keeps its points, because no later write would repair its loss.
+ */
 function onRepeatedWrite(learned: Learned, points: readonly RequestPoint[]): ReturnType<Rule> {
   if (hasOutsideState(learned)) return () => false
   const editsOf = createEditReader(learned)
+  /** The write's edits, with each number in the status as 0. Empty if it changed nothing. */
   function shapeOf(write: Write | undefined): string {
     const edits = write ? editsOf(write.event) : []
     // A new time in a spec can start a rollout.
@@ -113,12 +123,16 @@ function onRepeatedWrite(learned: Learned, points: readonly RequestPoint[]): Ret
       (other) =>
         shapes.get(other) === shape && (['fault', 'change', 'request', 'object'] as const).every((key) => other[key] === point[key]),
     )
-    if (!alike.some(({ occurrence }) => occurrence < point.occurrence)) return false
-    return shape === '' || (point.request.endsWith('/status') && alike.some(({ occurrence }) => occurrence > point.occurrence))
+    const hasEarlier = alike.some(({ occurrence }) => occurrence < point.occurrence)
+    const hasLater = alike.some(({ occurrence }) => occurrence > point.occurrence)
+    return hasEarlier && (shape === '' || (point.request.endsWith('/status') && hasLater))
   }
 }
 
-/** In every run, nothing may have happened between the two writes. A restart can find the cluster before or after such an event. */
+/**
+ * Leaves out a crash before a write if there is a crash after the previous write. Both stay if any run has another event between the two
+ * writes, because the new process can then find the cluster before or after that event.
+ */
 function betweenSameWrites(learned: Learned, points: readonly RequestPoint[]): ReturnType<Rule> {
   if (hasOutsideState(learned)) return () => false
   const read = createFieldReader([])

@@ -28,16 +28,26 @@ export const restart: Fault<ChangePoint> = {
   },
 }
 
-/** The next change must concern only objects that this one leaves in place. Any other may depend on the operator's work. */
+const namesIn = (run: Recording, change: number): readonly string[] => run.changes[change - 1]?.names ?? []
+
+/** Whether the change deletes an object that it names. The operator's objects can share that name, so the first event gives the kind. */
+function deletesItsObject(run: Recording, change: number): boolean {
+  return namesIn(run, change).some((name) => {
+    const events = eventsOf(run, change).filter(({ object }) => object.metadata.name === name)
+    return events.some(({ type, object }) => type === 'DELETED' && object.kind === events[0]?.object.kind)
+  })
+}
+
+/**
+ * Whether the next change can be made before the operator has finished this one. It must not depend on the operator's work, so it may
+ * only concern objects that this change names and leaves in place, and that the operator did not create.
+ */
 function canHurryAfter(run: Recording, change: number): boolean {
-  const [names = [], next = []] = [run.changes[change - 1]?.names, run.changes[change]?.names]
-  const isDeleted = eventsOf(run, change).some(({ type, object }) => type === 'DELETED' && isChanged(object.metadata.name, object.kind))
-  function isChanged(name: string, kind: string): boolean {
-    return names.includes(name) && eventsOf(run, change).find(({ object }) => object.metadata.name === name)?.object.kind === kind
-  }
-  const written = new Set(run.writes.filter(({ event }) => event.type === 'ADDED').map(({ event }) => event.key))
-  const target = eventsOf(run, change + 1).find(({ object }) => next.includes(object.metadata.name))
-  return !isDeleted && target !== undefined && !written.has(target.key) && next.every((name) => names.includes(name))
+  const [names, nextNames] = [namesIn(run, change), namesIn(run, change + 1)]
+  if (deletesItsObject(run, change) || !nextNames.every((name) => names.includes(name))) return false
+  const nextTarget = eventsOf(run, change + 1).find(({ object }) => nextNames.includes(object.metadata.name))
+  const isCreatedByOperator = run.writes.some(({ event }) => event.type === 'ADDED' && event.key === nextTarget?.key)
+  return nextTarget !== undefined && !isCreatedByOperator
 }
 
 function hasSteps({ testbed, note }: Learned, fault: string): boolean {

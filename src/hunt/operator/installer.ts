@@ -1,11 +1,13 @@
 /** Installs a release and lets the operator set itself up, so that every run starts from a working installation. */
+
 import { sleep } from '../../base/clock.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import { formatDuration } from '../../chaos/plan/duration.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Operator } from '../operator.js'
 import type { Settings } from '../options.js'
 import { objectId } from '../requests.js'
+import { isWebhookDown } from '../webhook-errors.js'
 import type { PodHost, PodParts } from './pod-host.js'
 import { gatewayService, onOperatorNode, operatorNode, podSpecOf, redirected, selects, webhookPorts } from './pod-template.js'
 import { hookList } from './release.js'
@@ -82,7 +84,7 @@ export class Installer {
         stored = await cluster.apply(objects.map(onOperatorNode), { namespace: release.namespace, timeoutMs: settings.installTimeoutMs })
         return undefined
       } catch (error) {
-        if (!/failed calling webhook|conversion webhook/.test(messageOf(error))) throw error
+        if (!isWebhookDown(error)) throw error
         return 'a webhook to accept the objects'
       }
     })

@@ -15,7 +15,8 @@ export interface Candidate {
 }
 
 export const hasSpec = ({ spec }: Unstructured): boolean => Object.keys(spec ?? {}).length > 0
-const isBuiltIn = ({ apiVersion }: Unstructured): boolean =>
+/** Whether a sample may bring this object along. That leaves out what installs an operator, such as CRDs and webhooks. */
+const maySupportSample = ({ apiVersion }: Unstructured): boolean =>
   /^([^.]+|(rbac\.authorization|networking|storage|scheduling)\.k8s\.io\/.+)$/.test(apiVersion)
 const keyOf = ({ kind, metadata }: Unstructured): string => `${kind}/${metadata.name}`
 
@@ -47,8 +48,8 @@ export function rankSamples(files: readonly SampleFile[], crds: readonly Unstruc
 
 /** The built-in objects of the chosen file and the samples of other kinds that a spec names, and last the chosen object. */
 export function withDependencies({ file, object }: Candidate, ranked: readonly Candidate[], files: readonly SampleFile[]): Unstructured[] {
-  const needed = new Map([object, ...file.objects.filter(isBuiltIn)].map((one) => [keyOf(one), one]))
-  const available = [...ranked.map((one) => one.object), ...files.flatMap(({ objects }) => objects.filter(isBuiltIn))].filter(
+  const needed = new Map([object, ...file.objects.filter(maySupportSample)].map((one) => [keyOf(one), one]))
+  const available = [...ranked.map((one) => one.object), ...files.flatMap(({ objects }) => objects.filter(maySupportSample))].filter(
     ({ kind, metadata }) => kind !== object.kind && [undefined, object.metadata.namespace ?? 'default'].includes(metadata.namespace),
   )
   // The loop also visits what it adds.

@@ -135,7 +135,7 @@ export class Baseline {
     if (isFinal || !run.compared) return undefined
     const { stage, state } = run.compared
     // An error that only a later change causes without faults can block the work that a fault has deferred until then.
-    const last = state.detour?.firstSkipped ?? stage
+    const last = state.detour?.skip?.change ?? stage
     const usual = this.references.flatMap(({ states }) => states.slice(0, last + 1))
     return newConnectionError(usual, state)
   }

@@ -1,6 +1,8 @@
 /** Combines points into runs with several faults. The same points and seed give the same runs. */
+
 import { createRandom, type Random } from '../../base/random.js'
 import type { Candidate } from '../faults/fault.js'
+import { movedFromStart } from '../faults/places.js'
 import type { HuntPlan } from '../types.js'
 import { titleOf } from './plans.js'
 
@@ -52,7 +54,7 @@ function errorsAfter({ point: { fault, change } }: Candidate, candidates: readon
   if (!restarts.includes(fault) || change === 0) return []
   return candidates.flatMap(({ point, description }) =>
     point.fault === 'api-error' && point.change === 0
-      ? [{ point: { ...point, change }, description: description.replace('(at start', `(change ${change}`) }]
+      ? [{ point: { ...point, change }, description: movedFromStart(description, change) }]
       : [],
   )
 }

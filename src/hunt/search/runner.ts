@@ -125,7 +125,7 @@ export class Runner {
   /** Whether a run without faults has all of this run's symptoms when the changes that the operator did not see are made as one. */
   async isReachedWithoutFault(run: Run): Promise<boolean> {
     const { workload } = this.testbed
-    const first = run.compared?.state.detour?.firstSkipped
+    const first = run.compared?.state.detour?.skip?.change
     if (!first || !('steps' in workload)) return false
     const steps = withChangesAsOne(run, workload.steps, first)
     const shown = await this.#symptomsAfter(steps, run.changes.length, { start: this.#checkpoints?.before(first) })

@@ -245,7 +245,7 @@ export class Search {
 
   /** A point that waits is listed as unconfirmed, so that a partial hunt cannot pass over its symptoms. */
   #record(plan: AnyPlan, tested: Tested): void {
-    if (tested.isIdle && !this.#options.only) this.#ledger.drop(plan, tested)
+    if (tested.isInapplicable && !this.#options.only) this.#ledger.drop(plan, tested)
     else this.#ledger.add(plan, tested)
     const waiting = { plan, symptoms: tested.symptoms ?? [] }
     if (!tested.isWaiting) this.#tested++

@@ -11,7 +11,7 @@ export interface Tested {
   readonly evidence?: Evidence
   readonly effects?: readonly Effect[]
   /** In a point that is not reached: it turned out to be no point, because its fault has nothing to act on or to be compared with. */
-  readonly isIdle?: boolean
+  readonly isInapplicable?: boolean
   /** In a point that passed in a short run. */
   readonly isShort?: boolean
   /** In an unconfirmed point: another point is confirming the same symptoms. */

@@ -1,9 +1,10 @@
 /**
  * Tests one plan against a baseline, and confirms what fails. The first row that applies to a run decides:
  *
- *   the fault did not act, or had nothing to act on       another run, and at last not-reached
- *   only a rollout that stalls without faults went on     listed as not checked
+ *   the fault did not act                                 another run, and at last not-reached
+ *   only a rollout that stalls without faults went on     inapplicable: listed as not checked
  *   no symptom, but the operator's work did not end       not-reached
+ *   no symptom, but the fault had nothing to act on       another run, and inapplicable if that holds for all
  *   no symptom, or only traces of an unseen change        passed
  *   the symptoms of a finding                             failed
  *   another point is confirming the same symptoms         waits for that point
@@ -85,7 +86,7 @@ export class Tester {
   /** Tries again, at last in a whole run, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
   async #test(): Promise<Tested> {
     let tested: Tested = { outcome: 'not-reached' }
-    let idleRuns = 0
+    let runsWithoutEffect = 0
     for (let round = 0; round < attemptsMax; round++) {
       const first = await this.#firstRun(round)
       const symptoms = this.#runner.baseline.symptoms(first)
@@ -96,14 +97,14 @@ export class Tester {
         continue
       }
       if (first.compared && this.#runner.baseline.isOvertaken(symptoms, first.compared))
-        return { outcome: 'not-reached', reasons: [exceptions.stalledRollout.reason], isIdle: true }
+        return { outcome: 'not-reached', reasons: [exceptions.stalledRollout.reason], isInapplicable: true }
       const result =
         symptoms.length === 0
           ? outcomeByEffects(first)
           : ((await this.#asTraces(first, symptoms)) ?? this.#join(first, symptoms) ?? (await this.#confirm(first)))
       if (!result) tested = { outcome: 'unconfirmed', symptoms }
       else if (result.outcome !== 'not-reached' || result.symptoms) return result
-      else tested = { ...result, isIdle: ++idleRuns === attemptsMax }
+      else tested = { ...result, isInapplicable: ++runsWithoutEffect === attemptsMax }
     }
     return tested
   }
@@ -171,7 +172,7 @@ export class Tester {
     const patience = repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {}
     const second = await this.#repeat({ ...patience, mayBeShort: losesMemory(this.#plan) || this.#isSelfEvident(first) })
     if (repairTimeoutMs > 0 && second.checker.lateRepairMs !== undefined && this.#hasPassed(second)) return outcomeByEffects(second)
-    if (baseline.symptoms(first).length === 0) return this.#hasPassed(second) ? outcomeByEffects(second) : undefined
+    if (baseline.symptoms(first).length === 0) return this.#outcomeOfExplained(second)
     if (isCut) return this.#cutShort(first)
     if (await this.#isPlainFailure(first, second)) return this.#outcomeOfRepeated(second)
     return this.#confirmByWholeRuns(first, second.workload.isShortened ? await this.#repeat(patience) : second)
@@ -193,7 +194,7 @@ export class Tester {
   async #confirmByWholeRuns(first: Run, second: Run): Promise<Tested | undefined> {
     const hasControl = await this.#control(first, second)
     const symptoms = this.#runner.baseline.symptoms(first)
-    if (symptoms.length === 0) return this.#hasPassed(second) ? outcomeByEffects(second) : undefined
+    if (symptoms.length === 0) return this.#outcomeOfExplained(second)
     const doubt = first.doubt ?? second.doubt
     if (doubt) this.#notes.push(doubt)
     if (doubt || !hasControl) return { outcome: 'unconfirmed', symptoms }
@@ -201,6 +202,11 @@ export class Tester {
     if (!first.start || !this.#isRepeated(first, await this.#repeat({ mayBeShort: true }))) return { outcome: 'unconfirmed', symptoms }
     this.#distrust(first.start.change)
     return undefined
+  }
+
+  /** The first run's symptoms turned out to occur without faults too, so the second run decides. Undefined unless it ended right. */
+  #outcomeOfExplained(second: Run): Tested | undefined {
+    return this.#hasPassed(second) ? outcomeByEffects(second) : undefined
   }
 
   #hasPassed(run: Run): boolean {

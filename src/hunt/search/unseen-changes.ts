@@ -20,7 +20,7 @@ import { type Step, stepsFrom, stepsThrough } from '../workload.js'
 /** Whether the symptoms do no harm, provided that a run without faults has them too. */
 export function areTraces(symptoms: readonly Symptom[], differences: readonly Difference[], run: Run, { detour }: State): boolean {
   const { read, workload } = run.testbed
-  const [first, last, reference] = [detour?.firstSkipped, run.changes.length, run.references[0]]
+  const [first, last, reference] = [detour?.skip?.change, run.changes.length, run.references[0]]
   if (first === undefined || first >= last || !reference || !('steps' in workload)) return false
   const written = workloadWritesOf(run, read)
   const edits = workloadWritesOf(run, read, first).flatMap((event) =>

@@ -41,7 +41,7 @@ export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
     ...(failed.length > failures.length
       ? [outOfScope(`what follows an accepted finding, or one below --fail-on, in its runs (${failed.length - failures.length})`)]
       : []),
-    ...facts.broken.map(unmeasured),
+    ...facts.broken.map((reason) => unmeasured(reason)),
     ...ofChecks(testbed, facts),
     ...ofChosenKinds(testbed.settings, facts),
     ...ofEffects(testbed.settings, facts),
