@@ -7,7 +7,38 @@ import { troupeVersion } from './version.js'
 
 export type Outcome = 'passed' | 'failed' | 'inconclusive'
 
-export interface Obligation {
+/** What an obligation or a failure is about. Logic reads this, and never the message. */
+export interface Topic {
+  /**
+   * - step, probe, client: that part of a chaos plan.
+   * - injection: a step whose fault could not be injected.
+   * - invariant, convergence: an invariant, during the run or at its end.
+   * - actor, store: Troupe's own actors, and the writes to its store.
+   * - history: whether any operation was recorded to check.
+   * - escape: code that used real time, randomness or I/O in a simulation.
+   * - run: the run as a whole.
+   */
+  readonly kind: 'step' | 'probe' | 'client' | 'injection' | 'invariant' | 'convergence' | 'actor' | 'store' | 'history' | 'escape' | 'run'
+  /** The name of the step, probe, client, invariant or actor. */
+  readonly subject?: string
+}
+
+export interface Problem extends Topic {
+  /** A short name for what went wrong, without times or counts. Two runs that fail in the same way have the same symptom. */
+  readonly symptom: string
+  readonly message: string
+}
+
+/** One line of a result, with what it is about. */
+export interface Statement extends Topic {
+  readonly status: 'failed' | 'checked' | 'not-checked'
+  readonly message: string
+  /** In a failure: a short name that is the same in every run that fails in this way. */
+  readonly symptom?: string
+}
+
+/** Without a `kind`, it is about the run as a whole. */
+export interface Obligation extends Partial<Topic> {
   /** The evidence, such as requests matched, milliseconds in force, reads after recovery or timers fired. */
   readonly measured: number
   /** The least measurement that meets it. Zero never does. Default 1. */
@@ -38,10 +69,18 @@ export interface Decision extends Assessment {
 }
 
 /** Something that could not be injected or observed. It prevents a pass. */
-export const unmeasured = (unmet: string): Obligation => ({ measured: 0, unmet })
+export const unmeasured = (unmet: string, topic?: Topic): Obligation => ({ ...topic, measured: 0, unmet })
+
+/** Reports such a thing while a run goes on. */
+export type OnUnchecked = (reason: string, topic?: Topic) => void
 
 /** Something that the run was not asked to check. It is listed, and does not prevent a pass. */
 export const outOfScope = (unmet: string): Obligation => ({ measured: 0, unmet, optional: true })
+
+/** A problem whose message is its symptom, followed by the detail. */
+export function problemWith(topic: Topic, symptom: string, detail?: string): Problem {
+  return { ...topic, symptom, message: detail === undefined ? symptom : `${symptom}: ${detail}` }
+}
 
 const isMet = ({ measured, needed = 1 }: Obligation): boolean => measured > 0 && measured >= needed
 
@@ -55,4 +94,15 @@ export function decide(failures: readonly string[], obligations: readonly Obliga
   const notChecked = distinct([...missing, ...open.map(({ unmet }) => unmet)])
   if (failures.length > 0) return { outcome: 'failed', reasons: failures, checked, notChecked, troupeVersion }
   return { outcome: missing.length > 0 ? 'inconclusive' : 'passed', reasons: missing, checked, notChecked, troupeVersion }
+}
+
+/** The failures and the lines of the obligations as records. */
+export function statementsOf(failures: readonly Problem[], obligations: readonly Obligation[]): Statement[] {
+  const measurements = obligations.flatMap((one): Statement[] => {
+    const { kind = 'run', subject, met, unmet } = one
+    const topic = { kind, ...(subject !== undefined && { subject }) }
+    if (!isMet(one)) return [{ ...topic, status: 'not-checked', message: unmet }]
+    return met === undefined ? [] : [{ ...topic, status: 'checked', message: met }]
+  })
+  return [...failures.map((one): Statement => ({ ...one, status: 'failed' })), ...measurements]
 }

@@ -67,3 +67,4 @@ export interface Source {
 }
 
 export const clientSource = (name: string): string => `client "${name}"`
+export const probeSource = (name: string): string => `probe "${name}"`

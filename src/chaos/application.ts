@@ -1,5 +1,5 @@
 /** What the user's application did in a run, under each fault and without faults, from clients, probes and the status of pods. */
-import { type ApplicationFigures, type ApplicationResult, clientSource, type Source } from './application-result.js'
+import { type ApplicationFigures, type ApplicationResult, clientSource, probeSource, type Source } from './application-result.js'
 import type { PodIncident, WorkloadLog } from './invariants/pod-log.js'
 import { type Interval, merge, outagesOf, type Sample } from './outages.js'
 import { percentile } from './report/parts.js'
@@ -63,7 +63,7 @@ function probeSources({ plan, events }: Run): Source[] {
   return plan.probes
     .filter(({ check }) => check.type !== 'actor' && check.type !== 'object')
     .map(({ name }) => ({
-      source: `probe "${name}"`,
+      source: probeSource(name),
       samples: checks
         .filter(({ probe }) => probe === name)
         .map(({ atMs, ms = 0, ok, phase }, i, own) => ({

@@ -1,5 +1,5 @@
 /** The obligations of a run's built-in checks and probes. Steps and clients report their own. */
-import { type Obligation, outOfScope } from '../base/obligations.js'
+import { type Obligation, outOfScope, type Topic } from '../base/obligations.js'
 import { faultCatalog } from './catalog.js'
 import { kubernetesInvariants } from './invariants/kubernetes/catalog.js'
 import type { MonitorSummary } from './live-checks.js'
@@ -23,16 +23,26 @@ export interface Extent {
   readonly isExplained: boolean
 }
 
+const about =
+  (topic: Topic) =>
+  (obligation: Obligation): Obligation => ({ ...topic, ...obligation })
+
 export function obligationsOf(result: Observed, extent: Extent): Obligation[] {
   const { plan, probes, clients = [] } = result
   const means = [...(probes.length > 0 ? ['probes'] : []), ...(clients.length > 0 ? ['clients'] : [])].join(' and ')
   const all: Obligation[] = [
-    ...plan.probes.flatMap((probe) => [...ofProbe(probe, result), ...ofProbeUnderFaults(probe, result, extent)]),
-    ...(plan.clients ?? []).map(({ name }) => ({
-      measured: clients.filter((one) => one.name === name).length,
-      unmet: `client "${name}" never ran`,
-    })),
-    ...ofStore(result, extent),
+    ...plan.probes.flatMap((probe) =>
+      [...ofProbe(probe, result), ...ofProbeUnderFaults(probe, result, extent)].map(about({ kind: 'probe', subject: probe.name })),
+    ),
+    ...(plan.clients ?? []).map(
+      ({ name }): Obligation => ({
+        kind: 'client',
+        subject: name,
+        measured: clients.filter((one) => one.name === name).length,
+        unmet: `client "${name}" never ran`,
+      }),
+    ),
+    ...ofStore(result, extent).map(about({ kind: 'store' })),
     ...ofCluster(result, extent),
     outOfScope(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`),
   ]

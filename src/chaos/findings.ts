@@ -1,12 +1,18 @@
-import type { Obligation } from '../base/obligations.js'
+import type { Obligation, Problem, Topic } from '../base/obligations.js'
+
+export type Doubt = Topic & { readonly message: string }
 
 /** What a run has found so far. */
 export class Findings {
   /** Each one fails the run. */
-  readonly failures: string[] = []
+  readonly failures: Problem[] = []
   /** What could not be injected or observed. Without a failure, each one makes the run inconclusive. */
-  readonly doubts: string[] = []
+  readonly doubts: Doubt[] = []
   /** What the run had to measure, and how much it did. */
   readonly obligations: Obligation[] = []
   readonly warnings: string[] = []
+
+  doubt(topic: Topic, message: string): void {
+    this.doubts.push({ ...topic, message })
+  }
 }

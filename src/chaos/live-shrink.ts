@@ -31,16 +31,15 @@ export interface Shrunk {
 /** A fault is not halved to less than a second. */
 const shortMs = 2_000
 
-/** The part of a reason that stays the same between runs: the probe and its phase, the client, or the invariant. */
-export function symptomOf(reason: string): string {
-  const probe = /^probe ".*?" failed(?: (?:before|after) the plan)?/.exec(reason)
-  const named = /^(?:client ".*?"|not converged|invariant violated): [^:]*/.exec(reason)
-  return probe?.[0] ?? named?.[0] ?? (reason.split(':')[0] ?? '').replace(/\d+/g, 'N')
+/** The symptoms of a run's failures. A cluster that runs a version before 0.3.0 reports none, so there the whole reason must repeat. */
+export function symptomsOf({ verdict, statements }: ChaosResult): readonly string[] {
+  if (verdict.outcome !== 'failed') return []
+  return statements?.flatMap(({ symptom }) => symptom ?? []) ?? verdict.reasons
 }
 
 /** `failed` must have the outcome 'failed'. Never rejects. */
 export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, signal, isOutOfTime }: LiveShrinkOptions): Promise<Shrunk> {
-  const symptom = symptomOf(failed.verdict.reasons[0] ?? '')
+  const [symptom = ''] = symptomsOf(failed)
   let [plan, runs, undecided, needsControl] = [failed.plan, 0, 0, true]
   const counted = async (candidate: Plan): Promise<ChaosResult> => {
     if (runs === runsMax) throw new Error(`the budget of ${runsMax} runs is used up, so fewer steps may do`)
@@ -59,12 +58,13 @@ export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, s
   }
   const stillFails = async (candidate: Plan): Promise<boolean> => {
     await control()
-    const { outcome, reasons } = (await counted(candidate)).verdict
+    const result = await counted(candidate)
+    const { outcome } = result.verdict
     needsControl = !isFresh && outcome !== 'passed'
     if (outcome === 'passed') return false
     // Such a run does not show that the removed steps are needed.
     if (outcome !== 'failed') undecided++
-    const isSame = outcome === 'failed' && reasons.some((reason) => symptomOf(reason) === symptom)
+    const isSame = symptomsOf(result).includes(symptom)
     if (isSame) plan = candidate
     return isSame
   }

@@ -10,8 +10,8 @@
  * Once started it never rejects, and reports problems in the verdict. However a run ends, it heals all its faults.
  */
 
-import { messageOf } from '../base/errors.js'
-import { decide, type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
+import { codeOf, messageOf } from '../base/errors.js'
+import { decide, type Obligation, outOfScope, type Problem, problemWith, statementsOf, unmeasured } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
 import { applicationOf } from './application.js'
 import { ClientRunner } from './clients/client-runner.js'
@@ -20,7 +20,7 @@ import { EventLog } from './event-log.js'
 import { FaultPhase } from './fault-phase.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
 import { isOperation } from './faults/operations.js'
-import { Findings } from './findings.js'
+import { type Doubt, Findings } from './findings.js'
 import { LoadMeter } from './load.js'
 import { Observation, observationMsOf, rolesOf, signsOf } from './observation.js'
 import { checkPlan, type PlanSafety } from './plan/check-plan.js'
@@ -59,6 +59,8 @@ export async function runPlan(cluster: FaultTarget, given: Plan, options: RunOpt
 const lastCheckMsMin = 1_000
 const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 
+const messagesOf = (all: readonly Doubt[]): string[] => all.map(({ message }) => message)
+
 class Run {
   readonly #cluster: FaultTarget
   readonly #plan: Plan
@@ -76,7 +78,7 @@ class Run {
   readonly #probes: readonly ProbeRunner[]
   readonly #clients: readonly ClientRunner[]
   /** Why the run was aborted. */
-  readonly #aborted: string[] = []
+  readonly #aborted: Doubt[] = []
   #observation: Observation | undefined
   #awaitedRecovery = false
   #reads = 0
@@ -120,7 +122,7 @@ class Run {
       if (await this.#prepare()) workload = await this.#injectAndCheck()
       if (this.#findings.failures.length > 0 && !this.#cancelled.signal.aborted) causes = await this.#recovery.causes()
     } catch (error) {
-      this.#findings.failures.push(messageOf(error))
+      this.#findings.failures.push({ kind: 'run', symptom: codeOf(error) ?? 'an unexpected error', message: messageOf(error) })
     } finally {
       await this.#steps.healAll()
       this.#observation?.stop()
@@ -158,26 +160,26 @@ class Run {
       warnings: [...planWarnings(this.#plan), ...steps.flatMap((step) => step.warnings()), ...warnings, ...this.#recovery.warnings()],
       worse: this.#recovery.summary()?.worse ?? [],
     }
-    const { reasons, ...assessment } = decide(failures, this.#obligations(observed))
+    const obligations = this.#obligations(observed)
+    const { reasons, ...assessment } = decide(messagesOf(failures), obligations)
     const { within } = this.#safety
     const verdict: Verdict =
       assessment.outcome === 'inconclusive' && this.#aborted.length > 0
-        ? { outcome: 'aborted', within, reasons: this.#aborted }
+        ? { outcome: 'aborted', within, reasons: messagesOf(this.#aborted) }
         : { outcome: assessment.outcome, within, reasons }
     this.#log.emit({ type: 'ended', verdict })
-    return { ...observed, lengthMs: this.#log.now(), verdict, ...assessment }
+    return { ...observed, lengthMs: this.#log.now(), verdict, ...assessment, statements: statementsOf(failures, obligations) }
   }
 
   #obligations(observed: Omit<ChaosResult, 'verdict'>): Obligation[] {
     const { mayIdle = false } = this.#options
     const summary = this.#recovery.summary()
     const doubts = [
-      ...this.#aborted,
-      ...this.#findings.doubts,
-      ...(summary?.targetedWhileBroken ?? []).map((name) => `a fault acted on ${name}, which was already down before the plan`),
+      ...[...this.#aborted, ...this.#findings.doubts].map(({ message, ...topic }) => unmeasured(message, topic)),
+      ...(summary?.targetedWhileBroken ?? []).map((name) => unmeasured(`a fault acted on ${name}, which was already down before the plan`)),
     ]
     if (doubts.length === 0 && this.#observation && !observed.observation && observed.clients?.every(({ outcome }) => outcome === 'passed'))
-      doubts.push('no client was working when the observation period was due')
+      doubts.push(unmeasured('no client was working when the observation period was due'))
     const steps = [...this.#steps.records.values()]
     const anyStep: Obligation = {
       measured: steps.filter((step) => step.effectiveRounds() > 0).length,
@@ -186,7 +188,7 @@ class Run {
     }
     const extent = { summary, awaitedRecovery: this.#awaitedRecovery, reads: this.#reads, mayIdle, isExplained: doubts.length > 0 }
     return [
-      ...doubts.map(unmeasured),
+      ...doubts,
       ...this.#findings.obligations,
       // After a failed injection the plan ends early, which explains the steps that did not run.
       ...steps.flatMap((step) => step.obligations(mayIdle || this.#phase.endedEarly)),
@@ -200,13 +202,18 @@ class Run {
     const { doubts } = this.#findings
     this.#log.emit({ type: 'phase', phase: 'before' })
     const failures = await this.#checkProbes('before')
-    if (failures.length > 0) this.#aborted.push('the cluster was not healthy before the plan started', ...failures)
+    if (failures.length > 0)
+      this.#aborted.push({ kind: 'run', message: 'the cluster was not healthy before the plan started' }, ...failures)
     if (this.#aborted.length + doubts.length === 0 && this.#cluster.monitor && this.#options.checks !== false)
-      await this.#recovery.start().catch((error: unknown) => doubts.push(`cannot read the store before the plan: ${messageOf(error)}`))
+      await this.#recovery
+        .start()
+        .catch((error: unknown) => this.#findings.doubt({ kind: 'store' }, `cannot read the store before the plan: ${messageOf(error)}`))
     if (this.#aborted.length + doubts.length > 0) return false
     if (!(await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)) return false
     if (this.#plan.syncVolumes && cutsPower(this.#plan))
-      await this.#cluster.nodes?.syncVolumes?.().catch((error: unknown) => doubts.push(`cannot sync the volumes: ${messageOf(error)}`))
+      await this.#cluster.nodes
+        ?.syncVolumes?.()
+        .catch((error: unknown) => this.#findings.doubt({ kind: 'run' }, `cannot sync the volumes: ${messageOf(error)}`))
     return doubts.length === 0
   }
 
@@ -264,7 +271,7 @@ class Run {
     await workload?.stop()
     if (this.#cluster.signal?.aborted) return undefined
     const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
-      this.#blame([`cannot read back the workload's writes: ${messageOf(error)}`])
+      this.#blame([problemWith({ kind: 'store' }, "cannot read back the workload's writes", messageOf(error))])
       return undefined
     })
     await this.#checkApplication(leftMs)
@@ -272,8 +279,8 @@ class Run {
     const hasWaited = this.#clients.length > 0 || this.#probes.some((one) => one.result('after'))
     if (failures.length === 0 && this.#cluster.monitor && hasWaited) await this.#awaitRecovery(() => true)
     const violations = await this.#recovery.violations(this.#clients.map((client) => client.source()))
-    failures.push(...violations, ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
-    if (result?.acknowledged === 0) this.#blame(['no write was acknowledged'])
+    failures.push(...violations, ...(result?.lost ?? []).map((lost) => problemWith({ kind: 'store' }, 'lost', lost)))
+    if (result?.acknowledged === 0) this.#blame([problemWith({ kind: 'store' }, 'no write was acknowledged')])
     return result
   }
 
@@ -289,7 +296,7 @@ class Run {
     }
     this.#log.emit({ type: 'phase', phase: 'after' })
     const problems = await this.#checkProbes('after', probesMs)
-    if (excuse) this.#findings.doubts.push(...problems.map((problem) => `${problem} (${excuse})`))
+    if (excuse) for (const problem of problems) this.#findings.doubt(problem, `${problem.message} (${excuse})`)
     else this.#blame(problems)
   }
 
@@ -302,15 +309,15 @@ class Run {
   }
 
   /** A cluster that does not recover has failed, unless the run was cut short or a fault is still active. */
-  #blame(problems: readonly string[]): void {
+  #blame(problems: readonly Problem[]): void {
     const { failures, doubts } = this.#findings
     if (this.#cancelled.signal.aborted || this.#steps.isUnhealed) doubts.push(...problems)
     else failures.push(...problems)
   }
 
   /** Resolves with the failures. Before the plan, each probe is retried for its own timeout. */
-  async #checkProbes(phase: 'before' | 'after', limitMs?: number): Promise<string[]> {
-    const failures: string[] = []
+  async #checkProbes(phase: 'before' | 'after', limitMs?: number): Promise<Problem[]> {
+    const failures: Problem[] = []
     const began = this.#meter.awakeMs()
     for (const runner of this.#probes.filter(({ probe }) => probe.phases.includes(phase))) {
       const leftMs = limitMs === undefined ? runner.probe.timeoutMs : Math.max(lastCheckMsMin, limitMs - (this.#meter.awakeMs() - began))
@@ -322,7 +329,7 @@ class Run {
 
   #cancel(reason: string): void {
     if (this.#cancelled.signal.aborted) return
-    this.#aborted.push(reason)
+    this.#aborted.push({ kind: 'run', message: reason })
     this.#cancelled.abort()
     this.#phase.endEarly()
   }
@@ -330,7 +337,14 @@ class Run {
   #onActorEvent(event: ActorEvent): void {
     this.#log.recordActor(event)
     const { type, actor, reason } = event
-    if (type === 'degraded' && !this.#recovery.wasDown(actor))
-      this.#findings.failures.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
+    if (type !== 'degraded' || this.#recovery.wasDown(actor)) return
+    // A fault may hit another replica in the next run.
+    const symptom = `"${actor.replace(/\d+/g, 'N')}" is degraded`
+    this.#findings.failures.push({
+      kind: 'actor',
+      subject: actor,
+      symptom,
+      message: `"${actor}" is degraded: ${reason ?? 'too many restarts'}`,
+    })
   }
 }

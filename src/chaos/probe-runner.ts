@@ -1,5 +1,7 @@
 /** Schedules a probe's checks in each phase, counts them, and decides whether the probe passed. */
+
 import { sleep } from '../base/clock.js'
+import { type Problem, problemWith, type Topic } from '../base/obligations.js'
 import type { FaultTarget } from './fault-target.js'
 import type { Findings } from './findings.js'
 import { Deadline, type LoadMeter } from './load.js'
@@ -27,6 +29,7 @@ const outputsMax = 4_000_000
 
 export class ProbeRunner {
   readonly probe: Probe
+  readonly #topic: Topic
   readonly #context: ProbeContext
   readonly #counts = new Map<ProbePhase, Counts>()
   #usualMs: number | undefined
@@ -34,6 +37,7 @@ export class ProbeRunner {
 
   constructor(probe: Probe, context: ProbeContext) {
     this.probe = probe
+    this.#topic = { kind: 'probe', subject: probe.name }
     this.#context = context
   }
 
@@ -42,7 +46,7 @@ export class ProbeRunner {
   }
 
   /** Checks until the probe passes, retrying for `limitMs`. Resolves with the reason if it failed. */
-  async mustPass(phase: 'before' | 'after', limitMs: number): Promise<string | undefined> {
+  async mustPass(phase: 'before' | 'after', limitMs: number): Promise<Problem | undefined> {
     const { cluster, meter, findings, signal } = this.#context
     const { name, everyMs, strict, successThreshold = 1 } = this.probe
     const deadline = new Deadline(meter, limitMs)
@@ -53,9 +57,10 @@ export class ProbeRunner {
       if (outcome === 'cancelled') return undefined
       passes = outcome === 'passed' ? passes + 1 : 0
       if (passes === successThreshold) break
-      if (outcome === 'failed' && (strict || deadline.isOver())) return `probe "${name}" failed ${phase} the plan: ${found}`
+      if (outcome === 'failed' && (strict || deadline.isOver()))
+        return problemWith(this.#topic, `probe "${name}" failed ${phase} the plan`, found)
       if (outcome === 'unusable' || (isInconclusive(result) && deadline.isOver())) {
-        findings.doubts.push(`probe "${name}" could not be checked ${phase} the plan: ${found}`)
+        findings.doubt(this.#topic, `probe "${name}" could not be checked ${phase} the plan: ${found}`)
         return undefined
       }
       isExtended ||= outcome === 'failed' && deadline.isLate()
@@ -66,7 +71,8 @@ export class ProbeRunner {
     const { looks, failures, lastFound } = this.#countsOf(phase)
     if (failures > 0)
       findings.warnings.push(`probe "${name}" failed ${failures} of ${looks} checks ${phase} the plan, then passed: ${lastFound}`)
-    if (isExtended && phase === 'after') findings.doubts.push(`probe "${name}" passed only after its time limit, on an overloaded machine`)
+    if (isExtended && phase === 'after')
+      findings.doubt(this.#topic, `probe "${name}" passed only after its time limit, on an overloaded machine`)
     return undefined
   }
 
@@ -103,19 +109,17 @@ export class ProbeRunner {
   }
 
   #conclude(time: ProbeTime, wasStopped: boolean): void {
-    const { failures, doubts } = this.#context.findings
+    const { findings } = this.#context
     const counts = this.#counts.get('during')
     const probe = `probe "${this.probe.name}"`
     if (!counts) return
     Object.assign(counts, { failedMs: Math.round(time.failedMs), observedMs: Math.round(time.elapsedMs()) })
     const share = `${formatDuration(Math.round(time.failedMs))} of ${formatDuration(Math.round(time.elapsedMs()))}`
     const doubt = time.doubt()
-    if (time.exceedsTolerance() && wasStopped) failures.push(`${probe} failed: ${counts.lastFound}`)
-    else if (time.exceedsTolerance())
-      failures.push(
-        `${probe} failed ${counts.failures} of ${counts.looks} checks, for ${share} (tolerance ${this.probe.tolerance}): ${counts.lastFound}`,
-      )
-    else if (doubt) doubts.push(`${probe} could not be checked during the plan: ${doubt}`)
+    const symptom = `${probe} failed`
+    const extent = wasStopped ? '' : ` ${counts.failures} of ${counts.looks} checks, for ${share} (tolerance ${this.probe.tolerance})`
+    if (time.exceedsTolerance()) findings.failures.push({ ...this.#topic, symptom, message: `${symptom}${extent}: ${counts.lastFound}` })
+    else if (doubt) findings.doubt(this.#topic, `${probe} could not be checked during the plan: ${doubt}`)
   }
 
   async #check(phase: ProbePhase, signal: AbortSignal): Promise<CheckResult> {

@@ -2,8 +2,10 @@
  * Checks MajorityServes during a plan: the API server must serve reads while it and a majority of the store's replicas are free of faults.
  * It sends nothing at other times, so it never triggers an API fault. The faults of other plans and of inject() count too.
  */
+
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
+import { problemWith, type Topic } from '../base/obligations.js'
 import { matchesActor } from '../kernel/faults.js'
 import { type FaultTarget, userAgent } from './fault-target.js'
 import type { Findings } from './findings.js'
@@ -61,9 +63,10 @@ export async function checkReads({ cluster, meter, findings }: ReadContext, { si
   }
   restarts.cancel()
   const outage = `no read succeeded for ${Math.floor(worst.ms / 1000)} s, although the faults spared the API server and a majority of the store (${worst.failure})`
+  const topic: Topic = { kind: 'invariant', subject: 'MajorityServes' }
   // Without a leader, the spared replicas may be no majority: one may have been removed, or have lost its data.
-  if (worst.ms >= outageMsMax && worst.hadLeader) findings.failures.push(`MajorityServes: ${outage}`)
-  else if (worst.ms >= suspectMs) findings.doubts.push(outage)
+  if (worst.ms >= outageMsMax && worst.hadLeader) findings.failures.push(problemWith(topic, 'MajorityServes', outage))
+  else if (worst.ms >= suspectMs) findings.doubt(topic, outage)
   return served
 }
 

@@ -3,7 +3,7 @@ import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
-import { outOfScope, unmeasured } from '../base/obligations.js'
+import { outOfScope, type Problem, problemWith, unmeasured } from '../base/obligations.js'
 import type { Source } from './application-result.js'
 import type { Fault } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
@@ -28,7 +28,7 @@ export interface RecoveryContext {
 }
 
 interface State {
-  readonly problems: string[]
+  readonly problems: Problem[]
   readonly isOnProbation: boolean
   /** Why convergence could not be checked. */
   readonly unknown?: string
@@ -41,7 +41,12 @@ const writeMsMin = 1_000
 const killReportMs = 2_000
 export const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop', 'power-loss']
 
-const notConverged = (problem: Violation): string => `not converged: ${describeViolation(problem)}`
+function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
+  const [label, subject] = [kind === 'invariant' ? 'invariant violated' : 'not converged', violation.invariant]
+  return { kind, subject, symptom: `${label}: ${subject}`, message: `${label}: ${describeViolation(violation)}` }
+}
+
+const notConverged = (violation: Violation): Problem => problemOf('convergence', violation)
 
 export class RecoveryCheck {
   readonly preexisting: string[] = []
@@ -97,14 +102,14 @@ export class RecoveryCheck {
    * Waits up to `settle` for the cluster to be healthy, and then for as long as its pods are on probation. Resolves with what is still
    * wrong, and with how much of `settle` was left. `settle` starts when the back-offs that the faults caused are over.
    */
-  async awaitRecovery(canWrite: () => boolean): Promise<{ problems: string[]; leftMs: number }> {
+  async awaitRecovery(canWrite: () => boolean): Promise<{ problems: Problem[]; leftMs: number }> {
     const { cluster, meter, findings, signal } = this.#context
     const { settleMs } = this.#plan
     const firstWrite = new Deadline(meter, Math.max(settleMs, writeMsMin))
     let settle = new Deadline(meter, settleMs)
     let leftMs: number | undefined
     let isExtended = false
-    for (let before = ''; !signal.aborted; await sleep(cluster.clock, pollMs)) {
+    for (let before = '[]'; !signal.aborted; await sleep(cluster.clock, pollMs)) {
       // Taken first, so that a slow check cannot turn an old state into a missed deadline.
       const deadline = canWrite() ? settle : firstWrite
       const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
@@ -122,14 +127,18 @@ export class RecoveryCheck {
         const interrupted = isOnProbation ? await this.#awaitProbation() : []
         if (interrupted.length > 0 && this.#isHeldBack()) continue
         if (isExtended && interrupted.length === 0)
-          findings.doubts.push(`the cluster recovered only after "settle" (${formatDuration(settleMs)}), on an overloaded machine`)
+          findings.doubt(
+            { kind: 'convergence' },
+            `the cluster recovered only after "settle" (${formatDuration(settleMs)}), on an overloaded machine`,
+          )
         return { problems: interrupted, leftMs }
       }
-      if (isOver && unknown) findings.doubts.push(unknown)
+      if (isOver && unknown) findings.doubt({ kind: 'convergence' }, unknown)
       if (isOver) return { problems, leftMs: 0 }
       isExtended ||= isLate && problems.length > 0
-      if (before !== problems.join()) deadline.noteProgress()
-      before = problems.join()
+      const state = JSON.stringify(problems)
+      if (before !== state) deadline.noteProgress()
+      before = state
     }
     return { problems: [], leftMs: 0 }
   }
@@ -144,9 +153,9 @@ export class RecoveryCheck {
     )
   }
 
-  async violations(clients: readonly Source[]): Promise<string[]> {
+  async violations(clients: readonly Source[]): Promise<Problem[]> {
     if (this.#monitor) await excuseOwnWrites(this.#context, this.#monitor, this.#plan.clients ?? [], clients)
-    return (this.#monitor?.violations() ?? []).map((violation) => `invariant violated: ${describeViolation(violation)}`)
+    return (this.#monitor?.violations() ?? []).map((violation) => problemOf('invariant', violation))
   }
 
   /** Explains the objects that violate an invariant or have not converged. Pods come first, because their chains include their owners. */
@@ -197,10 +206,10 @@ export class RecoveryCheck {
   #withoutEndedJobs(problems: readonly Violation[], isLate: boolean): Violation[] {
     const usedUp = this.summary()?.usedUp ?? []
     const ended = problems.filter(
-      ({ invariant, objects: [name = ''], message }) =>
+      ({ invariant, objects: [name = ''], job }) =>
         invariant === 'JobSucceeds' &&
         (isLate || name.startsWith('Job ')) &&
-        usedUp.some(({ workload, job }) => workload === name && message.startsWith(`Job ${job} `)),
+        usedUp.some((one) => one.workload === name && one.job === job),
     )
     this.#endedJobs = new Set(ended.flatMap(({ objects }) => objects))
     return problems.filter((problem) => !ended.includes(problem))
@@ -226,18 +235,19 @@ export class RecoveryCheck {
     const problems = this.#unconverged.map(notConverged)
     const isOnProbation = (unconverged ?? []).some(({ invariant }) => invariant === 'StaysReady')
     const missing = await this.#missingActors()
-    if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
-    if (!canWrite()) problems.push('no write was acknowledged after the faults were healed')
+    if (missing.length > 0)
+      problems.unshift(problemWith({ kind: 'actor' }, `actors did not recover within ${this.#plan.settleMs} ms`, missing.join(', ')))
+    if (!canWrite()) problems.push(problemWith({ kind: 'store' }, 'no write was acknowledged after the faults were healed'))
     return { problems, isOnProbation, ...(unknown ? { unknown } : {}) }
   }
 
-  async #awaitProbation(): Promise<string[]> {
+  async #awaitProbation(): Promise<Problem[]> {
     const { findings, signal } = this.#context
     try {
       this.#unconverged = (await this.#monitor?.awaitProbation(signal)) ?? []
       return this.#unconverged.map(notConverged)
     } catch (error) {
-      if (!signal.aborted) findings.doubts.push(`cannot check convergence: ${messageOf(error)}`)
+      if (!signal.aborted) findings.doubt({ kind: 'convergence' }, `cannot check convergence: ${messageOf(error)}`)
       return []
     }
   }

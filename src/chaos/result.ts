@@ -1,6 +1,6 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Explanation } from '../api/causes/explanation.js'
-import type { Outcome } from '../base/obligations.js'
+import type { Outcome, Statement } from '../base/obligations.js'
 import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
 import type { HistoryResult } from './clients/check-history.js'
@@ -176,6 +176,8 @@ export interface ChaosResult {
   readonly checked?: readonly string[]
   /** What the verdict does not cover. */
   readonly notChecked?: readonly string[]
+  /** The failures, `checked` and `notChecked` as records with a kind and a subject. Versions before 0.3.0 left it out. */
+  readonly statements?: readonly Statement[]
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
 }

@@ -77,6 +77,8 @@ export class StepRecord {
     const { hits } = this.result()
     const cause = this.#describeLapses() ?? 'the machine or the injection was too slow'
     const effect: Obligation = {
+      kind: 'step',
+      subject: name,
       measured: this.effectiveRounds(),
       met: `step "${name}": ${describeHits(fault.type, hits)}${lasts ? `, in force for ${this.#describeTime()}` : ''}`,
       unmet: `step "${name}" ${hits === 0 ? 'never took effect' : `was active for only ${this.#describeTime()}, because ${cause}`}`,

@@ -1,5 +1,7 @@
 /** Injects and heals the faults of a plan's steps, runs their operations, and records their effects. */
+
 import { codeOf, messageOf } from '../base/errors.js'
+import { problemWith, type Topic } from '../base/obligations.js'
 import type { Random } from '../base/random.js'
 import { faultCatalog } from './catalog.js'
 import type { EventLog } from './event-log.js'
@@ -20,7 +22,7 @@ import { runRounds } from './step-timing.js'
 interface RunContext {
   readonly cluster: FaultTarget
   readonly meter: LoadMeter
-  readonly findings: Pick<Findings, 'doubts' | 'failures'>
+  readonly findings: Findings
   readonly phase: FaultPhase
   readonly log: Pick<EventLog, 'emit' | 'now'>
   readonly random: Random
@@ -95,6 +97,7 @@ export class StepRunner {
 
   async #operate(step: string, fault: Operation, { id, ...own }: { id: string; random: Random; onHit(): void }): Promise<void> {
     const { cluster, meter, findings, phase, log } = this.#context
+    const topic: Topic = { kind: 'step', subject: step }
     let hasBegun = false
     const context: OperationContext = {
       ...own,
@@ -108,15 +111,16 @@ export class StepRunner {
       },
       onUndoFailed: (problem) => {
         this.isUnhealed = true
-        findings.doubts.push(`${problem} (step "${step}")`)
+        findings.doubt(topic, `${problem} (step "${step}")`)
       },
     }
     const run = new OperationRun(context, fault.timeout ?? timeoutMsDefault)
     try {
       await operate(run, fault)
     } catch (error) {
-      if (error instanceof OperationFailure) findings[this.isUnhealed ? 'doubts' : 'failures'].push(`step "${step}" ${error.message}`)
-      else if (phase.abandoned.aborted) findings.doubts.push(`step "${step}" was stopped before it had finished`)
+      if (error instanceof OperationFailure)
+        findings[this.isUnhealed ? 'doubts' : 'failures'].push(problemWith(topic, `step "${step}" ${error.symptom}`, error.detail))
+      else if (phase.abandoned.aborted) findings.doubt(topic, `step "${step}" was stopped before it had finished`)
       else throw error
     } finally {
       if (hasBegun) {
@@ -138,7 +142,7 @@ export class StepRunner {
       const wasInterrupted = codeOf(error) === 'InjectionFailed'
       this.isUnhealed ||= !wasInterrupted
       const unhealed = `Cannot heal step "${step.name}", so its fault may still be active: ${messageOf(error)}`
-      findings.doubts.push(wasInterrupted ? `${messageOf(error)} (step "${step.name}")` : unhealed)
+      findings.doubt({ kind: 'step', subject: step.name }, wasInterrupted ? `${messageOf(error)} (step "${step.name}")` : unhealed)
       return injection.hits()
     })
     const time = this.records.get(step.name)?.add(injection, hits, { plannedMs, activeMs, injectedAtMs })
@@ -155,7 +159,10 @@ export class StepRunner {
   #giveUp({ name }: Step, error: unknown): void {
     const { findings, phase } = this.#context
     const message = messageOf(error)
-    findings.doubts.push(codeOf(error) === 'InjectionFailed' ? `${message} (step "${name}")` : `Cannot inject step "${name}": ${message}`)
+    findings.doubt(
+      { kind: 'injection', subject: name },
+      codeOf(error) === 'InjectionFailed' ? `${message} (step "${name}")` : `Cannot inject step "${name}": ${message}`,
+    )
     phase.endEarly()
   }
 }

@@ -86,7 +86,7 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
 export interface Outcome extends Partial<Assessment> {
   /** The run's seed. */
   readonly seed: string
-  /** False if the run failed. It is true for an inconclusive run too. */
+  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
   readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
   readonly message: string

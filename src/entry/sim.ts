@@ -125,7 +125,7 @@ const runOptions = { ...seeded, strategy: string, schedule: string, plan: anyObj
 const manyOptions = { ...runOptions, untilFail: boolean, onRun: callback }
 
 /**
- * Runs a scenario once on this thread. A failed run resolves with `ok: false`. Invalid input rejects with code 'InvalidOption',
+ * Runs a scenario once on this thread. A failed run resolves with `outcome: 'failed'`. Invalid input rejects with code 'InvalidOption',
  * 'InvalidPlan', 'InvalidScenario' or 'FileUnusable'.
  */
 export async function simulate(
@@ -164,8 +164,7 @@ export async function directed(
   checkCall('directed()', given, { ...known, points: positiveInteger })
   const { points: most, ...options } = given
   const found = await resolve(scenario)
-  quiet()
-  const points = await directedPoints(specOf(options, found.file), { turn: nextTurn, scenario: found.scenario })
+  const points = await directedPoints(specOf(options, found.file), { ...onThisThread, scenario: found.scenario })
   return many(
     found,
     points.slice(0, most).map(({ number }) => ({ strategy: `directed:${number}` })),
@@ -184,9 +183,8 @@ export async function exhaustive(
 ): Promise<Exhausted & Assessment> {
   checkCall('exhaustive()', options, { ...seeded, depth: positiveInteger, ordersMax: positiveInteger })
   const { seed = '1', signal, ...bounds } = options
-  quiet()
   const found = await resolve(scenario)
-  return exhaust({ ...bounds, seed, scenario: found.scenario }, { turn: nextTurn, signal }).finally(() => checkSignal(signal))
+  return exhaust({ ...bounds, seed, scenario: found.scenario }, { ...onThisThread, signal }).finally(() => checkSignal(signal))
 }
 
 /**
@@ -236,10 +234,8 @@ function specOf({ seed = '1', plan, ...rest }: SimOptions, file: string | undefi
   return { ...rest, seed, ...(plan === undefined ? {} : { plan: parsePlan(plan) }), ...(file === undefined ? {} : { scenarioFile: file }) }
 }
 
-/** Lifts the listener limit: an actor's stop signal has many listeners, and all actors run on this thread. */
-function quiet(): void {
-  setMaxListeners(0)
-}
+/** For runs on the caller's thread. An actor's stop signal has many listeners, so its limit is lifted. */
+const onThisThread = { turn: nextTurn, manyListeners: (signal: AbortSignal): void => setMaxListeners(0, signal) }
 
 function runLocally(
   spec: RunSpec,
@@ -247,8 +243,7 @@ function runLocally(
   signal: AbortSignal | undefined,
   onLog?: (record: LogRecord) => void,
 ): Promise<RunResult> {
-  quiet()
-  return executeRun(spec, { turn: nextTurn, scenario, signal, ...(onLog ? { onLog } : {}) }).finally(() => checkSignal(signal))
+  return executeRun(spec, { ...onThisThread, scenario, signal, ...(onLog ? { onLog } : {}) }).finally(() => checkSignal(signal))
 }
 
 async function many(

@@ -34,6 +34,8 @@ export interface CrashWatch {
 /** Different messages that are kept for each actor. The rest are counted together. */
 const messagesMax = 20
 
+export const describeCrash = ({ actor, message }: Pick<Crash, 'actor' | 'message'>): string => `${actor} crashed: ${message}`
+
 /** Without `expected`, only assertions and programming errors fail the run. With it, every crash that it does not match does. */
 export function createCrashWatch(expected?: readonly ExpectedCrash[]): CrashWatch {
   const crashes: Crash[] = []
@@ -53,7 +55,7 @@ export function createCrashWatch(expected?: readonly ExpectedCrash[]): CrashWatc
       const isExpected = expected?.some((entry) => matches(entry, actor, reason)) === true
       count({ actor, message, expected: isExpected })
       const cause = programmingError ?? (expected && 'No entry of expectedCrashes matches it')
-      return isExpected || !cause ? undefined : `${actor} crashed: ${message}\n  ${cause}`
+      return isExpected || !cause ? undefined : `${describeCrash({ actor, message })}\n  ${cause}`
     },
   }
 }

@@ -1,5 +1,7 @@
 /** Actors that a scenario adds to the cluster. They are supervised like the built-in actors, so they restart after a kill. */
+
 import { CodedError } from '../base/errors.js'
+import type { OnUnchecked } from '../base/obligations.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { StartSpec } from '../kernel/host.js'
 import type { Protocol } from '../kernel/protocol.js'
@@ -26,8 +28,8 @@ export type RejectionScope = (
 ) => Enter
 
 /** Wraps `scope` so that a real timer makes the run inconclusive: its callback would run outside the simulation, or never. */
-export function reportingTimers(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {
-  const onTimer = (): void => onUnchecked?.(`${owner} started a real timer, which a simulation does not wait for`)
+export function reportingTimers(scope: RejectionScope, owner: string, onUnchecked?: OnUnchecked): RejectionScope {
+  const onTimer = (): void => onUnchecked?.(`${owner} started a real timer, which a simulation does not wait for`, { kind: 'escape' })
   return (signal, handle) => scope(signal, handle, onTimer)
 }
 

@@ -1,7 +1,7 @@
 /** Runs one scenario in one simulated cluster and collects what it reports. Every kind of exploration goes through here. */
 import { type CodedError, codeOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
-import { type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
+import { type Obligation, outOfScope, type Topic, unmeasured } from '../base/obligations.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
 import { nodes as nodesResource } from '../client/resources.js'
@@ -10,8 +10,8 @@ import type { TraceRecorder } from '../trace/recorder.js'
 import type { ScenarioContext } from './scenario-context.js'
 import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
 import type { Schedule } from './schedule/strategy.js'
-import { type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
-import { assessRun, type RunAssessment } from './tally.js'
+import { type DrivenSimulation, type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
+import { assessRun, type RunAssessment, type RunEnd } from './tally.js'
 import type { Turn } from './timeline.js'
 
 /** The parts of a run that are not plain data. The caller supplies them. */
@@ -53,7 +53,7 @@ export interface ScenarioOutcome {
 }
 
 /** Runs the scenario. Never rejects. */
-export async function runScenario(request: ScenarioRun, { scenario: _, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
+export async function runScenario(request: ScenarioRun, { scenario: _, drive, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
   const { seed, mutants, schedule, observer, wrapBinding, settings, options } = request
   const scenario = request.scenario.fresh?.() ?? request.scenario
   let plan: Plan | undefined
@@ -64,7 +64,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
   const onMeasured = (obligation: Obligation): void => void obligations.push(obligation)
   const goals: Obligation[] = []
   const onGoal = (goal: Obligation): void => void goals.push(goal)
-  const onUnchecked = (reason: string): void => onMeasured(unmeasured(reason))
+  const onUnchecked = (reason: string, topic?: Topic): void => onMeasured(unmeasured(reason, topic))
   const { nodes, replicas } = scenario
   const cluster = {
     topology: scenario.topology,
@@ -89,7 +89,12 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
     judged = operations
     options?.onChecked?.(operations)
   }
-  const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment }, async (sim) => {
+  const assess = (end: Pick<RunEnd, 'ok' | 'message'>, events: number): RunAssessment => {
+    const met = `the assertions of the scenario and its actors, over ${events} events`
+    return assessRun(end, [...obligations, { measured: events, met, unmet: 'The run had no events' }, ...goals])
+  }
+  const driven = drive && { drive: (simulation: DrivenSimulation) => drive(withAssessment(simulation, assess)) }
+  const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment, ...driven }, async (sim) => {
     if (options?.plan?.steps.some(({ fault }) => 'zones' in fault)) await awaitNodes(sim)
     await scenario
       .run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured, onGoal })
@@ -98,10 +103,19 @@ export async function runScenario(request: ScenarioRun, { scenario: _, ...enviro
         throw error
       })
   })
-  const met = `the assertions of the scenario and its actors, over ${result.events} events`
-  onMeasured({ measured: result.events, met, unmet: 'The run had no events' })
-  const assessment = { ...assessRun(result, [...obligations, ...goals]), ...(goals.length > 0 && { goals }) }
+  const assessment = { ...assess(result, result.events), ...(goals.length > 0 && { goals }) }
   return { result, plan, chaos, judged, assessment, refused }
+}
+
+/** Makes a stepped run end with the same outcome as one that runs by itself. */
+function withAssessment(simulation: DrivenSimulation, assess: (end: RunEnd, events: number) => RunAssessment): DrivenSimulation {
+  const over = (): RunEnd | undefined => {
+    const end = simulation.over()
+    if (end?.outcome !== 'passed') return end
+    const { outcome, unchecked = [] } = assess(end, simulation.timeline.events)
+    return { ...end, outcome, message: unchecked.join('; ') }
+  }
+  return { ...simulation, over }
 }
 
 /** A node has no zone until its kubelet has registered it. */
@@ -111,12 +125,11 @@ async function awaitNodes({ client, faultTarget, until }: ScenarioContext): Prom
 }
 
 /** Takes over the chaos runner's decision, and its lines about steps and probes. The scenario reports its other checks itself. */
-function planObligations({ steps, verdict, checked = [], notChecked = [] }: ChaosResult): Obligation[] {
-  const isOfPlan = (line: string): boolean => /^(step|probe) "/.test(line)
+function planObligations({ steps, verdict, statements = [] }: ChaosResult): Obligation[] {
+  const ofPlan = statements.filter(({ kind, status }) => (kind === 'step' || kind === 'probe') && status !== 'failed')
   return [
-    ...(verdict.outcome === 'inconclusive' ? verdict.reasons.map(unmeasured) : []),
-    ...checked.filter(isOfPlan).map((met) => ({ measured: 1, met, unmet: met })),
-    ...notChecked.filter(isOfPlan).map(outOfScope),
+    ...(verdict.outcome === 'inconclusive' ? verdict.reasons.map((reason) => unmeasured(reason)) : []),
+    ...ofPlan.map(({ status, message }) => (status === 'checked' ? { measured: 1, met: message, unmet: message } : outOfScope(message))),
     ...(steps.length === 0 ? [outOfScope('the faults of a plan: it has no steps')] : []),
   ]
 }

@@ -21,6 +21,7 @@ import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
+import type { RunEnd } from './tally.js'
 import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
 import { type TreeOptions, treeOf } from './tree.js'
 
@@ -79,13 +80,13 @@ export interface DrivenSimulation {
   /** Returns the scenario's context, or undefined until the cluster has started. */
   scenarioContext(): ScenarioContext | undefined
   /** Returns the outcome, or undefined while the scenario is running. */
-  over(): { readonly ok: boolean; readonly message: string } | undefined
+  over(): RunEnd | undefined
 }
 
 export interface SimulationResult {
   /** The run's seed. */
   readonly seed: string
-  /** False if the run failed. It is true for an inconclusive run too. */
+  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
   readonly ok: boolean
   /** The reason for the failure. Empty if the run passed. */
   readonly message: string
@@ -164,7 +165,12 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     },
     (error) => fail(messageOf(error)),
   )
-  if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over })
+  /** A controller goes on after its status was refused, so that fails the run only at its end. It often causes another failure. */
+  const conclude = ({ ok, message }: NonNullable<typeof over>): RunEnd => {
+    const failures = [...(ok ? [] : [message]), ...(refused ? [`${refused.actor} wrote an invalid status: ${refused.message}`] : [])]
+    return { ok: failures.length === 0, outcome: failures.length === 0 ? 'passed' : 'failed', message: failures.join('\n  ') }
+  }
+  if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over && conclude(over) })
   else {
     const isDone = (): boolean => over !== undefined || options.signal?.aborted === true
     await timeline.run(isDone, limits)
@@ -175,11 +181,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     ok: false,
     message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline, limits)}`}`,
   }
-  // The controller goes on, so this does not end the run. It is often the cause of another failure.
-  if (refused)
-    over = { ok: false, message: `${over.ok ? '' : `${over.message}\n  `}${refused.actor} wrote an invalid status: ${refused.message}` }
   const crashes = watch.crashes()
-  const { ok, message } = over
+  const { ok, message } = conclude(over)
   if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)
   const result = {
     seed: options.seed,

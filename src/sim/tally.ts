@@ -1,5 +1,5 @@
 /** The obligations of one run, and of a search of many. */
-import { type Assessment, decide, type Obligation, outOfScope } from '../base/obligations.js'
+import { type Assessment, decide, type Obligation, type Outcome, outOfScope } from '../base/obligations.js'
 import type { Crash } from './crash-watch.js'
 
 interface Run extends Partial<Assessment> {
@@ -9,11 +9,22 @@ interface Run extends Partial<Assessment> {
   readonly unchecked?: readonly string[] | undefined
 }
 
+/** How a stepped run ended. */
+export interface RunEnd {
+  readonly outcome: Outcome
+  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
+  readonly ok: boolean
+  /** Why it did not pass. */
+  readonly message: string
+}
+
 export interface RunAssessment extends Assessment {
   /** True if a step of the plan never took effect, or `unchecked` is set. */
   readonly inconclusive?: boolean
   /** The part of `notChecked` that prevents a pass. */
   readonly unchecked?: readonly string[]
+  /** The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
+  readonly escapes?: readonly string[]
   /** Obligations that any run of a search can meet. Tally adds up those with the same `unmet`. */
   readonly goals?: readonly Obligation[]
 }
@@ -21,7 +32,8 @@ export interface RunAssessment extends Assessment {
 export function assessRun({ ok, message }: Run, obligations: readonly Obligation[]): RunAssessment {
   const { reasons: _, ...assessment } = decide(ok ? [] : [message], obligations)
   const unchecked = decide([], obligations).reasons
-  return { ...assessment, ...(unchecked.length > 0 && { inconclusive: true, unchecked }) }
+  const escapes = [...new Set(obligations.filter(({ kind }) => kind === 'escape').map(({ unmet }) => unmet))]
+  return { ...assessment, ...(unchecked.length > 0 && { inconclusive: true, unchecked }), ...(escapes.length > 0 && { escapes }) }
 }
 
 /** Reports whether a run passed but had an undeclared crash. */
@@ -39,14 +51,12 @@ export function groupRuns<T extends Run>(runs: readonly T[]): { failed: T[]; cra
 /** The most reasons of inconclusive runs that a search keeps. */
 const reasonsMax = 10
 
-/** Code outside the simulator's control was not tested, and no other run makes up for that. */
-const escapedSimulation = (reason: string): boolean => / started a real timer|a seed cannot replay/.test(reason)
-
 /** Counts the runs of a search. Runs are samples, and a fault need not act in each, so a search needs only one conclusive run. */
 export class Tally {
   readonly groups = new Map<string, Record<Assessment['outcome'] | 'runs', number>>()
   readonly #failures: string[] = []
   readonly #reasons = new Set<string>()
+  readonly #escapes = new Set<string>()
   readonly #goals = new Map<string, Obligation>()
   #neverChecked: readonly string[] | undefined
 
@@ -62,7 +72,8 @@ export class Tally {
     counts.runs++
     counts[outcome]++
     if (outcome === 'failed') return void this.#failures.push(run.message)
-    for (const reason of unchecked) if (this.#reasons.size < reasonsMax || escapedSimulation(reason)) this.#reasons.add(reason)
+    for (const reason of run.escapes ?? []) this.#escapes.add(reason)
+    for (const reason of unchecked) if (this.#reasons.size < reasonsMax || this.#escapes.has(reason)) this.#reasons.add(reason)
     this.#neverChecked = this.#neverChecked?.filter((line) => notChecked.includes(line)) ?? notChecked
   }
 
@@ -81,7 +92,7 @@ export class Tally {
       ...[...this.#reasons].map((reason) => ({
         measured: 0,
         unmet: always.includes(reason) ? reason : `in some runs: ${reason}`,
-        optional: !escapedSimulation(reason),
+        optional: !this.#escapes.has(reason),
       })),
       ...always.map(outOfScope),
     ])

@@ -1,5 +1,7 @@
 /** The messages of an interactive session (session.ts), as the dashboard's Study view uses them. All values are JSON. */
+
 import type { WireError } from '../base/errors.js'
+import type { RunEnd } from '../sim/tally.js'
 import type { Visibility } from '../trace/focus.js'
 
 export interface Catalog {
@@ -32,7 +34,7 @@ export interface Position {
   readonly at: number
   /** The command that replays this run. */
   readonly replay: string
-  readonly over?: { readonly ok: boolean; readonly message: string } | undefined
+  readonly over?: RunEnd | undefined
   readonly next: readonly { readonly number: number; readonly type: string; readonly at: number; readonly text: string }[]
   readonly branch: string
   readonly branches: readonly string[]

@@ -20,7 +20,13 @@ type Part = readonly [actors: readonly string[], fault: ActorFault | MessageFaul
 export const faultObligation = (description: string, hits: number): Obligation => ({
   measured: hits,
   met: `${description} acted`,
-  unmet: `${description} ${description.startsWith('kill()') ? 'found it down' : 'never affected a message'}`,
+  unmet: `${description} never affected a message`,
+})
+
+export const killObligation = (actor: string, hits: number): Obligation => ({
+  measured: hits,
+  met: `kill() of ${actor} acted`,
+  unmet: `kill() of ${actor} found it down`,
 })
 
 /** The number of the scenario's fault that a FaultSpec with this id is part of. */

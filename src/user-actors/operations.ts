@@ -1,6 +1,7 @@
 /** Records the operations of `system.record()`, and checks them for linearizability against the user's specification. */
 
 import { CodedError } from '../base/errors.js'
+import type { OnUnchecked } from '../base/obligations.js'
 import { callback } from '../base/schema.js'
 import type { Operation } from '../chaos/history.js'
 import { type Counterexample, checkLinearizable } from '../chaos/invariants/linearizable.js'
@@ -14,7 +15,7 @@ import { canonical } from './values.js'
 export interface OperationLog {
   readonly record: System['record']
   /** Throws 'NotLinearizable'. */
-  check(onUnchecked: (reason: string) => void): void
+  check(onUnchecked: OnUnchecked): void
 }
 
 export const noHistory = 'Linearizability: no recorded operation returned'
@@ -44,7 +45,7 @@ export function createOperationLog(spec: SequentialSpec | undefined): OperationL
     },
     check(onUnchecked) {
       if (!spec) return
-      if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked(noHistory)
+      if (!operations.some(({ outcome }) => outcome === 'ok')) return onUnchecked(noHistory, { kind: 'history' })
       const result = checkLinearizable(modelOf(spec), operations)
       if (result.verdict === 'unknown') onUnchecked(`Linearizability: the search gave up after ${result.steps} steps`)
       if (result.verdict === 'illegal') throw new NotLinearizable(operations, result.counterexample)

@@ -2,7 +2,7 @@
 
 import { type Clock, sleep, type Timer } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
-import type { Obligation } from '../base/obligations.js'
+import type { Obligation, OnUnchecked } from '../base/obligations.js'
 import { createRandom } from '../base/random.js'
 import { callback } from '../base/schema.js'
 import type { Behaviour } from '../kernel/behaviour.js'
@@ -25,7 +25,7 @@ import {
   workersOf,
 } from './definition.js'
 import { awaitCrashReports, drain } from './drain.js'
-import { createFaults, type FaultLog, faultObligation } from './faults.js'
+import { createFaults, type FaultLog, faultObligation, killObligation } from './faults.js'
 import { createOperationLog } from './operations.js'
 import { skipping } from './skip.js'
 import type { Environment, System, SystemDefinition } from './types.js'
@@ -47,7 +47,7 @@ export interface SystemHost {
   recordFault(actor: string, detail: string): void
   warn(text: string): void
   /** Makes the run inconclusive. */
-  onUnchecked(reason: string): void
+  readonly onUnchecked: OnUnchecked
 }
 
 export interface ScenarioHost extends SystemHost {
@@ -136,7 +136,8 @@ async function settle({ root }: SystemDefinition, clock: Clock, { faults }: Prog
 
 function reportUnfinished({ faults, kills, waits }: Progress, host: ScenarioHost): void {
   for (const { what } of waits) host.warn(`The scenario returned while it was waiting until ${what}. Is an await missing?`)
-  const hitsOf = new Map([...kills].map(([name, hits]) => [`kill() of ${name}`, hits]))
+  for (const [name, hits] of kills) host.onMeasured(killObligation(name, hits))
+  const hitsOf = new Map<string, number>()
   for (const { description, hits } of faults.injected.values()) hitsOf.set(description, (hitsOf.get(description) ?? 0) + hits)
   for (const [description, hits] of hitsOf) host.onMeasured(faultObligation(description, hits))
 }

@@ -1,5 +1,5 @@
 /** A user's system as a scenario of the simulator, with no cluster in it. */
-import { outOfScope } from '../base/obligations.js'
+import { type OnUnchecked, outOfScope } from '../base/obligations.js'
 import type { Context } from '../kernel/context.js'
 import { type Enter, type OwnActor, ownActorEntry, type RejectionScope, reportingTimers } from '../sim/own-actor.js'
 import type { CheckedScenario } from '../sim/run.js'
@@ -26,8 +26,8 @@ export function systemScenario(
 const needsModel = outOfScope('Timers that are due after the run, and variables that actors share. Set `faults` to check them')
 
 /** Makes the run inconclusive if the code uses a real timer, the real clock or real randomness. */
-function reportingEscapes(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {
-  const onAmbient = (call: string): void => onUnchecked?.(`${owner} ${ambientUse(call)}`)
+function reportingEscapes(scope: RejectionScope, owner: string, onUnchecked?: OnUnchecked): RejectionScope {
+  const onAmbient = (call: string): void => onUnchecked?.(`${owner} ${ambientUse(call)}`, { kind: 'escape' })
   return reportingTimers((signal, handle, onTimer) => scope(signal, handle, onTimer, onAmbient), owner, onUnchecked)
 }
 

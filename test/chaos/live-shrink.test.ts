@@ -6,7 +6,7 @@ import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 const steps = [...'abcdef'].map((name) => ({ name, for: '8s', fault: { type: 'pod-failure', selector: {} } }))
 const plan = parsePlan({ name: 'p', duration: '10s', steps })
 const result = (outcome, reason?, more = {}) => ({ plan, verdict: { outcome, reasons: reason ? [reason] : [] }, ...more })
-const failure = (n) => result('failed', `probe "web" failed ${n} of 10 checks, for ${n} s: timeout`)
+const failure = (n) => result('failed', `probe "web" failed ${n} of 10 checks, for ${n} s: timeout`, { statements: [{ symptom: 'web' }] })
 const namesOf = ({ steps }) => steps.map(({ name }) => name).join('')
 
 async function shrink(outcomeOf, options = {}) {
@@ -18,7 +18,7 @@ async function shrink(outcomeOf, options = {}) {
 const needsBandE = (names) => (/b.*e/.test(names) ? failure(names.length) : result('passed'))
 
 t.test('it keeps the steps that cause the same symptom', async (t) => {
-  const other = result('failed', 'probe "db" failed 1 of 10 checks')
+  const other = result('failed', 'probe "db" failed 1 of 10 checks', { statements: [{ symptom: 'db' }] })
   const shrunk = await shrink((names) => (names.includes('f') && !names.includes('b') ? other : needsBandE(names)))
   t.match(shrunk, { names: /^be$/, stopped: undefined, plan: { steps: [{ forMs: 2_000 }, { forMs: 2_000 }] } })
   t.equal((await shrink(needsBandE, { isFresh: true })).tried.lastIndexOf(''), 0)

@@ -31,9 +31,16 @@ async function opened(
   return { stepper, say: execute }
 }
 
-t.test('the end of a stepped run is never called a pass', async (t) => {
-  const textOf = (message) => formatResult({ type: 'list', candidates: [], over: { ok: true, message } })
-  t.same(['', 'a real timer'].map(textOf), ['the run ended without a failure', 'the run was inconclusive: a real timer'])
+t.test('a stepped run that lacks evidence is inconclusive', async (t) => {
+  for (const [measured, outcome, text] of [
+    [1, 'passed', 'the run ended without a failure'],
+    [0, 'inconclusive', 'the run was inconclusive: no reads'],
+  ]) {
+    const scenario = { ...lostUpdate, fresh: undefined, run: async (_, { onMeasured }) => onMeasured({ measured, unmet: 'no reads' }) }
+    const { stepper, say } = await opened(t, { of: steppableRun({ seed }, { turn: nextTurn, scenario, replay: () => '' }) })
+    t.has((await stepper.runTo({ type: 'end' })).place.over, { ok: true, outcome })
+    t.equal(formatResult(await say('list')), text)
+  }
 })
 
 t.test('a stepped run equals the same run without the stepper', async (t) => {

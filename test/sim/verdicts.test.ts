@@ -1,6 +1,8 @@
 /** Ways in which a broken controller could pass under troupe/sim and `troupe sim`, or a healthy one fail. */
+
 import assert from 'node:assert'
 import { execFile } from 'node:child_process'
+import { EventEmitter } from 'node:events'
 import { join } from 'node:path'
 import t from 'tap'
 import { assert as invariant } from '../../src/base/assert.js'
@@ -139,6 +141,21 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
   t.equal(tally.assess().outcome, 'inconclusive')
   add('crashes', 1)
   t.has(tally.assess(), { outcome: 'passed', notChecked: ['1 of 2 crashes were inconclusive', '1 of 1 stale views were inconclusive'] })
+})
+
+t.test('no other run makes up for an escape, in any wording', async (t) => {
+  for (const [kind, outcome] of Object.entries({ escape: 'inconclusive', step: 'passed' })) {
+    const tally = new Tally()
+    for (const one of [{ measured: 1 }, { kind, measured: 0 }])
+      tally.add('seeds', { ok: true, ...assessRun({ ok: true }, [{ ...one, unmet: 'x' }]) })
+    t.equal(tally.assess().outcome, outcome)
+  }
+})
+
+t.test('a simulation keeps the listener limit of the process, and does not exceed it', { timeout }, async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  await simulate('race')
+  t.same([EventEmitter.defaultMaxListeners, warnings()], [10, []])
 })
 
 t.test('a built-in scenario passes on a seed whose random steps have no effect', { timeout }, async (t) => {

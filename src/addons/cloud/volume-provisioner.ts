@@ -88,10 +88,10 @@ function unsupportedFields(
     mountOptions: mountOptions?.length,
     allowVolumeExpansion,
   }
-  const given = Object.entries(parameters).map((pair) => `parameter ${pair.join('=')}`)
+  const unknown = Object.entries(parameters).filter(([name, value]) => name !== 'zonal' || (value !== 'true' && value !== 'false'))
   return [
     ...Object.entries(fields).flatMap(([name, isSet]) => (isSet ? [name] : [])),
-    ...given.filter((text) => !/^parameter zonal=(true|false)$/.test(text)),
+    ...unknown.map(([name, value]) => `parameter ${name}=${value}`),
   ]
 }
 

@@ -1,5 +1,5 @@
 /** Decides whether a client's history is linearizable, and whether it shows enough for that to mean something. */
-import { decide, type Obligation, type Outcome, outOfScope, unmeasured } from '../../base/obligations.js'
+import { decide, type Obligation, type Outcome, outOfScope, type Problem, problemWith, unmeasured } from '../../base/obligations.js'
 import { count } from '../report/parts.js'
 import type { Anomaly } from './anomaly.js'
 import { checkKeys, type HistoryCheckOptions } from './check-keys.js'
@@ -56,11 +56,11 @@ export async function checkHistory(history: HistoryReader, options: HistoryCheck
   return (await assessHistory(history, options)).result
 }
 
-/** Also returns the obligations behind the result, which a run adds to its own. */
+/** Also returns the failures and obligations behind the result, which a run adds to its own. */
 export async function assessHistory(
   history: HistoryReader,
   options: HistoryCheckOptions,
-): Promise<{ result: HistoryResult; obligations: Obligation[] }> {
+): Promise<{ result: HistoryResult; failures: Problem[]; obligations: Obligation[] }> {
   const { model, operations } = history
   const total = (wanted: ClientOperation['outcome']): number => operations.filter(({ outcome }) => outcome === wanted).length
   const { consistency, caveats, ...found } = isTransactional(model) ? transactions : await checkValues(model, operations, options)
@@ -73,9 +73,11 @@ export async function assessHistory(
     ...(incomplete ? [unmeasured(incomplete)] : [consistency, ...evidence.obligations]),
     ...caveats,
   ]
-  const failures = [...(anomaly ? [`not linearizable: ${anomaly.summary}`, ...order] : []), ...evidence.failures]
+  const illegal = anomaly && problemWith({ kind: 'client' }, 'not linearizable', anomaly.summary)
+  const failures = [...(illegal ? [illegal, ...order.map((message) => ({ ...illegal, message }))] : []), ...evidence.failures]
   const counts = { ok: total('ok'), fail: total('failed'), info: total('unknown') }
-  return { result: { model, operations: counts, ...decide(failures, obligations), ...found }, obligations }
+  const reasons = failures.map(({ message }) => message)
+  return { result: { model, operations: counts, ...decide(reasons, obligations), ...found }, failures, obligations }
 }
 
 async function checkValues(model: CheckedModel, operations: readonly ClientOperation[], options: HistoryCheckOptions): Promise<ValueCheck> {

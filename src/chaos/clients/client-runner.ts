@@ -115,11 +115,13 @@ export class ClientRunner {
     const pause = (): Promise<boolean> => sleep(cluster.clock, 0).then(() => !signal.aborted)
     const cause = this.#killedBy ? ` (step "${this.#killedBy}" hit the client's own pod)` : ''
     this.#history.mark({ f: 'end', value: this.#problem ? this.#problem + cause : this.#history.problem })
-    const { result, obligations } = await assessHistory(this.#history, { pause })
+    const { result, failures, obligations } = await assessHistory(this.#history, { pause })
     const { name } = this.#client
     const named = (line: string): string => `client "${name}": ${line}`
-    if (result.outcome === 'failed') findings.failures.push(...result.reasons.map(named))
-    for (const one of obligations) findings.obligations.push({ ...one, unmet: named(one.unmet), ...(one.met && { met: named(one.met) }) })
+    const topic = { kind: 'client', subject: name } as const
+    for (const { symptom, message } of failures) findings.failures.push({ ...topic, symptom: named(symptom), message: named(message) })
+    for (const one of obligations)
+      findings.obligations.push({ ...one, ...topic, unmet: named(one.unmet), ...(one.met && { met: named(one.met) }) })
     const history = this.#history.lines.map((line) => `${line}\n`).join('')
     return { name, ...result, history, ...(this.#stderr ? { stderr: this.#stderr } : {}) }
   }

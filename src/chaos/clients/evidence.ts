@@ -2,7 +2,7 @@
  * What a history must show besides linearizability: the client was active during the faults, recovered, and read its data back. It uses
  * only the history and its marks, so a saved history gets the verdict of its run.
  */
-import { type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { type Obligation, outOfScope, type Problem, problemWith, unmeasured } from '../../base/obligations.js'
 import { show } from '../plan/plan-reader.js'
 import { count, some } from '../report/parts.js'
 import type { HistoryReader } from './history-reader.js'
@@ -17,14 +17,14 @@ const lastWaitLine = (history: HistoryReader): number | undefined => (history.ma
 const lastWait = (history: HistoryReader): string => (history.marked('observed') ? 'the observation period' : 'the last fault')
 const timeoutAfter = ({ marks }: HistoryReader, line: number) => marks.find((mark) => mark.f === 'timeout' && mark.line > line)
 
-export function evidenceOf(history: HistoryReader): { failures: string[]; obligations: Obligation[] } {
+export function evidenceOf(history: HistoryReader): { failures: Problem[]; obligations: Obligation[] } {
   // A pod can go on serving for a while after it was killed, and data can be lost later still. So only what follows the waits counts.
   const line = lastWaitLine(history) ?? history.lastFaultLine
   const stuck = stuckStreams(history, line).map((stream) => {
     const failures = lastFailures(stream)
     return `none of the last ${failures.length} ${stream.name} succeeded, from line ${failures[0]?.call} on`
   })
-  const unrecovered = stuck.length > 0 ? [`did not recover: ${some(stuck, '; ')}`] : []
+  const unrecovered = stuck.length > 0 ? [problemWith({ kind: 'client' }, 'did not recover', some(stuck, '; '))] : []
   const timeout = timeoutAfter(history, line)
   const excuse = timeout?.value ? ` (${timeout.value})` : ''
   const isFailure = timeout !== undefined && !excuse
@@ -32,7 +32,7 @@ export function evidenceOf(history: HistoryReader): { failures: string[]; obliga
   return {
     failures: isFailure ? unrecovered : [],
     obligations: [
-      ...(isFailure ? [] : unrecovered.map((problem) => unmeasured(problem + excuse))),
+      ...(isFailure ? [] : unrecovered.map(({ message }) => unmeasured(message + excuse))),
       ...duringFaults(history),
       ...hungOperations(history),
       ...(isFailure && stuck.length > 0 ? [] : recovery),

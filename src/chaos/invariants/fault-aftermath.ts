@@ -4,9 +4,11 @@
  * A back-off counts if the container's last run began before the faults ended, whatever ended that run: a kill, a liveness probe, the OOM
  * killer or a lost database. A crash loop gets one more start that way, and its next back-off is its own.
  */
+
 import { parseDuration } from '../../api/meta/duration.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
+import { podFailureMessage } from '../../base/container-effects.js'
 import type { ClusterState } from './cluster-state.js'
 import { isActive } from './kubernetes/pods.js'
 import { containersOf, hasCompleted } from './pod-health.js'
@@ -167,7 +169,7 @@ export class FaultAftermath {
     return containersOf(pod).flatMap(({ name, state, restartCount }) => {
       const { reason, message = '' } = state?.waiting ?? {}
       // The kubelet retries a start that pod-failure refused only after a delay.
-      if (reason !== 'CrashLoopBackOff' && !message.includes('pod-failure fault')) return []
+      if (reason !== 'CrashLoopBackOff' && !message.includes(podFailureMessage)) return []
       const delayMs = parseDuration(/^back-off (\S+)/.exec(message)?.[1] ?? '') ?? firstDelayMs
       const cause = `the kubelet's back-off for container "${name}" of pod ${pod.metadata.name}`
       const startedAt = startOf(times, name, restartCount)

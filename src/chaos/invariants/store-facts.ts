@@ -15,6 +15,7 @@ interface Coverage {
 }
 
 export class WatchedFacts {
+  /** By revision, then by key. */
   readonly #events = new Map<number, Map<string, RecordedEvent>>()
   readonly #coverage: Coverage[] = []
 
@@ -40,12 +41,14 @@ export class WatchedFacts {
     if (after.revision === before.revision) return true
     const seen = this.#events.get(after.revision)
     const made = changesBetween(before, after)
-    for (const { type, item } of made) {
+    const agreesWithWatches = ({ type, item }: (typeof made)[number]): boolean => {
       const event = seen?.get(item.key)
-      if (event ? event.type !== type || (type === 'put' && event.item.value !== item.value) : this.#isCovered(item.key, after.revision))
-        return false
+      // A change may go unseen only where no watch was looking.
+      if (!event) return !this.#isCovered(item.key, after.revision)
+      return event.type === type && (type !== 'put' || event.item.value === item.value)
     }
-    return !seen || [...seen.keys()].every((key) => made.some(({ item }) => item.key === key))
+    const wasMade = (key: string): boolean => made.some(({ item }) => item.key === key)
+    return made.every(agreesWithWatches) && [...(seen?.keys() ?? [])].every(wasMade)
   }
 
   #isCovered(key: string, revision: number): boolean {

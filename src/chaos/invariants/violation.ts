@@ -7,6 +7,8 @@ export interface Violation {
   readonly objects: readonly string[]
   /** Describes what was observed and what was expected. */
   readonly message: string
+  /** For JobSucceeds: the name of the Job. `objects` has its workload, which may be a CronJob. */
+  readonly job?: string | undefined
   /** The resourceVersion or store revision of the first violating event, if there is one. */
   readonly resourceVersion?: string
   /** The time of the violation, in milliseconds on the clock of the history or stream. */

@@ -64,6 +64,8 @@ interface Workload {
   relapses: number
   /** Why its latest Job, or the bare pod, ended without success. */
   failure?: string | undefined
+  /** The name of the Job that `failure` describes. */
+  failedJob?: string | undefined
   /** Set while it has not recovered from what was wrong before the run: when that was last seen. */
   brokenAtMs?: number | undefined
   wasTargeted?: boolean
@@ -160,7 +162,7 @@ export class WorkloadHealth {
     const found: Violation[] = []
     for (const workload of this.#workloads) {
       const { kind, failure, members } = workload
-      if (failure && kind !== 'Pod') found.push(problem('JobSucceeds', workload, failure))
+      if (failure && kind !== 'Pod') found.push({ ...problem('JobSucceeds', workload, failure), job: workload.failedJob })
       if (replicated.includes(kind)) continue
       const down = [...members.values()].find((member) => isDown(member) && (member.hasRun || workload.outliveMs !== undefined))
       if (down) found.push(problem('PodsReady', workload, describeProblem(down.pod)))
@@ -170,7 +172,10 @@ export class WorkloadHealth {
       const job = this.#cluster.byUid<Job>(uid)
       if (!job || isFinished(job)) this.#interruptedJobs.delete(uid)
       else if (!job.spec?.suspend && job.spec?.parallelism !== 0 && !this.#cluster.dependents<Pod>(uid, 'Pod').some(isUp))
-        found.push(problem('JobSucceeds', workload, `Job ${job.metadata.name} lost a pod, and has none running`))
+        found.push({
+          ...problem('JobSucceeds', workload, `Job ${job.metadata.name} lost a pod, and has none running`),
+          job: job.metadata.name,
+        })
     }
     return found
   }
@@ -276,7 +281,9 @@ export class WorkloadHealth {
   #observeJob(job: KubeObject & Job): void {
     if (!isFinished(job)) return
     const failed = job.status?.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True')
-    this.#workloadOf(job).failure = failed && `Job ${job.metadata.name} failed: ${failed.reason ?? failed.message}`
+    const workload = this.#workloadOf(job)
+    workload.failedJob = failed && job.metadata.name
+    workload.failure = failed && `Job ${job.metadata.name} failed: ${failed.reason ?? failed.message}`
   }
 
   #interrupt(workload: Workload, uptime: Uptime, pod: Pod, isDeleted: boolean): void {

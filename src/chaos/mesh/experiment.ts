@@ -1,9 +1,9 @@
 /** Decides whether a Chaos Mesh experiment targets pods or actors, and turns it into steps. */
-import { codeOf, messageOf } from '../../base/errors.js'
+
 import { type Fault, faultCatalog } from '../catalog.js'
 import { parseFault } from '../plan/parse-fault.js'
 import type { Step } from '../plan/plan.js'
-import { PlanReader, refusePlan } from '../plan/plan-reader.js'
+import { PlanReader, refusalReason, refusePlan } from '../plan/plan-reader.js'
 import { intervalOf, type StepSchedule } from '../plan/schedule.js'
 import { type PodNames, parsePodNames } from '../pods/selector.js'
 import { actorFaultsOf, actorLabels } from './actor-faults.js'
@@ -78,8 +78,7 @@ function attempt(translate: () => Timed): Timed | string {
   try {
     return translate()
   } catch (error) {
-    if (codeOf(error) !== 'InvalidPlan') throw error
-    return messageOf(error).replace('Invalid plan: ', '')
+    return refusalReason(error)
   }
 }
 

@@ -30,7 +30,7 @@ export async function apply(run: OperationRun, operation: OperationOf<'apply'>):
       if (served.some(isTypeOf(object))) return undefined
       const problem = `the server has no kind "${object.kind}" in version "${object.apiVersion}"`
       if (addsTypes) return problem
-      throw new OperationFailure(`was refused: ${problem}`)
+      throw new OperationFailure('was refused', problem)
     })
     const type = served.find(isTypeOf(object)) as ResourceType
     await applyObject(run, type, object, type.namespaced ? namespaceOf(object) : '')

@@ -14,7 +14,7 @@ export async function operate(run: OperationRun, operation: Operation): Promise<
     await run.withinLimit(() => start(run, operation))
   } catch (error) {
     // A missing object is more likely a mistake in the plan.
-    throw error instanceof ApiError && !isNotFound(error) ? new OperationFailure(`was refused: ${error.message}`) : error
+    throw error instanceof ApiError && !isNotFound(error) ? new OperationFailure('was refused', error.message) : error
   }
 }
 
@@ -42,6 +42,6 @@ async function runCommand(run: OperationRun, { command, pod }: OperationOf<'comm
   const code = await (pod ? runInPod(cluster, pod, command, options) : cluster.command?.(command, options))
   run.signal.throwIfAborted()
   if (pod && code === killedCode) throw new Error(`${command[0]} was killed in its pod`)
-  if (code !== 0) throw new OperationFailure(`failed: ${command[0]} exited with ${code}${lastLineOf(output)}`)
+  if (code !== 0) throw new OperationFailure('failed', `${command[0]} exited with ${code}${lastLineOf(output)}`)
   run.hit()
 }

@@ -10,7 +10,16 @@ import { Deadline, type LoadMeter } from '../load.js'
 import { formatDuration } from '../plan/duration.js'
 
 /** The operation was refused or did not end, which fails the run. Any other error makes the run inconclusive. */
-export class OperationFailure extends Error {}
+export class OperationFailure extends Error {
+  readonly symptom: string
+  readonly detail: string
+
+  constructor(symptom: string, detail: string) {
+    super(`${symptom}: ${detail}`)
+    this.symptom = symptom
+    this.detail = detail
+  }
+}
 
 export interface OperationContext {
   readonly cluster: FaultTarget
@@ -62,7 +71,7 @@ export class OperationRun {
     const timer = this.context.cluster.clock.every(pollMs, () => {
       if (this.#deadline && this.context.isDisturbed()) this.#restartLimit()
       if (this.#deadline?.isOver())
-        this.#ended.abort(new OperationFailure(`did not finish within ${formatDuration(this.#timeoutMs)}: ${this.#obstacle}`))
+        this.#ended.abort(new OperationFailure(`did not finish within ${formatDuration(this.#timeoutMs)}`, this.#obstacle))
     })
     try {
       await work()

@@ -2,14 +2,22 @@
  * A strict reader for plan input. Each field is read by name, type and bounds, and fields that were never read are rejected. Errors give
  * the path, such as `steps[0].fault.kills`. Schemas check single values only, because the valid fields depend on those already read.
  */
-import { CodedError } from '../../base/errors.js'
+import { CodedError, codeOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { anything, list, number, oneOf, parse, type Schema, string, strings, trueOrFalse, where } from '../../base/schema.js'
 import { parseDuration } from './duration.js'
 
 /** Throws code 'InvalidPlan', with `details.path`. */
 export function refusePlan(path: string, problem: string): never {
-  throw new CodedError('InvalidPlan', `Invalid plan: ${path || 'the plan'} ${problem}`, { details: { path } })
+  const reason = `${path || 'the plan'} ${problem}`
+  throw new CodedError('InvalidPlan', `Invalid plan: ${reason}`, { details: { path, reason } })
+}
+
+/** Why a plan was refused, for use inside another message. Rethrows any error other than 'InvalidPlan'. */
+export function refusalReason(error: unknown): string {
+  if (codeOf(error) !== 'InvalidPlan') throw error
+  const { details, message } = error as CodedError
+  return (details as { reason?: string } | undefined)?.reason ?? message
 }
 
 /** Adds the file's name to an 'InvalidPlan' error of `parse`. */

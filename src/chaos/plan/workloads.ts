@@ -1,7 +1,7 @@
 /** Finds the workloads that generated plans can act on. */
+
 import type { LabelSelector } from '../../api/meta/object.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
-import { codeOf } from '../../base/errors.js'
 import { keyOf } from '../../client/resources.js'
 import type { Fault } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
@@ -11,6 +11,7 @@ import { type Rollout, workloadTypes } from '../operations/rollout.js'
 import { checkPodFault } from '../pods/check.js'
 import { matchingPods, type PodSelector } from '../pods/selector.js'
 import type { Plan } from './plan.js'
+import { refusalReason } from './plan-reader.js'
 import type { PodRef } from './references.js'
 import { checkNodes } from './resolve-plan.js'
 
@@ -80,7 +81,6 @@ export async function refusalOf(cluster: FaultTarget, fault: Fault): Promise<str
     if ('selector' in fault) await checkPodFault(cluster, fault, 'a step')
     return undefined
   } catch (error) {
-    if (codeOf(error) !== 'InvalidPlan') throw error
-    return (error as Error).message.replace('Invalid plan: ', '')
+    return refusalReason(error)
   }
 }

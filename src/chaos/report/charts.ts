@@ -1,6 +1,7 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
 
 import type { ApplicationResult } from '../application-result.js'
+import { probeSource } from '../application-result.js'
 import { describeFault } from '../plan/describe-fault.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
@@ -45,7 +46,7 @@ export function bandsOf({ plan, events, recoveries, lengthMs, application }: Cha
         title: `${byKind ? `${event.step}: ` : ''}${describeFault(event.fault)} → ${event.actors.join(', ')}${hits}`,
       })
     }
-    if (event.type === 'probe' && !event.ok && !application?.sources.some(({ source }) => source === `probe "${event.probe}"`))
+    if (event.type === 'probe' && !event.ok && !application?.sources.some(({ source }) => source === probeSource(event.probe)))
       bands.push({ kind: 'probe', row: event.probe, fromMs: event.atMs, toMs: event.atMs, title: event.found ?? 'failed' })
   }
   for (const { actor, atMs, ms, reason } of recoveries)

@@ -65,9 +65,12 @@ export function commandsSection(commands: readonly CommandRun[], bands: readonly
 ${table(['command', 'runs', 'failed', 'median', 'p95', 'longest', 'errors'], rows)}</section>`
 }
 
+/** The name of the one series that is not an actor's. */
+export const wholeProcess = 'whole process'
+
 export function memorySection(memory: readonly MemorySeries[], lengthMs: number): string {
   if (memory.length === 0) return ''
-  const whole = memory.find(({ name }) => name === 'whole process')
+  const whole = memory.find(({ name }) => name === wholeProcess)
   const actors = memory.filter((one) => one !== whole)
   const rows = [...actors]
     .sort((a, b) => b.slopeBytesPerMinute - a.slopeBytesPerMinute)

@@ -16,28 +16,32 @@ export const escapeXml = (text: string): string =>
   text.replace(/[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '\ufffd').replace(/[<>&"]/g, (one) => `&#${one.charCodeAt(0)};`)
 
 export function reportJunit(result: ChaosResult): string {
-  const { plan, verdict, startedAt, lengthMs, steps, probes } = result
-  const caseOf = (name: string, hasRun: boolean): TestCase => ({
-    name,
-    hasRun,
-    reasons: verdict.reasons.filter((reason) => reason.startsWith(name) || (reason.startsWith('Cannot ') && reason.includes(name))),
-  })
+  const { plan, verdict, startedAt, lengthMs, steps, probes, statements } = result
+  // A result from before 0.3.0 does not say which case its reasons belong to, so none of them can be shown as passed.
+  const isAttributed = statements !== undefined || verdict.reasons.length === 0
+  const caseOf = (kind: 'step' | 'probe' | 'client', subject: string, hasRun: boolean): TestCase => {
+    const own = (statements ?? []).filter((one) => one.subject === subject && (one.kind === 'injection' ? 'step' : one.kind) === kind)
+    const reasons = verdict.reasons.filter((reason) => own.some(({ message }) => message === reason))
+    return { name: `${kind} "${subject}"`, hasRun: hasRun && isAttributed, reasons }
+  }
   const cases: TestCase[] = [
     { name: 'verdict', reasons: verdict.reasons, hasRun: true },
     ...plan.steps.map(({ name }) =>
       caseOf(
-        `step "${name}"`,
+        'step',
+        name,
         steps.some((step) => step.name === name && step.hits > 0),
       ),
     ),
     ...plan.probes.map(({ name, phases }) =>
       caseOf(
-        `probe "${name}"`,
+        'probe',
+        name,
         phases.every((phase) => probes.some((one) => one.name === name && one.phase === phase && one.looks > (one.inconclusive ?? 0))),
       ),
     ),
     ...(plan.clients ?? []).map(({ name }) =>
-      caseOf(`client "${name}"`, result.clients?.some((client) => client.name === name && client.outcome === 'passed') ?? false),
+      caseOf('client', name, result.clients?.some((client) => client.name === name && client.outcome === 'passed') ?? false),
     ),
   ]
   const tag = verdict.outcome === 'inconclusive' ? 'error' : 'failure'

@@ -1,7 +1,7 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
 import { messageOf } from '../../base/errors.js'
 import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
-import { problemOf, symptomOf } from '../live-shrink.js'
+import { problemOf, symptomsOf } from '../live-shrink.js'
 import { formatDuration } from '../plan/duration.js'
 import type { Plan } from '../plan/plan.js'
 import { count } from '../report/parts.js'
@@ -55,6 +55,8 @@ class Search {
   readonly #tries: Try[] = []
   /** The titles that have had their turn in this round. Each round draws all plans again. */
   readonly #done = new Set<string>()
+  /** The symptoms of the earlier failures. None was confirmed, or the search would have ended. */
+  readonly #suspected = new Set<string>()
   #round = 1
   #shown: ChaosResult | undefined
   /** The first run without faults on a reused installation. */
@@ -107,19 +109,18 @@ class Search {
   }
 
   async #confirm(tried: Try, result: ChaosResult): Promise<void> {
-    const symptoms = tried.reasons.map(symptomOf)
+    const symptoms = symptomsOf(result)
     const conclude = (more: Partial<Try>): void => {
       this.#tries.splice(-1, 1, { ...tried, ...more })
       if (more.outcome) this.#shown = result
     }
-    const hasSymptom = ({ reasons }: Pick<Try, 'reasons'>): boolean => reasons.some((reason) => symptoms.includes(symptomOf(reason)))
-    const earlier = this.#tries.slice(0, -1).filter(({ outcome }) => outcome === 'unconfirmed')
-    if (earlier.some(hasSymptom)) return conclude({ outcome: 'failed', repeated: true })
+    if (symptoms.some((one) => this.#suspected.has(one))) return conclude({ outcome: 'failed', repeated: true })
+    for (const one of symptoms) this.#suspected.add(one)
     for (let n = 0; n < confirmationsMax && (n === 0 || !this.#options.isOutOfTime()); n++) {
       // The application was healthy before the try, so lasting damage confirms the failure.
       if (await this.#damage()) return conclude({ outcome: 'failed' })
-      const { verdict } = await this.#run(tried.plan, 'Confirming the failure')
-      if (verdict.outcome === 'failed' && hasSymptom(verdict)) return conclude({ outcome: 'failed', repeated: true })
+      const again = await this.#run(tried.plan, 'Confirming the failure')
+      if (symptomsOf(again).some((one) => symptoms.includes(one))) return conclude({ outcome: 'failed', repeated: true })
       conclude({ repeated: false })
     }
     if (tried.outcome !== 'failed') await this.#requireHealth('a try has left damage')

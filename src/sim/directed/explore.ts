@@ -64,7 +64,7 @@ export async function runPoint(spec: PointSpec, environment: RunEnvironment): Pr
       ...(await runScenario({ ...request, options: { plan: referencePlan(seed), onEnd: () => {} } }, environment)),
       point: undefined,
     }
-  const { points, objects } = await injectionPoints(spec, { turn: environment.turn })
+  const { points, objects } = await injectionPoints(spec, { turn: environment.turn, manyListeners: environment.manyListeners })
   const point = points[number - 1]
   if (!point && number !== 0)
     throw new CodedError('InvalidOption', `Cannot run injection point ${number}: points are numbered 1 to ${points.length}`, {

@@ -112,7 +112,7 @@ function obligationsOf({ prepared: { spec }, trials }: Search): Obligation[] {
   const omitted = spec.steps.filter((step) => !steps.includes(step))
   const started = report.timeline.pods.filter(({ states }) => states.some(({ state }) => state === 'ready' || state === 'finished'))
   return [
-    ...trials.flatMap((trial) => trial.report.doubts.map(unmeasured)),
+    ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
     { measured: started.length, unmet: 'no pod of the input ever ran' },
     ...ofSteps,
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),

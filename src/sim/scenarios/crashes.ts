@@ -2,8 +2,10 @@
  * The default scenario of `troupe sim`. It creates a Deployment and crashes the store leader, the API server and a kubelet. All pods must
  * end up running. The cluster must then keep serving while one replica stays broken.
  */
+
 import type { Deployment } from '../../api/types/apps-v1.js'
 import { sleep } from '../../base/clock.js'
+import { diskErrorText } from '../../base/disk-errors.js'
 import { CodedError } from '../../base/errors.js'
 import { deployments, pods } from '../../client/resources.js'
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
@@ -24,7 +26,7 @@ export const crashes: Scenario = {
   topology: 'cluster',
   takesNoPlan: true,
   // The replica that stays broken may have a full or failing disk.
-  expectedCrashes: [{ message: /: (no space is left|input\/output error)/ }],
+  expectedCrashes: Object.values(diskErrorText).map((message) => ({ message })),
   async run(sim, { seed }) {
     await crashesUnderDeployment(sim)
     await clusterMustServe(sim, await pickMinority(sim, seed), 'web')

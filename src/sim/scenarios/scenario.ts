@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
-import type { Obligation } from '../../base/obligations.js'
+import type { Obligation, OnUnchecked } from '../../base/obligations.js'
 import { describeViolation, type Violation } from '../../chaos/invariants/violation.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { RandomPlanOptions } from '../../chaos/plan/random-plan.js'
@@ -32,7 +32,7 @@ export interface ScenarioOptions {
   /** Called with the number of client operations checked, or with 0 if the linearizability search gave up. */
   readonly onChecked?: (operations: number) => void
   /** Called for what could not be injected or observed. It makes the run inconclusive. */
-  readonly onUnchecked?: (reason: string) => void
+  readonly onUnchecked?: OnUnchecked
   /** Called with what the scenario had to measure, and how much it did. */
   readonly onMeasured?: (obligation: Obligation) => void
   /** The same, for what one run of a search can meet for all. */

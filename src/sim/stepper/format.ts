@@ -63,9 +63,9 @@ function moved({ happened, records, place, found }: Move): string {
 }
 
 /** The stepper weighs no evidence, so it does not report a pass. */
-function verdictOf({ ok, message }: NonNullable<Position['over']>): string {
-  if (!ok) return `the run failed: ${message}`
-  return message ? `the run was inconclusive: ${message}` : 'the run ended without a failure'
+function verdictOf({ outcome, message }: NonNullable<Position['over']>): string {
+  if (outcome === 'failed') return `the run failed: ${message}`
+  return outcome === 'inconclusive' ? `the run was inconclusive: ${message}` : 'the run ended without a failure'
 }
 
 function head({ branch, events, at }: Position): string {

@@ -1,6 +1,8 @@
 /** A run that is paused between two events. A session only moves forward. To go back, the stepper replays the run in a new session. */
+
 import type { TracePresentation, TraceRecord } from '../../trace/event.js'
 import type { Deviation } from '../schedule/strategy.js'
+import type { RunEnd } from '../tally.js'
 import type { EventSummary } from './event-summary.js'
 import type { ActorState, Query } from './inspect.js'
 
@@ -29,7 +31,7 @@ export interface Session {
   readonly recordedAt: readonly number[]
   /** The events that can run next. Empty if the run is over. */
   list(): readonly EventSummary[]
-  over(): { readonly ok: boolean; readonly message: string } | undefined
+  over(): RunEnd | undefined
   /** The `--schedule` that leads here. `made` has the deviations so far. */
   schedule(made: readonly Deviation[]): string
   /** Runs one event. `choice` is an index into list(), and defaults to the script's choice. Returns false if the run is over. */

@@ -5,12 +5,14 @@
  * back and switching branches therefore replay the run from the start, and nothing is ever undone. Queries do not advance the run: an API
  * object is read in a throwaway replay.
  */
+
 import type { Explanation, WhyOptions } from '../../api/causes/explanation.js'
 import { CodedError } from '../../base/errors.js'
 import type { TraceFile, TraceRecord } from '../../trace/event.js'
 import { formatDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
 import { simulationHeader } from '../simulation.js'
+import type { RunEnd } from '../tally.js'
 import type { EventSummary } from './event-summary.js'
 import { type ActorState, objectQuery, type Query } from './inspect.js'
 import { openSession, type Session, type Steppable } from './session.js'
@@ -29,7 +31,7 @@ export interface Position {
   /** The command line that replays the whole run with the decisions so far. */
   readonly replay: string
   /** The outcome, if the run has ended. */
-  readonly over?: { readonly ok: boolean; readonly message: string }
+  readonly over?: RunEnd
 }
 
 /** The result of a command that changes the position. */

@@ -2,9 +2,11 @@
  * Wraps a Disk with the replica's injected 'disk' faults, on threads and in the simulator. On threads, it damages real files. A lost fsync
  * is emulated by holding the bytes in memory: they can be read back while the replica lives, and are lost when it dies.
  */
+
 import { joinBytes } from '../../base/bytes.js'
 import type { Clock } from '../../base/clock.js'
 import { sleep } from '../../base/clock.js'
+import { diskErrorText } from '../../base/disk-errors.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { Faults } from '../../kernel/faults.js'
@@ -161,12 +163,12 @@ class FaultyFile implements DiskFile {
     const full = disk.find('full')
     if (full) {
       disk.hit(full)
-      throw new CodedError('DiskFull', 'Cannot append: no space is left')
+      throw new CodedError('DiskFull', `Cannot append: ${diskErrorText.full}`)
     }
     if (disk.draw('torn-write')) {
       const bytes = joinBytes(chunks)
       await this.#write([bytes.subarray(0, disk.below(bytes.length + 1))])
-      throw new CodedError('DiskFailed', 'Cannot append: input/output error')
+      throw new CodedError('DiskFailed', `Cannot append: ${diskErrorText.failed}`)
     }
     if (disk.draw('bit-flip')) {
       const bytes = joinBytes(chunks)

@@ -59,7 +59,7 @@ export function Choices({ run, session }: Props) {
               <ul>
                 {rows.map((choice) => (
                   <li key={choice.id}>
-                    <span class="what">{choice.text.replace(/^.*; crash /s, 'Crash ')}</span>
+                    <span class="what">{choice.crashPoint ? `Crash ${choice.actor} ${choice.crashPoint}` : choice.text}</span>
                     <ChoiceButton choice={choice} session={session} interrupts={rows === interruptions} />
                   </li>
                 ))}

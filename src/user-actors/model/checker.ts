@@ -1,6 +1,7 @@
 /** Adapts the model checker to `troupe sim`, `troupe step` and `troupe trace`. */
 
 import { CodedError } from '../../base/errors.js'
+import type { Obligation } from '../../base/obligations.js'
 import { createRandom } from '../../base/random.js'
 import type { Crash } from '../../sim/crash-watch.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
@@ -90,9 +91,15 @@ async function runOf(model: Model, { seed, schedule }: RunSpec): Promise<{ reado
   return { position, leftTimers: runOn.leftTimers }
 }
 
-function assess({ evidence, budget }: Model, { verdict, steps }: Position, { schedule }: RunSpec, leftTimers: boolean): RunAssessment {
+function assess(
+  { evidence, budget }: Model,
+  { verdict, steps, world }: Position,
+  { schedule }: RunSpec,
+  leftTimers: boolean,
+): RunAssessment {
   const { outcome, message = '' } = verdict ?? {}
-  const ended = { measured: outcome === 'inconclusive' ? 0 : 1, met: `${steps} steps`, unmet: message }
+  const kind = world.refused ? 'escape' : 'run'
+  const ended: Obligation = { kind, measured: outcome === 'inconclusive' ? 0 : 1, met: `${steps} steps`, unmet: message }
   const goals = [...evidence.obligations(), ...(leftTimers ? [timersLeft] : [])]
   const met = goals.filter(({ measured }) => measured > 0)
   if (outcome !== 'passed') return { ...assessRun({ ok: outcome !== 'failed', message }, [ended, ...met]), goals: met }

@@ -2,7 +2,7 @@
 
 import { type Obligation, outOfScope } from '../../base/obligations.js'
 import { shorten } from '../../trace/value.js'
-import { faultObligation } from '../faults.js'
+import { faultObligation, killObligation } from '../faults.js'
 import { noHistory } from '../operations.js'
 import { PropertyWatch } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
@@ -40,11 +40,17 @@ export class Evidence {
   histories = 0
   readonly #definition: SystemDefinition
   readonly #injected = new Map<string, number>()
+  readonly #kills = new Map<string, number>()
   readonly #timers = new Map<string, Record<TimerEvent, number> & { readonly longestMs: Partial<Record<TimerEvent, number>> }>()
 
   constructor(definition: SystemDefinition) {
     this.#definition = definition
     this.properties = new PropertyWatch(definition)
+  }
+
+  /** Records a kill() by the scenario. It has no hit if the actor was down. */
+  killed(actor: string, hits: number): void {
+    this.#kills.set(actor, (this.#kills.get(actor) ?? 0) + hits)
   }
 
   /** Records a fault of the scenario's, or its effect. */
@@ -80,6 +86,7 @@ export class Evidence {
         unmet: `faults.${kind} never acted: ${effects[kind].unmet}`,
         optional: optional.has(kind),
       })),
+      ...[...this.#kills].map(([actor, hits]) => ({ ...killObligation(actor, hits), optional: optional.has('scenario') })),
       ...[...this.#injected].map(([fault, hits]) => ({ ...faultObligation(fault, hits), optional: optional.has('scenario') })),
       ...[...this.crashes].slice(0, crashesListedMax).map((crash) => outOfScope(`Undeclared crash of ${crash}`)),
       ...this.#timerObligations(optional.has('timers')),

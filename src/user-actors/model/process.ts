@@ -7,6 +7,7 @@ import type { Clock, Timer } from '../../base/clock.js'
 import { CodedError, fromWire, messageOf, toWire, type WireError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { createLogger, type LogRecord } from '../../base/log.js'
+import type { Topic } from '../../base/obligations.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { Instance, Received } from '../../kernel/behaviour.js'
@@ -19,7 +20,7 @@ import { epochMs } from '../../sim/timeline.js'
 import { startWorker, type WorkerContext } from '../behaviour.js'
 import { role, scenarioName } from '../definition.js'
 import { faultNumberOf } from '../faults.js'
-import { NotLinearizable, noHistory } from '../operations.js'
+import { NotLinearizable } from '../operations.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
@@ -199,7 +200,8 @@ export class Process {
       onFault: (text: string) => this.emit({ type: 'asked', text }),
       warn: (text: string) => this.emit({ type: 'warning', text }),
       // Faults can fail every operation of one run, so only the whole search needs a history.
-      onUnchecked: (text: string) => (text === noHistory ? void (hasHistory = false) : this.emit({ type: 'unchecked', text })),
+      onUnchecked: (text: string, topic?: Topic) =>
+        topic?.kind === 'history' ? void (hasHistory = false) : this.emit({ type: 'unchecked', text }),
     }
     enter(() => playScenario(definition, this.#context(), host, progress)).then(
       (value) => this.emit({ type: 'returned', value, hasHistory }),

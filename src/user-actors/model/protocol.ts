@@ -16,6 +16,8 @@ export interface ChoiceView {
   readonly text: string
   /** The receiver, or the actor whose timer fires or that crashes or restarts. */
   readonly actor?: string
+  /** Set if the actor crashes in the middle of the step, as in 'after storing, before replying to a'. */
+  readonly crashPoint?: string
   /** The index of its message in `inFlight`. */
   readonly message?: number
   /** The part of the budget that it uses. */

@@ -263,7 +263,7 @@ export class Transition {
       case 'asked':
         return void (world.asked = [...world.asked, effect.text])
       case 'kill':
-        evidence.injected(`kill() of ${effect.name}`, this.#slot(effect.name).local ? 1 : 0)
+        evidence.killed(effect.name, this.#slot(effect.name).local ? 1 : 0)
         this.#fault(effect.name, 'killed by the scenario')
         return this.#slot(effect.name).local && this.#exit(effect.name, { type: 'killed', message: 'killed by the scenario' }, 0)
       case 'restart':

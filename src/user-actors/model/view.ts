@@ -66,12 +66,13 @@ function effectText(effect: Effect | undefined): string {
 /** `visible` has the stores and sends of the step, which describe a crash in its middle. */
 export function choiceView(choice: Choice, world: World, visible: readonly Effect[] = []): ChoiceView {
   const { id, type, actor, flight, cut } = choice
-  const crash = cut ? `; crash ${actor} after ${effectText(visible[cut - 1])}, before ${effectText(visible[cut])}` : ''
+  const crashPoint = cut ? `after ${effectText(visible[cut - 1])}, before ${effectText(visible[cut])}` : ''
   const cost = cut ? 'crashes' : choice.cost
   return {
     id,
     type: type === 'end' || type === 'extend' ? 'timer' : type,
-    text: `${actionText(choice, world)}${crash}`,
+    text: `${actionText(choice, world)}${crashPoint && `; crash ${actor} ${crashPoint}`}`,
+    ...(crashPoint && { crashPoint }),
     ...(actor !== undefined && { actor }),
     ...(flight && { message: world.network.indexOf(flight) }),
     ...(cost && { cost }),

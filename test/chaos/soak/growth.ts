@@ -1,5 +1,7 @@
 /** Samples each actor's memory during a run and estimates its growth, to detect leaks. */
+
 import type { MemorySeries } from '../../../src/chaos/report/extra-sections.js'
+import { wholeProcess } from '../../../src/chaos/report/extra-sections.js'
 import type { Cluster } from '../../../src/index.js'
 
 /** Memory grows during warm-up, so the slope ignores this share of the run. */
@@ -20,7 +22,7 @@ export function watchGrowth(cluster: Cluster, everyMs: number) {
       if (heapBytes !== undefined) add(name, { atMs, bytes: heapBytes + externalBytes, incarnation })
     const { rss, heapTotal, heapUsed, external } = process.memoryUsage()
     // Subtract the main thread's heap growth, because the checkers keep their whole history there.
-    add('whole process', { atMs, bytes: rss - (heapTotal - heapAtFirst), incarnation: 0 })
+    add(wholeProcess, { atMs, bytes: rss - (heapTotal - heapAtFirst), incarnation: 0 })
     add('main thread', { atMs, bytes: heapUsed + external, incarnation: 0 })
   }
   const timer = setInterval(() => void look(), everyMs)

@@ -5,6 +5,12 @@ import { Badge } from '../../components/basics.js'
 import { useShortcuts } from '../../lib/keyboard.js'
 import type { Session, ShownRun } from './session.js'
 
+const outcomes = {
+  passed: { tone: 'ok', label: 'Passed' },
+  failed: { tone: 'bad', label: 'Failed' },
+  inconclusive: { tone: 'warn', label: 'Inconclusive' },
+} as const
+
 interface Props {
   run: ShownRun
   session: Session
@@ -104,7 +110,7 @@ function Controls({ run, session, move }: Props & { move(type: Move): void }) {
       <output class="muted number" aria-label="Position">
         Step {run.events.toLocaleString('en')} · {run.at.toFixed(3)} ms
       </output>
-      {run.over && <Badge tone={run.over.ok ? 'ok' : 'bad'}>{run.over.ok ? 'Passed' : 'Failed'}</Badge>}
+      {run.over && <Badge tone={outcomes[run.over.outcome].tone}>{outcomes[run.over.outcome].label}</Badge>}
     </div>
   )
 }
@@ -115,6 +121,7 @@ function NextEvents({ run, session }: Props) {
   return (
     <section slot="panel" class="study-next" aria-label="Next event">
       <h2>{run.over ? 'The run has ended' : 'Choose the next event'}</h2>
+      {run.over?.outcome === 'inconclusive' && <p>{run.over.message}</p>}
       {run.over && <p class="muted">Go back to try another order of events.</p>}
       <ol>
         {run.next.map(({ number, type, at, text }) => {
