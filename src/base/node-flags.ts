@@ -9,11 +9,11 @@ export const nodeFlags = (nodeOptions: string, execArgv: readonly string[]): str
 ]
 
 /**
- * Yarn's loader takes milliseconds for each module, and a simulation has a thousand. These hooks run first, and handle Troupe's own
+ * Yarn's loader takes milliseconds for each module, and a simulation has hundreds. These hooks run first, and handle Troupe's own
  * files, which are not zipped (`preferUnplugged`). They are a data URL because this module is also part of bundles.
  */
 const ownImportsHook = `import { readFileSync } from 'node:fs'
-const isOwn = (url) => url?.includes('/node_modules/troupe/dist/') && url.endsWith('.js')
+const isOwn = (url) => url?.includes('/node_modules/troupe/dist/') && /[.]m?js$/.test(url)
 export const resolve = (path, context, next) =>
   path.startsWith('.') && isOwn(context.parentURL) ? { url: new URL(path, context.parentURL).href, shortCircuit: true } : next(path, context)
 export const load = (url, context, next) =>

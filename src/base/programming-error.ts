@@ -1,7 +1,7 @@
 /** Tells failed assertions and mistakes in code from errors that a correct program can meet. */
 
 const errorClass = /^(Type|Reference|Range|Syntax|URI|Eval|JestExtend)Error$|Assertion|^Invariant/
-const libraryFrame = /node:|node_modules|<anonymous>\)?$|[/\\]src[/\\](base[/\\]assert|user-actors[/\\])/
+const libraryFrame = /node:|node_modules|<anonymous>\)?$|[/\\]src[/\\](base[/\\]assert|(chunks|user-actors)[/\\])/
 const causesMax = 20
 
 /**

@@ -1,11 +1,22 @@
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { codeBlocks } from '../support/doc-examples.js'
-import { assertUsable, createRepository, packAndInstall, root, run, tool } from './projects.js'
+import { assertUsable, assertWithinLimits, createRepository, packAndInstall, root, run, tool } from './projects.js'
 import { compileExamples } from './typed-examples.js'
 
-const project = await packAndInstall(process.execPath, await createRepository())
+const repository = await createRepository()
+const project = await packAndInstall(process.execPath, repository)
+
+t.test('after `npm pack`, a clone builds again only if it has changed, and then says so', async (t) => {
+  const build = (flag) => run(process.execPath, repository, 'node', 'build.mjs', flag)
+  for (const flag of ['--to-run', '--prepare']) t.equal(await build(flag), '', flag)
+  t.match(await run(process.execPath, repository, 'npm', 'start', '--silent', '--', '--help'), /^Usage: troupe up/)
+  t.notOk(existsSync(join(repository, 'dist/test')), 'the package build is still there')
+  await t.rejects(build('--pakage'), /Unknown argument "--pakage"/)
+  writeFileSync(join(repository, 'test/build/steps.mjs'), 'throw new Error("broken")')
+  for (const attempt of ['a change', 'a failed build']) await t.rejects(build('--to-run'), /Building Troupe.*broken/s, `after ${attempt}`)
+})
 
 t.test('the installed files', async (t) => {
   t.notOk(readdirSync(join(project, 'node_modules/troupe'), { recursive: true }).find((file) => /\.map$|^dist\/test/.test(file)))
@@ -16,6 +27,17 @@ t.test('the installed files', async (t) => {
 })
 
 t.test('the command and the test runners', { timeout: 1_200_000 }, (t) => assertUsable(t, process.execPath, project))
+
+t.test('the files that are compressed, or found by path', { timeout: 1_200_000 }, async (t) => {
+  const node = (...args) => run(process.execPath, project, 'node', ...args)
+  const troupe = (...args) => node('node_modules/.bin/troupe', ...args)
+  t.equal(await node('pages.mjs'), 'ok\n')
+  await troupe('study', 'export', 'site')
+  t.equal(await node('--check', 'site/cluster-worker.js'), '')
+  await t.rejects(troupe('sim', '--scenario', 'store', '--seeds', '40', '--until-fail', '--mutant', 'votes-twice'), /--seed \d+/)
+  const earlierLauncher = ['node_modules/troupe/dist/src/cli/envtest/main.js', 'kube-apiserver', '{"controllers":false,"nodes":0}']
+  t.match(await node(...earlierLauncher, '--version'), /^Kubernetes v1/)
+})
 
 t.test('the declarations compile as CommonJS and as ES modules, without skipLibCheck', { timeout: 1_200_000 }, async (t) => {
   const source = `import { createCluster } from 'troupe'
@@ -28,8 +50,14 @@ t.test('the declarations compile as CommonJS and as ES modules, without skipLibC
   for (const name of ['use.cts', 'use.mts']) writeFileSync(join(project, name), source)
   const actors = codeBlocks('docs/reference/actors.md').find(({ file }) => file === 'typed.mts').text
   for (const name of ['actors.cts', 'actors.mts']) writeFileSync(join(project, name), actors)
-  const flags = '--noEmit --strict --skipDefaultLibCheck --module node16 --target es2022 --lib es2022 --types node'.split(' ')
-  t.equal(await run(process.execPath, project, tool('tsc'), ...flags, 'use.cts', 'use.mts', 'actors.cts', 'actors.mts'), '')
+  const flags = '--noEmit --strict --skipDefaultLibCheck --target es2022 --lib es2022 --types node'.split(' ')
+  writeFileSync(join(project, 'use.ts'), source)
+  for (const args of [
+    '--module node16 use.cts use.mts actors.cts actors.mts',
+    '--module esnext --moduleResolution bundler use.ts',
+    '--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 use.ts',
+  ])
+    t.equal(await run(process.execPath, project, tool('tsc'), ...flags, ...args.split(' ')), '', args)
 })
 
 t.test("the manual's examples and the programs in programs/ compile with `strict`", { timeout: 1_200_000 }, async (t) => {
@@ -40,11 +68,6 @@ t.test("the manual's examples and the programs in programs/ compile with `strict
 
 t.test('the installed size', async (t) => {
   const modules = join(project, 'node_modules')
-  const files = readdirSync(modules, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
-  const megabytes = (list) => (list.reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0) / 1e6).toFixed(1)
-  const own = files.filter(({ parentPath }) => parentPath.startsWith(join(modules, 'troupe')))
-  t.comment(`${megabytes(files)} MB, of which Troupe's own files are ${megabytes(own)} MB`)
-  // The total also depends on what the registry has today.
-  t.ok(Number(megabytes(own)) < 45, "Troupe's own files are under 45 MB")
+  assertWithinLimits(t, project)
   for (const name of ['@xterm', 'preact', 'uplot', '@codemirror']) t.notOk(existsSync(join(modules, name)), `${name} is not installed`)
 })

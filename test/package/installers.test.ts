@@ -2,7 +2,18 @@ import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } fr
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { assertUsable, createProject, createRepository, install, packAndInstall, root, run, scratch, tarball } from './projects.js'
+import {
+  assertUsable,
+  assertWithinLimits,
+  createProject,
+  createRepository,
+  install,
+  packAndInstall,
+  root,
+  run,
+  scratch,
+  tarball,
+} from './projects.js'
 
 const otherNode = process.env['TROUPE_OTHER_NODE']
 const { engines, peerDependenciesMeta } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -19,9 +30,8 @@ t.test('both ways install the same files', { timeout: 1_200_000 }, async (t) => 
     packAndInstall(otherNode ?? process.execPath, repository),
   ])
   const filesOf = (project) => readdirSync(join(project, 'node_modules/troupe'), { recursive: true })
-  // The names of chunks contain a hash of the dependencies' paths.
-  const named = (project) => filesOf(project).filter((file) => !file.includes('commonjs/'))
-  t.same(named(fromGit).sort(), named(fromTarball).sort())
+  t.same(filesOf(fromGit).sort(), filesOf(fromTarball).sort())
+  for (const project of [fromGit, fromTarball]) assertWithinLimits(t, project)
 })
 
 t.test('publint and Are the Types Wrong accept the tarball', { timeout: 1_200_000 }, async (t) => {

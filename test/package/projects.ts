@@ -1,6 +1,6 @@
 /** Packs Troupe, installs it into new projects, and uses it there. Needs the npm registry. */
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import t from 'tap'
@@ -48,6 +48,15 @@ export async function createRepository() {
   return dir
 }
 
+export function assertWithinLimits(t, project) {
+  const files = readdirSync(join(project, 'node_modules/troupe'), { recursive: true, withFileTypes: true }).filter((entry) =>
+    entry.isFile(),
+  )
+  const megabytes = files.reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0) / 1e6
+  t.ok(megabytes <= 20, `the package unpacks to ${megabytes.toFixed(2)} MB, and may have 20`)
+  t.ok(files.length <= 1500, `the package has ${files.length} files, and may have 1500`)
+}
+
 export const tarball = () =>
   join(
     scratch,
@@ -80,7 +89,7 @@ export async function assertUsable(t, node, project) {
   )
   t.match(await run(node, project, 'node', '--test', 'node.test.mjs'), /pass 2/)
   const jest = await run(node, project, tool('jest'), 'jest.test')
-  t.match(jest, /Tests: +3 passed/)
+  t.match(jest, /Tests: +5 passed/)
   t.notMatch(jest, /did not exit/)
   t.match(await run(node, project, tool('vitest'), 'run', 'vitest.test'), /Tests +2 passed/)
   const late = "require('node:test').mock.timers.enable(); require('troupe').createCluster().catch((error) => console.log(error.message))"

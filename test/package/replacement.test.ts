@@ -1,6 +1,6 @@
 import t from 'tap'
 
-const { mustReplace, replacement } = await import(new URL('../../../test/generators/replacement.mjs', import.meta.url).href)
+const { mustReplace, replacement } = await import(new URL('../../../test/build/replacement.mjs', import.meta.url).href)
 
 t.equal(mustReplace('a b a', 'a', 'c', 'one.js'), 'c b c')
 t.throws(() => mustReplace('b', 'new Date()', 'c', 'one.js'), /new Date\(\) matches nothing in one\.js/)

@@ -7,7 +7,7 @@ import { loadComponents } from '../../src/sim/mutants/load.js'
 import { broken } from '../../src/sim/mutants/patched.mjs'
 import { storeActor } from '../../src/store/actor.js'
 
-const { applyPatches } = await import(pathToFileURL(resolve('test/generators/mutants.mjs')).href)
+const { applyPatches } = await import(pathToFileURL(resolve('test/build/mutants.mjs')).href)
 
 const source = `
 function area(width, height) { return width /* a comment */ *

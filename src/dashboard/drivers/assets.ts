@@ -1,6 +1,8 @@
 /** The page's files, which build.mjs bundles from ui/. */
 import { readdir, readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
 
 export interface Asset {
   readonly type: string
@@ -15,14 +17,23 @@ export const assetTypes: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
+/** A package has the larger files compressed, as NAME.gz. */
+export async function readAssetFolder(folder: URL): Promise<[name: string, body: Buffer][]> {
+  const read = async (name: string): Promise<[string, Buffer]> => {
+    const bytes = await readFile(new URL(name, folder))
+    return name.endsWith('.gz') ? [name.slice(0, -'.gz'.length), await promisify(gunzip)(bytes)] : [name, bytes]
+  }
+  return Promise.all((await readdir(folder)).map(read))
+}
+
 /** By URL path. They are read in advance, so no request names a file. */
 export async function readAssets(): Promise<ReadonlyMap<string, Asset>> {
   const folder = new URL('../assets/', import.meta.url)
   const assets = new Map<string, Asset>()
-  for (const name of await readdir(folder))
+  for (const [name, body] of await readAssetFolder(folder))
     assets.set(name === 'page.html' ? '/' : `/${name}`, {
       type: assetTypes[extname(name)] ?? 'text/plain',
-      body: await readFile(new URL(name, folder)),
+      body,
     })
   return assets
 }

@@ -1,6 +1,7 @@
 /** The files of a study site: those that build.mjs bundled, and the lessons. */
-import { readdir, readFile } from 'node:fs/promises'
+
 import { CodedError } from '../../base/errors.js'
+import { readAssetFolder } from '../../dashboard/drivers/assets.js'
 import { readLesson, readLessons, studyFile } from '../../study/drivers/lesson-files.js'
 import { labs } from '../../study/labs/catalog.js'
 import type { Site, SiteLesson } from '../protocol.js'
@@ -8,8 +9,7 @@ import type { Site, SiteLesson } from '../protocol.js'
 /** By name. */
 export async function readAssets(): Promise<Map<string, string>> {
   const folder = new URL('../assets/', import.meta.url)
-  const read = async (name: string) => [name, await readFile(new URL(name, folder), 'utf8')] as const
-  return new Map(await Promise.all((await readdir(folder)).map(read)))
+  return new Map((await readAssetFolder(folder)).map(([name, bytes]) => [name, bytes.toString()]))
 }
 
 /** The code runs only in the browser, so a lab is recognized by the line of its skeleton that names it. */

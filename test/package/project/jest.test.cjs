@@ -21,3 +21,23 @@ test('a simulation from an ES module', async () => {
   expect(sim.CodedError).toBe(troupe.CodedError)
   expect(await sim.simulate(pathToFileURL(`${__dirname}/simulation.mjs`))).toMatchObject({ ok: true })
 })
+
+test("results and errors belong to Jest's sandbox", async () => {
+  const error = await troupe.createCluster({ nodes: 'one' }).catch((error) => error)
+  expect(error).toBeInstanceOf(Error)
+  expect(error.stack).toMatch(/at (async )?(\w+\.)?createCluster .*troupe\/dist\/src\//)
+  const cluster = await troupe.createCluster({ nodes: 0, replicas: 1, runtime: 'sim' })
+  try {
+    const [stored] = await cluster.apply('apiVersion: v1\nkind: ConfigMap\nmetadata: { name: one }\ndata: { a: b }\n')
+    expect(stored.data).toStrictEqual({ a: 'b' })
+  } finally {
+    await cluster.stop()
+  }
+})
+
+test('every module and dependency loads, also those that load on first use', () => {
+  const { load } = require('./node_modules/troupe/dist/src/commonjs/loader.cjs')
+  const { modules, packages } = require('./node_modules/troupe/dist/src/commonjs/index.json')
+  for (const file of [...Object.keys(modules), ...Object.values(packages)])
+    expect([file, ...Object.entries(load(file)).filter(([, value]) => value === undefined)]).toEqual([file])
+})

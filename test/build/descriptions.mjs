@@ -3,7 +3,7 @@
  * Extracts the descriptions of Kubernetes' types, for OpenAPI and `kubectl explain`, from the doc comments of a client library that is a
  * development dependency. They are not in the source tree. The build writes them to dist/.
  *
- *   import { writeDescriptions } from './test/generators/descriptions.mjs'
+ *   import { writeDescriptions } from './test/build/descriptions.mjs'
  *   writeDescriptions('dist/src/api/generated/descriptions.json.gz')      // false when the dependency is not installed
  *
  * The file is gzipped JSON: {"io.k8s.api.core.v1.Container": {"": "A single ...", "args": "Arguments ..."}, ...}.

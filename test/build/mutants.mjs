@@ -149,13 +149,14 @@ export async function bundleMutants(compile) {
   const specifiers = [...shared].sort().map((specifier) => JSON.stringify(specifier))
   const code = `${specifiers.map((specifier, at) => `import * as shared${at} from ${specifier};`).join('\n')}
 const sharedModules = { ${specifiers.map((specifier, at) => `${specifier}: shared${at}`).join(', ')} };
-export const broken = ${JSON.stringify(broken)};
-export function instantiate(enabledMutants) {
+const broken = ${JSON.stringify(broken)};
+function instantiate(enabledMutants) {
 const module = {};
 const require = (specifier) => sharedModules[specifier];
 ${outputFiles[0].text}
 return module.exports;
 }
+export { broken, instantiate };
 `
   return { code, problems: Object.values(broken) }
 }

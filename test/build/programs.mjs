@@ -1,0 +1,83 @@
+/** Bundles each actor, and the other programs that run as one CommonJS file. */
+import { existsSync, readFileSync, rmSync, utimesSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { parse } from 'acorn'
+import { simple } from 'acorn-walk'
+import { build } from 'esbuild'
+import { lazyBuiltins, lazyPackages, loadOnUse } from './libraries.mjs'
+import {
+  basename,
+  bundling,
+  compact,
+  dirname,
+  existing,
+  forPackage,
+  has,
+  modifiedAt,
+  newest,
+  outputOf,
+  sources,
+  write,
+} from './project.mjs'
+
+// Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
+export const programs = [
+  ...sources.filter((file) => dirname(file) === 'actors' && file !== existing('actors/jobs.ts')),
+  'src/node/runtime/drivers/process/agnhost/main.ts',
+  'src/kernel/thread/bundle-entry.ts',
+  'src/kernel/thread/shared-worker-entry.ts',
+]
+
+function insertAt(code, text, offsets) {
+  let [changed, from] = ['', 0]
+  for (const offset of offsets.sort((a, b) => a - b)) {
+    changed += code.slice(from, offset) + text
+    from = offset
+  }
+  return changed + code.slice(from)
+}
+
+/** Writes `importModule(x)` for `import(x)`, which is not available to code that node:vm runs. */
+function withoutImport(code) {
+  if (!code.includes('import(')) return code
+  const offsets = []
+  simple(parse(code, { ecmaVersion: 'latest', sourceType: 'script', allowHashBang: true }), {
+    ImportExpression: ({ start }) => void offsets.push(start + 'import'.length),
+  })
+  return insertAt(code, 'Module', offsets)
+}
+
+/** One non-ASCII character, which esbuild leaves in comments and regular expressions, doubles the memory that each thread needs for the source. */
+const asciiOnly = (code) => code.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
+export async function bundleProgram(source) {
+  const { writeCode } = await import('../../dist/src/kernel/thread/bundle.js')
+  const { codeFileOf } = await import('../../dist/src/kernel/thread/code-cache.js')
+  const target = outputOf(source, '.cjs')
+  const isActor = dirname(source) === 'actors'
+  if (isActor && has('--unbundled')) {
+    write(target, `require('./${basename(outputOf(source))}')\n`)
+    writeCode(resolve(target))
+    // It looks outdated, so the next ordinary build replaces it.
+    return utimesSync(target, 0, 0)
+  }
+  if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) return
+  rmSync(codeFileOf(target), { force: true })
+  await build({
+    ...bundling,
+    ...compact,
+    entryPoints: [outputOf(source)],
+    outfile: target,
+    // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
+    ...(source === existing('actors/kubelet.ts') ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
+    plugins: isActor ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
+    format: 'cjs',
+    define: { 'import.meta.url': 'bundleUrl' },
+    banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href, requireOnUse = require;" },
+    sourcemap: forPackage ? false : 'linked',
+  })
+  if (!isActor) return
+  write(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
+  writeCode(resolve(target))
+}
