@@ -83,7 +83,7 @@ t.test("the tag follows the code and the base image, and not the host's code cac
   const root = layouts.checkout(scratch(t))
   const hash = (base = '') => contentHash(packageFiles(root), base)
   const before = hash()
-  write(join(root, 'dist/actors/a.cjs.code'), 'another Node')
+  for (const name of ['a.cjs.code', 'a.cjs.code.gz']) write(join(root, 'dist/actors', name), 'another Node')
   t.equal(hash(), before)
   t.not(hash('sha256:1'), before)
   write(join(root, 'node_modules/c/index.js'), 'changed')

@@ -18,7 +18,7 @@ import os, { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
-import { crc32 } from 'node:zlib'
+import { crc32, gzipSync } from 'node:zlib'
 import t from 'tap'
 import { runBundle, writeCode } from '../../src/kernel/thread/bundle.js'
 import { codeFileOf, readCodeCache } from '../../src/kernel/thread/code-cache.js'
@@ -41,6 +41,19 @@ t.test('the Node that made a cache uses it', async (t) => {
   t.equal(runBundle(cachedBundle('own')).cachedDataRejected, false)
   const built = fileURLToPath(new URL('../../actors/apiserver.cjs', import.meta.url))
   t.ok(readCodeCache(codeFileOf(built), crc32(readFileSync(built))), 'as the build wrote it')
+})
+
+t.test('a bundle and its cache may be compressed', async (t) => {
+  const bundle = cachedBundle('compressed')
+  for (const file of [bundle, codeFileOf(bundle)]) {
+    writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
+    rmSync(file)
+  }
+  t.equal(runBundle(bundle).cachedDataRejected, false)
+  writeFileSync(`${codeFileOf(bundle)}.gz`, 'damaged')
+  t.notOk(isOffered(bundle))
+  writeCode(bundle)
+  t.ok(isOffered(bundle), 'a cache that is written later replaces the packed one')
 })
 
 t.test('another platform, architecture, version or build of Node does not', async (t) => {

@@ -37,7 +37,7 @@ const formatNames: Readonly<Record<string, string>> = {
   'int-or-string': 'io.k8s.apimachinery.pkg.util.intstr.IntOrString',
 }
 
-/** Parses the build's descriptions.json, which test/generators/descriptions.mjs generates. */
+/** Parses the build's descriptions.json, which test/build/descriptions.mjs generates. */
 export function parseDescriptions(text: string): Descriptions {
   const all = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, string>>>>
   return new Map(Object.entries(all).map(([name, texts]) => [name, new Map(Object.entries(texts))]))

@@ -6,7 +6,7 @@ import { CodedError } from '../../base/errors.js'
 /** Copied if they are installed: koffi, which some faults need, and the log add-on's exporters. */
 const optionalPackages = ['koffi', '@elastic/elasticsearch', '@opensearch-project/opensearch']
 /** Native modules and V8's cached code belong to the host. The others are not needed to run. */
-const isPortable = (file: string): boolean => !/\.(node|bare|cjs\.code|map|d\.[cm]?ts)$/.test(file)
+const isPortable = (file: string): boolean => !/\.(node|bare|cjs\.code(\.gz)?|map|d\.[cm]?ts)$/.test(file)
 
 interface Placed {
   readonly source: string

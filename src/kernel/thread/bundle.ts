@@ -4,13 +4,13 @@
  * each bundle write one in the user's cache folder.
  */
 
-import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
+import { readBuiltFile } from './built-file.js'
 import { codeFileOf, readCodeCache, writeCodeCache } from './code-cache.js'
 import { setRegistrar } from './shared-worker.js'
 import { UserCodeCache } from './user-code-cache.js'
@@ -40,7 +40,7 @@ function evaluate(file: string, source: Buffer, cachedData?: Buffer): Script {
 
 /** Runs a bundle as a CommonJS module. Actors that run different parts of it have their own `cacheName`. */
 export function runBundle(file: string, cacheName = basename(file, '.cjs')): Script {
-  const source = readFileSync(file)
+  const source = readBuiltFile(file)
   const sourceCrc = crc32(source)
   // An actor in its own process has other V8 flags than the threads. Cached functions have no coverage counters.
   const learns = !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']
@@ -69,7 +69,7 @@ export async function runEntry(entry: string): Promise<void> {
  */
 export function writeCode(file: string): void {
   setRegistrar(() => {})
-  const source = readFileSync(file)
+  const source = readBuiltFile(file)
   const script = evaluate(file, source)
   writeCodeCache(codeFileOf(file), crc32(source), () => ({ code: script.createCachedData(), runs: 0 }))
 }

@@ -5,6 +5,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { threadId } from 'node:worker_threads'
 import { crc32 } from 'node:zlib'
+import { readBuiltFile } from './built-file.js'
 
 export interface CodeCache {
   readonly code: Buffer
@@ -25,7 +26,7 @@ function headerOf(sourceCrc: number, { code, runs }: CodeCache): string {
 export function readCodeCache(file: string | number, sourceCrc: number): CodeCache | undefined {
   let bytes: Buffer
   try {
-    bytes = readFileSync(file)
+    bytes = typeof file === 'number' ? readFileSync(file) : readBuiltFile(file)
   } catch {
     return undefined
   }

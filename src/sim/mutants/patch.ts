@@ -1,4 +1,4 @@
-/** The format of the mutant tables. test/generators/mutants.mjs applies the patches during the build. */
+/** The format of the mutant tables. test/build/mutants.mjs applies the patches during the build. */
 
 /** Replaces one expression in a source file. The match compares syntax trees, so comments and formatting do not matter. */
 interface Patch {

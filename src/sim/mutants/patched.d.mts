@@ -1,4 +1,4 @@
-/** Types of the module that test/generators/mutants.mjs writes during the build. */
+/** Types of the module that test/build/mutants.mjs writes during the build. */
 import type * as components from './components.js'
 
 /** Creates a new instance of components.ts and of the patched modules, with the given mutants enabled. */
