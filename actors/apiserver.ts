@@ -9,6 +9,7 @@ import { createForwarding } from '../src/apiserver/drivers/forwarding.js'
 import { manifestFiles } from '../src/apiserver/drivers/manifest-files.js'
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
 import { createOutbound } from '../src/apiserver/drivers/outbound.js'
+import { spareTime } from '../src/apiserver/drivers/spare-time.js'
 import { readTemplates } from '../src/apiserver/drivers/templates.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
 import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
@@ -31,6 +32,7 @@ void runActor(apiServerActor, {
   ciphers: nodeCiphers,
   chaosRights: loadChaosRights,
   readTemplates: () => readTemplates(new URL('../src/apiserver/bootstrap/templates.json', import.meta.url)),
+  spareTime,
   usage: processUsage,
   ...egress(),
   throughPodNetwork: egress,

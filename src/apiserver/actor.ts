@@ -40,9 +40,11 @@ import { withBrowserHeaders } from './pipeline/cors.js'
 import { createHandlerChain, createIdentity, type Identity } from './pipeline/handler-chain.js'
 import type { Pipeline } from './pipeline/pipeline.js'
 import type { CreateCrypto } from './ports/crypto.js'
+import type { SpareTime } from './ports/spare-time.js'
 import type { ApiServerProtocol } from './protocol.js'
 import type { AccessCheck } from './resource/resources.js'
 import { createResources, type ResourceSettings, type Resources } from './resource/resources.js'
+import { warmUp } from './resource/warm-up.js'
 
 export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'readTemplates'> {
   readonly createCrypto: CreateCrypto
@@ -55,6 +57,8 @@ export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'r
   readonly compileOpenApi?: (apis: ServedApis) => Promise<CompiledOpenApi>
   /** Absent in the simulator. */
   readonly usage?: () => ProcessUsage
+  /** Absent in the simulator. */
+  readonly spareTime?: SpareTime
   /** Loads the parser of chaos objects. Absent in the simulator, which does not run them. */
   readonly chaosRights?: () => Promise<RequiredRights>
   /** The simulator's history of causes, which outlives the server. */
@@ -93,6 +97,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const causes = config.whyHistory === 0 ? undefined : (ports.causes ?? new CauseHistory(config.whyHistory))
     const resources = createResources({
       causes,
+      afterResponses: ports.spareTime?.afterResponses,
       context,
       registry,
       store: withEncryption(createStoreClient(context, config.replicas), config, ports, registry),
@@ -122,7 +127,12 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const audit = config.audit && (await createAudit(context, config.audit, registry, ports))
     let isLeaving = false
     const synced = resources.start()
-    synced.catch((error: unknown) => context.crash(error))
+    synced
+      .then(
+        () => ports.spareTime?.runWhileIdle(warmUp(registry), context.signal),
+        (error: unknown) => context.crash(error),
+      )
+      .catch((error: unknown) => context.log.error('Cannot warm up', { error: messageOf(error) }))
     pipeline = createHandlerChain({
       context,
       registry,

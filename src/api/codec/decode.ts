@@ -187,6 +187,7 @@ class Decoder {
   }
 
   #integer(value: unknown, type: Extract<TypeSchema, { type: 'integer' }>): unknown {
+    if (typeof value === 'number' && (value | 0) === value) return value | 0
     if (value === null) return undefined
     if (typeof value !== 'number' && typeof value !== 'bigint' && !(value instanceof NumberLiteral)) return this.#mismatch(value, type)
     const text = value instanceof NumberLiteral ? value.text : String(value)

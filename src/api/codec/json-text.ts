@@ -44,8 +44,28 @@ export class JsonSyntaxError extends Error {
 
 /** Parses one JSON document; throws JsonSyntaxError. */
 export function parseJson(text: string): JsonText {
-  return new Parser(text).document()
+  const value = parseSimpleJson(text)
+  return value === undefined ? new Parser(text).document() : { value, repeated: new Map() }
 }
+
+/** Finds every number that would be a NumberLiteral and every \u escape, and now and then a string that looks like one. */
+const needsOwnParser = /(?:^|[:,[])-?\d+[.eE]|\d{15}|\\u/
+
+/**
+ * Parses with JSON.parse() if that loses nothing, which is true of what most clients send. Otherwise it returns undefined. A text has no
+ * duplicate key if encoding its value gives the same text.
+ */
+export function parseSimpleJson(text: string): unknown {
+  if (needsOwnParser.test(text) || mayBeTooDeep(text)) return undefined
+  try {
+    const value: unknown = JSON.parse(text)
+    return JSON.stringify(value) === text.trimEnd() ? value : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const mayBeTooDeep = (text: string): boolean => text.length > 2 * depthMax && text.split(/[[{]/, depthMax + 1).length > depthMax
 
 /** Parses concatenated JSON values, as `jq` prints them. Throws JsonSyntaxError. */
 export function parseJsonStream(text: string): JsonText[] {

@@ -11,9 +11,12 @@ import { asFields, asList, childType, type Fields, hasNoFields, shapeOf } from '
 
 type ListType = Extract<TypeSchema, { type: 'list' }>
 
-/** Returns `live` with `applied` merged in, without modifying either. Returns undefined if both are undefined. */
+/**
+ * Returns `live` with `applied` merged in, without modifying either. Returns undefined if both are undefined. Unchanged parts are `live`'s
+ * own objects, so the comparisons that follow an apply skip them.
+ */
 export function mergeTyped(type: TypeSchema, live: unknown, applied: unknown): unknown {
-  if (applied === undefined) return live
+  if (applied === undefined || applied === live) return live
   const shape = shapeOf(type, applied ?? live)
   if (shape === 'fields') {
     const [left, right] = [asFields(live), asFields(applied)]
@@ -23,23 +26,22 @@ export function mergeTyped(type: TypeSchema, live: unknown, applied: unknown): u
   if (shape === 'items' && type.type === 'list') {
     const [left, right] = [asList(live) ?? [], asList(applied) ?? []]
     if (left.length === 0 && right.length === 0) return applied
-    return mergeItems(type, left, right)
+    const items = mergeItems(type, left, right)
+    return items.length === left.length && items.every((item, i) => item === left[i]) ? left : items
   }
   return applied
 }
 
 function mergeFields(type: TypeSchema, live: Fields, applied: Fields): Fields {
-  const out: Record<string, unknown> = {}
-  for (const name of Object.keys(live)) {
-    const value = mergeTyped(childType(type, name), getOwn(live, name), getOwn(applied, name))
-    if (value !== undefined) put(out, name, value)
-  }
+  let out: Record<string, unknown> | undefined
   for (const name of Object.keys(applied)) {
-    if (getOwn(live, name) !== undefined) continue
-    const value = mergeTyped(childType(type, name), undefined, getOwn(applied, name))
-    if (value !== undefined) put(out, name, value)
+    const before = getOwn(live, name)
+    const value = mergeTyped(childType(type, name), before, applied[name])
+    if (value === before) continue
+    out ??= { ...live }
+    put(out, name, value)
   }
-  return out
+  return out ?? live
 }
 
 interface Item {

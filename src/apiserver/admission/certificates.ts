@@ -20,6 +20,7 @@ const isCsr = ({ kind }: Attributes): boolean => kind.group === 'certificates.k8
 /** Upstream does this in the strategy. Troupe's strategies do not see the user. */
 export const certificateRequester: AdmissionPlugin = {
   name: 'CertificateRequester',
+  resources: ['certificatesigningrequests'],
   admit(attributes) {
     const { operation, subresource, object, user } = attributes
     if (operation !== 'CREATE' || subresource !== '' || !isCsr(attributes) || !object) return
@@ -36,6 +37,7 @@ export const certificateRequester: AdmissionPlugin = {
 
 export const certificateApproval: AdmissionPlugin = {
   name: 'CertificateApproval',
+  resources: ['certificatesigningrequests'],
   validate(attributes, context) {
     if (attributes.operation !== 'UPDATE' || attributes.subresource !== 'approval' || !isCsr(attributes)) return
     const signer = (attributes.old as SigningRequest | undefined)?.spec?.signerName ?? ''
@@ -46,6 +48,7 @@ export const certificateApproval: AdmissionPlugin = {
 
 export const certificateSigning: AdmissionPlugin = {
   name: 'CertificateSigning',
+  resources: ['certificatesigningrequests'],
   validate(attributes, context) {
     if (attributes.operation !== 'UPDATE' || attributes.subresource !== 'status' || !isCsr(attributes)) return
     const [now, old] = [attributes.object, attributes.old].map((request) => (request as SigningRequest | undefined)?.status)
@@ -59,6 +62,7 @@ export const certificateSigning: AdmissionPlugin = {
 /** Rejects requests for a client certificate in system:masters (plugin/pkg/admission/certificates/subjectrestriction). */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: 'CertificateSubjectRestriction',
+  resources: ['certificatesigningrequests'],
   validate(attributes) {
     const { operation, subresource, object } = attributes
     if (operation !== 'CREATE' || subresource !== '' || !isCsr(attributes)) return

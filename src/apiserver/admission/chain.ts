@@ -122,17 +122,22 @@ export function createAdmissionChain(
       (!one.gate || isGateOn(one.gate, context.gates)) &&
       (offByDefault.has(one) ? options.on?.includes(one.name) : !options.off?.includes(one.name)),
   )
-  const mutating = timePlugins(
-    'admit',
-    plugins.filter(({ admit }) => admit),
-  )
-  const validating = timePlugins(
-    'validate',
-    plugins.filter(({ validate }) => validate),
-  )
+  const phasesOf = (plural: string) => {
+    const relevant = plugins.filter(({ resources }) => resources?.includes(plural) ?? true)
+    const phase = (type: 'admit' | 'validate') =>
+      timePlugins(
+        type,
+        relevant.filter((plugin) => plugin[type]),
+      )
+    return { mutating: phase('admit'), validating: phase('validate') }
+  }
+  const byResource = new Map([...new Set(plugins.flatMap(({ resources = [] }) => resources))].map((plural) => [plural, phasesOf(plural)]))
+  const forOthers = phasesOf('')
+  const webhookPlugins = plugins.filter(({ callsWebhooks }) => callsWebhooks)
   return {
     admit(attributes) {
-      const { operation } = attributes
+      const { operation, kind } = attributes
+      const { mutating } = byResource.get(kind.plural) ?? forOthers
       let again = false
       const memory = new Map<string, unknown>()
       const run = (number: 0 | 1): Promise<void> => {
@@ -144,7 +149,7 @@ export function createAdmissionChain(
         if (again) await run(1)
       })
     },
-    callsWebhooks: (kind) => plugins.some(({ callsWebhooks }) => callsWebhooks?.(context, kind)),
+    callsWebhooks: (kind) => webhookPlugins.some(({ callsWebhooks }) => callsWebhooks?.(context, kind)),
     async admitUnstored(attributes) {
       const round: Round = { number: 0, memory: new Map(), again: () => {} }
       const applicable = plugins.filter(({ handlesUnstored }) => handlesUnstored)
@@ -152,7 +157,8 @@ export function createAdmissionChain(
       for (const { validate } of applicable) await validate?.(attributes, context)
     },
     validate(attributes) {
-      const { operation } = attributes
+      const { operation, kind } = attributes
+      const { validating } = byResource.get(kind.plural) ?? forOthers
       return validating.whole(operation, () =>
         validating.inTurn(operation, ({ validate }) => retryWhenResolved(() => validate?.(attributes, context))),
       )

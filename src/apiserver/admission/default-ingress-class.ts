@@ -10,6 +10,7 @@ const classAnnotation = 'kubernetes.io/ingress.class'
 
 export const defaultIngressClass: AdmissionPlugin = {
   name: 'DefaultIngressClass',
+  resources: ['ingresses'],
   admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, 'networking.k8s.io', 'ingresses')) return
     const ingress = attributes.object as Ingress & KubeObject

@@ -17,6 +17,7 @@ const annotation = 'kubernetes.io/limit-ranger'
 
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
+  resources: ['pods', 'persistentvolumeclaims'],
   admit(attributes, context) {
     if (!setsPodResources(attributes)) return
     for (const item of itemsOf(attributes, context)) if (item.type === 'Container') setDefaults(attributes.object as Pod & KubeObject, item)

@@ -4,6 +4,7 @@ import type { AdmissionPlugin } from './plugin.js'
 export function networkPolicyWarning(warning: string): AdmissionPlugin {
   return {
     name: 'NetworkPolicyWarning',
+    resources: ['networkpolicies'],
     validate({ operation, kind, warn }) {
       if (operation === 'CREATE' && kind.group === 'networking.k8s.io' && kind.plural === 'networkpolicies') warn(warning)
     },

@@ -49,6 +49,8 @@ export interface Round {
 /** admit() and validate() reject a request by throwing an ApiError. */
 export interface AdmissionPlugin {
   readonly name: string
+  /** The chain skips the plugin for resources with another plural name. Groups share names, so the plugin must still check the group. */
+  readonly resources?: readonly string[]
   /** The plugin runs only while this feature gate is on. */
   readonly gate?: GateName
   /** The mutating phase. It runs before the strategy prepares and validates the object. */

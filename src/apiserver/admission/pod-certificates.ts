@@ -20,6 +20,7 @@ const quote = (text: string | undefined): string => JSON.stringify(text ?? '')
 /** Upstream makes this authorization check in the strategy. */
 export const podCertificateSigner: AdmissionPlugin = {
   name: 'PodCertificateSigner',
+  resources: ['podcertificaterequests'],
   validate(attributes, context) {
     const { kind, operation, subresource, name, user } = attributes
     if (operation !== 'UPDATE' || subresource !== 'status' || kind.kind !== 'PodCertificateRequest') return

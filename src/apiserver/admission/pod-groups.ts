@@ -12,6 +12,7 @@ const finalizer = 'scheduling.k8s.io/podgroup-protection'
 
 export const podGroupProtection: AdmissionPlugin = {
   name: 'PodGroupProtection',
+  resources: ['podgroups'],
   admit(attributes) {
     const { operation, object } = attributes
     if (operation !== 'CREATE' || !isAbout(attributes, group, 'podgroups') || !object) return
@@ -22,6 +23,7 @@ export const podGroupProtection: AdmissionPlugin = {
 
 export const podGroupWorkloadExists: AdmissionPlugin = {
   name: 'PodGroupWorkloadExists',
+  resources: ['podgroups'],
   async validate(attributes, { lookup }) {
     const { operation, namespace, object } = attributes
     if (operation !== 'CREATE' || !isAbout(attributes, group, 'podgroups')) return

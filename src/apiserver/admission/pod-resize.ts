@@ -12,6 +12,7 @@ const nodes = { group: '', resource: 'nodes' }
 
 export const podResize: AdmissionPlugin = {
   name: 'PodResizeValidator',
+  resources: ['pods'],
   validate(attributes, context) {
     const { kind, subresource, object, old } = attributes
     if (subresource !== 'resize' || kind.group !== '' || kind.plural !== 'pods' || !object) return

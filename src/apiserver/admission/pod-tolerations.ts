@@ -13,6 +13,7 @@ const unreachable = 'node.kubernetes.io/unreachable'
 
 export const createDefaultTolerationSeconds = (seconds: TolerationSeconds = {}): AdmissionPlugin => ({
   name: 'DefaultTolerationSeconds',
+  resources: ['pods'],
   admit(attributes) {
     const { operation, object } = attributes
     if ((operation !== 'CREATE' && operation !== 'UPDATE') || !isAbout(attributes, '', 'pods')) return
@@ -35,6 +36,7 @@ function tolerates({ key = '', effect = '' }: Toleration, taint: string): boolea
 
 export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
+  resources: ['nodes'],
   admit(attributes) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'nodes')) return
     const node = attributes.object as Node & KubeObject

@@ -7,6 +7,7 @@ const topologyLabels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/r
 
 export const podTopologyLabels: AdmissionPlugin = {
   name: 'PodTopologyLabels',
+  resources: ['pods'],
   gate: 'PodTopologyLabelsAdmission',
   admit({ kind, subresource, object, operation }, context) {
     if (kind.group !== '' || kind.plural !== 'pods' || !object || operation === 'DELETE') return

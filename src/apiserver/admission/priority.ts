@@ -12,6 +12,7 @@ const classes = { group: 'scheduling.k8s.io', resource: 'priorityclasses' }
 
 export const priority: AdmissionPlugin = {
   name: 'Priority',
+  resources: ['pods', 'podgroups', 'priorityclasses'],
   async admit(attributes, context) {
     if (isAbout(attributes, 'scheduling.k8s.io', 'podgroups')) return admitPodGroup(attributes, context)
     if (!isAbout(attributes, '', 'pods')) return

@@ -16,6 +16,7 @@ const classes = { group: 'node.k8s.io', resource: 'runtimeclasses' }
 
 export const runtimeClass: AdmissionPlugin = {
   name: 'RuntimeClass',
+  resources: ['pods'],
   async admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const { spec } = attributes.object as Pod & KubeObject

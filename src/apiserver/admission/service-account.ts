@@ -20,6 +20,7 @@ const mirrorAnnotation = 'kubernetes.io/config.mirror'
 
 export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
+  resources: ['pods'],
   admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
     const pod = attributes.object as Pod & KubeObject

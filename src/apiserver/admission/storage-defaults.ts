@@ -16,6 +16,7 @@ const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'stor
 
 export const defaultStorageClass: AdmissionPlugin = {
   name: 'DefaultStorageClass',
+  resources: ['persistentvolumeclaims'],
   admit(attributes, context) {
     if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'persistentvolumeclaims')) return
     const { metadata, spec } = attributes.object as PersistentVolumeClaim & KubeObject
@@ -43,6 +44,7 @@ const protection: Readonly<Record<string, string>> = {
 
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
+  resources: ['persistentvolumeclaims', 'persistentvolumes', 'volumeattributesclasses'],
   admit({ operation, kind, subresource, object }, { gates }) {
     if (kind.plural === 'volumeattributesclasses' && !isGateOn('VolumeAttributesClass', gates)) return
     const finalizer = protection[`${kind.group}/${kind.plural}`]
@@ -53,6 +55,7 @@ export const storageObjectInUseProtection: AdmissionPlugin = {
 
 export const persistentVolumeClaimResize: AdmissionPlugin = {
   name: 'PersistentVolumeClaimResize',
+  resources: ['persistentvolumeclaims'],
   validate(attributes, context) {
     if (attributes.operation !== 'UPDATE' || !isAbout(attributes, '', 'persistentvolumeclaims')) return
     const [now, old] = [attributes.object, attributes.old].map((claim) => (claim as PersistentVolumeClaim | undefined)?.spec)

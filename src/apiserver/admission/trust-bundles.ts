@@ -12,6 +12,7 @@ import type { AdmissionPlugin } from './plugin.js'
 
 export const clusterTrustBundleAttest: AdmissionPlugin = {
   name: 'ClusterTrustBundleAttest',
+  resources: ['clustertrustbundles'],
   validate(attributes, context) {
     const { operation, object, old } = attributes
     if (operation !== 'CREATE' && operation !== 'UPDATE') return

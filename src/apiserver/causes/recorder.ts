@@ -5,29 +5,40 @@ import type { CauseStep } from '../../api/causes/explanation.js'
 import type { CauseHistory, WriteRecord } from '../../api/causes/history.js'
 import { addedMembers } from '../../api/causes/members.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { ApiCall } from '../pipeline/request.js'
-import type { Change, Committer, Write } from '../resource/commit.js'
+import type { Change, Committed, Committer, Write } from '../resource/commit.js'
 import { actsForUser, isInternal, writerOf } from '../resource/writer.js'
 
 const nameLengthMax = 256
 const reasonLengthMax = 200
 const noChanges = { changes: [] }
 
-export function withCauses(committer: Committer, history: CauseHistory | undefined, { clock }: Pick<Context, 'clock'>): Committer {
+export function withCauses(
+  committer: Committer,
+  history: CauseHistory | undefined,
+  context: Pick<Context, 'clock' | 'log'>,
+  afterResponses?: () => Promise<void>,
+): Committer {
   if (!history) return committer
+  const logFailure = (error: unknown): void => context.log.error('Cannot record the cause of a write', { error: messageOf(error) })
   return {
     commit(write, caller) {
       const { change } = write
       if (!change) return committer.commit(write, caller)
       const { namespace = '', name } = metadataOf(change)
       const object = { group: change.kind.storedAs.group, kind: change.kind.kind, namespace, name }
-      const recorded = committer.commit(write, caller).then((committed) => {
-        if (committed.type === 'done') history.add(object, recordOf(write, change, committed.revision, clock.now()))
-        return committed
-      })
-      history.expect(object, recorded)
-      return recorded
+      const committing = committer.commit(write, caller)
+      const record = async (committed: Committed): Promise<void> => {
+        if (committed.type !== 'done') return
+        const nowMs = context.clock.now()
+        if (afterResponses) await afterResponses()
+        history.add(object, recordOf(write, change, committed.revision, nowMs))
+      }
+      // The caller reports a commit that fails.
+      history.expect(object, committing.then(record, () => {}).catch(logFailure))
+      return committing
     },
   }
 }

@@ -22,7 +22,8 @@ function sameFields(a: Record<string, unknown>, b: Record<string, unknown>): boo
 export function sameObject(a: KubeObject, b: KubeObject): boolean {
   const { metadata: metadataA, ...restA } = a
   const { metadata: metadataB, ...restB } = b
-  return sameFields(restA, restB) && sameFields(comparable(metadataA), comparable(metadataB))
+  // Metadata is smaller, and most changes of the rest show in its generation or managedFields.
+  return sameFields(comparable(metadataA), comparable(metadataB)) && sameFields(restA, restB)
 }
 
 /** Whether the objects are equal apart from metadata and status. If not, metadata.generation increases. */

@@ -7,7 +7,7 @@
 import { decodeObject, UndecodableBody } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
 import { exact } from '../../api/codec/exact-json.js'
-import { JsonSyntaxError, type JsonText, ordered, parseJson } from '../../api/codec/json-text.js'
+import { JsonSyntaxError, type JsonText, ordered, parseJson, parseSimpleJson } from '../../api/codec/json-text.js'
 import { parseYaml, YamlError } from '../../api/codec/yaml.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest } from '../../api/meta/status.js'
@@ -117,6 +117,8 @@ export function parseConfiguration(call: ApiCall, validation: FieldValidation): 
 /** Most clients apply JSON, which parses many times faster as JSON than as YAML. Anything irregular is left to YAML and its messages. */
 function plainJson(text: string): unknown {
   if (!text.startsWith('{"')) return undefined
+  const simple = parseSimpleJson(text)
+  if (simple) return simple
   try {
     const { value, repeated } = parseJson(text)
     return repeated.size === 0 ? exact(value) : undefined

@@ -30,7 +30,7 @@ export function strategyContext({ context: { clock, ids }, verify, registry }: S
 
 /** The part of RequestScope that strategies need. */
 export interface StrategyScope {
-  readonly context: Context
+  readonly context: { readonly clock: Pick<Context['clock'], 'now'>; readonly ids: Context['ids'] }
   readonly registry: Registry
   readonly verify?: VerifySignature | undefined
 }
@@ -57,7 +57,7 @@ export function wipeSystemFields({ metadata }: KubeObject): void {
 }
 
 /** Sets a new object's UID and creationTimestamp, and generates its name if needed. */
-export function fillSystemFields({ metadata }: KubeObject, { clock, ids }: Context): void {
+export function fillSystemFields({ metadata }: KubeObject, { clock, ids }: StrategyScope['context']): void {
   metadata.creationTimestamp = formatTime(clock.now())
   metadata.uid = ids.uid()
   if (metadata.generateName && !metadata.name) metadata.name = `${metadata.generateName.slice(0, generatedBaseMax)}${ids.suffix()}`

@@ -95,6 +95,8 @@ export interface ResourcesOptions {
   readonly outbound?: Outbound | undefined
   /** If absent, the causes of writes are not recorded. */
   readonly causes?: CauseHistory | undefined
+  /** If absent, a cause is recorded before its write is acknowledged. */
+  readonly afterResponses?: (() => Promise<void>) | undefined
 }
 
 export interface Resources {
@@ -212,7 +214,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     tracksOnlyApplied: settings.tracksOnlyApplied,
     garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: new WriteGate(context, withCauses(fenced, options.causes, context)),
+    committer: new WriteGate(context, withCauses(fenced, options.causes, context, options.afterResponses)),
     converter,
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,

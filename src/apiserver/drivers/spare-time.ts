@@ -1,0 +1,27 @@
+/** Implements the SpareTime port with Node's event loop. */
+import { performance as eventLoop } from 'node:perf_hooks'
+import { setImmediate, setTimeout } from 'node:timers/promises'
+import type { SpareTime } from '../ports/spare-time.js'
+
+/** Steps begin after the thread has been idle for this long. A shorter pause is often a client between two requests. */
+const quietMs = 50
+/** Between two steps, a much shorter pause shows whether requests have arrived. */
+const probeMs = 2
+/** A pause counts as idle if the thread worked for less than this, which is about the cost of one request. */
+const activeMsMax = 1
+
+async function staysIdle(ms: number): Promise<boolean> {
+  const before = eventLoop.eventLoopUtilization()
+  await setTimeout(ms, undefined, { ref: false })
+  return eventLoop.eventLoopUtilization(before).active < activeMsMax
+}
+
+export const spareTime: SpareTime = {
+  afterResponses: () => setImmediate(),
+  async runWhileIdle(steps, signal) {
+    for (let isIdle = false; ; ) {
+      isIdle = await staysIdle(isIdle ? probeMs : quietMs)
+      if (signal.aborted || (isIdle && steps.next().done)) return
+    }
+  },
+}

@@ -1,0 +1,7 @@
+/** Schedules work that no client waits for. The simulator has no such port, because work takes no time there. */
+export interface SpareTime {
+  /** Resolves after the responses that are ready have been sent. */
+  afterResponses(): Promise<void>
+  /** Advances `steps` while the thread has nothing else to do. Resolves after the last step, or when `signal` is aborted. */
+  runWhileIdle(steps: Iterator<unknown>, signal: AbortSignal): Promise<void>
+}
