@@ -39,6 +39,7 @@ t.test('the requests of 0.2.0 get the responses of 0.2.0', async (t) => {
   const route = (name, body?) => send(sockets.earlier, name, { body, timeoutMs }).json()
   const control = (name, body = {}) => route(`POST /control/${name}`, { ...body, timeoutMs })
   t.strictSame(await control('checkpoint', { name: 'old' }), {})
+  t.strictSame(await control('checkpoint', { name: 'long'.repeat(64) }), {})
   t.match(await control('node-add', { name: 'spare', labels: { a: 'b' }, capacity: {}, taints: [] }), { metadata: { labels: { a: 'b' } } })
   t.strictSame(await control('node-stop', { name: 'spare' }), {})
   t.match(await control('node-list'), [{ name: 'node-1' }, { name: 'spare', state: 'stopped' }])
