@@ -183,7 +183,7 @@ export class Oracle {
   kinds(): string[] {
     const [first, ...later] = this.#samples.map(([sample]) => sample ?? new Map<string, Group>())
     const changed = later.flatMap((sample) => [...sample].filter(([id, group]) => !isSameGroup(group, first?.get(id))))
-    return [...new Set(changed.map(([id]) => id.replace(/ .*/, '')))].sort()
+    return [...new Set(changed.flatMap(([object]) => (isOfCheck({ object }) ? [] : object.replace(/ .*/, ''))))].sort()
   }
 
   #learn(stage: number, id: string, groups: readonly Group[]): void {
