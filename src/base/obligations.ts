@@ -31,7 +31,9 @@ export interface Problem extends Topic {
 
 /** One line of a result, with what it is about. */
 export interface Statement extends Topic {
+  /** Whether it reports a failure, something measured, or something not measured. */
   readonly status: 'failed' | 'checked' | 'not-checked'
+  /** The line's text. Its wording can change. */
   readonly message: string
   /** In a failure: a short name that is the same in every run that fails in this way. */
   readonly symptom?: string
