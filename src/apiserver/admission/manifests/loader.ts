@@ -10,15 +10,11 @@ import type { GroupResource } from '../../../api/meta/status.js'
 import { builtinRegistry } from '../../../api/registry.js'
 import { sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
-import type { Context, Context } from '../../../kernel/context.js'
+import type { Context } from '../../../kernel/context.js'
 import type { ManifestFiles } from '../../ports/manifest-files.js'
 import type { StrategyScope } from '../../resource/prepare.js'
 import type { HookSource } from '../plugin.js'
 import { parseManifests } from './parse.js'
-
-interface LoaderScope extends StrategyScope {
-  readonly context: Context
-}
 
 const pollMs = 60_000
 /** Lets a program finish rewriting a file, which is empty for a moment. */
@@ -26,7 +22,7 @@ const settleMs = 100
 const metricPrefix = 'apiserver_manifest_admission_config_controller'
 
 export class ManifestLoader implements HookSource {
-  readonly #scope: LoaderScope
+  readonly #scope: StrategyScope & { readonly context: Context }
   readonly #files: ManifestFiles
   /** By resource. */
   readonly #objects = new Map<string, readonly KubeObject[]>()
