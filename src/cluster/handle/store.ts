@@ -20,7 +20,7 @@ interface StoreReplica {
   readonly message?: string
 }
 
-export interface StoreStatus {
+interface StoreStatus {
   /** The leader's name. */
   readonly leader?: string
   /** The current Raft term. */
