@@ -1,7 +1,9 @@
 /** A search passes only if each fault acted, each timer had its turn and each property saw what it reads. */
+
 import t from 'tap'
 import { check, defineSystem, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { playModel } from '../../src/user-actors/model/play.js'
 import { faultKinds } from '../../src/user-actors/model/protocol.js'
 import { steppableModel } from '../../src/user-actors/model/session.js'
 import { systemOf } from './textbook/protocols.js'
@@ -88,6 +90,14 @@ const timed = (start, options) => {
   return systemOf({ a: actor }, { invariants: { whole: ({ a }) => !a.isBroken }, ...options })
 }
 
+async function stepToEnd(system, schedule = '') {
+  const steppable = steppableModel(system, { seed: '1', turn: nextTurn }, String)
+  const session = await steppable.begin(await steppable.parse(schedule))
+  await session.run(() => false)
+  await session.close()
+  return { ...session.over(), schedule: session.schedule() }
+}
+
 t.test('late timers fire, and their failures replay', async (t) => {
   const timers = {
     hour: ({ after }, fail) => after(3_600_000, fail),
@@ -104,11 +114,24 @@ t.test('late timers fire, and their failures replay', async (t) => {
     )
     const { schedule, hash } = results[0].counterexample
     t.has(await simulate(timed(start), { schedule }), { outcome: 'failed', hash })
-    const steppable = steppableModel(timed(start), { seed: '1', turn: nextTurn }, String)
-    const session = await steppable.begin(await steppable.parse(schedule))
-    await session.run(() => false)
-    t.has(session.over(), { ok: false })
+    t.has(await stepToEnd(timed(start), schedule), { ok: false, schedule })
+    const stepped = await stepToEnd(timed(start))
+    t.has(stepped, { outcome: 'failed' }, 'a stepped run reaches the timer by itself')
+    t.has(await simulate(timed(start), { schedule: stepped.schedule }), { outcome: 'failed', message: stepped.message })
+    const play = (options) => playModel(timed(start), { turn: nextTurn, ...options })
+    t.has((await play({ complete: true })).verdict, { outcome: 'failed' }, 'and so does a lesson')
+    const { verdict, choices } = await play({ schedule: schedule.split(',').slice(0, -1).join() })
+    t.same([verdict, choices.length], [undefined, 1], 'one step earlier, it has not passed')
   }
+})
+
+t.test('a stepped run needs the same evidence as its replay', async (t) => {
+  const far = timed(({ after, every }, fail) => every(100, () => {}) && after(3_600_000, fail))
+  t.match(await stepToEnd(far), { outcome: 'inconclusive', message: /was still pending/ })
+  const inVain = systemOf({ tx, rx }, { scenario: ({ drop }) => drop('tx', 'rx') })
+  t.match(await stepToEnd(inVain), { outcome: 'inconclusive', message: /never affected/ })
+  t.has(await stepToEnd(timed(({ every }) => every(100, () => {}))), { outcome: 'passed', message: '' })
+  t.has(await stepToEnd(systemOf({ tx, rx }, { scenario: go, faults: { drops: 1 } })), { outcome: 'passed' }, 'it need not choose a fault')
 })
 
 t.test('faults reach what a late timer sends', async (t) => {

@@ -62,7 +62,6 @@ function moved({ happened, records, place, found }: Move): string {
   ].join('\n')
 }
 
-/** The stepper weighs no evidence, so it does not report a pass. */
 function verdictOf({ outcome, message }: NonNullable<Position['over']>): string {
   if (outcome === 'failed') return `the run failed: ${message}`
   return outcome === 'inconclusive' ? `the run was inconclusive: ${message}` : 'the run ended without a failure'

@@ -1,24 +1,18 @@
 /** Adapts the model checker to `troupe sim`, `troupe step` and `troupe trace`. */
 
 import { CodedError } from '../../base/errors.js'
-import type { Obligation } from '../../base/obligations.js'
-import { createRandom } from '../../base/random.js'
 import type { Crash } from '../../sim/crash-watch.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
 import type { CheckedScenario, RunResult, RunSpec } from '../../sim/run.js'
 import type { RunEnvironment } from '../../sim/run-scenario.js'
-import { assessRun, type RunAssessment } from '../../sim/tally.js'
+import type { RunAssessment } from '../../sim/tally.js'
 import type { SystemDefinition } from '../types.js'
 import { exhaustModel } from './check.js'
-import { checkIsolation } from './isolation.js'
-import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
-import { faultKinds } from './protocol.js'
-import { runAtRandom } from './random.js'
+import { idsTo, type ModelOptions, type Position, pathTo, withModel } from './model.js'
 import { createPathRecorder, hashOf, logOf } from './record.js'
-import { RunOn, timersLeft } from './run-on.js'
-import { complete, follow, parseSchedule } from './runs.js'
 import { steppableModel } from './session.js'
 import { shrinkRun } from './shrink.js'
+import { assess, runOf } from './single-run.js'
 import { stepViews } from './view.js'
 
 export interface CheckerOptions {
@@ -71,42 +65,6 @@ function checkSpec({ strategy = 'random', mutants = [], coverage }: RunSpec): vo
   if (strategy !== 'random' && strategy !== 'exhaustive') refuse('strategy', 'the model checker has "random" and "exhaustive"')
   if (mutants.length > 0) refuse('mutant', 'it runs none of the components')
   if (coverage) refuse('coverage', 'use --strategy exhaustive, which reports what it covered')
-}
-
-/** Late timers and isolation cost several times as much as a run, so a sweep checks them in its first seed and a share of the others. */
-const thoroughShare = 0.04
-const shortRunSteps = 20
-
-/** A schedule continues in the default order. Without one, the seed decides. */
-async function runOf(model: Model, { seed, schedule }: RunSpec): Promise<{ readonly position: Position; readonly leftTimers: boolean }> {
-  const start = await model.start()
-  const isRandom = schedule === undefined
-  const end = await (isRandom
-    ? runAtRandom(model, start, seed)
-    : complete(model, await follow(model, start, parseSchedule(schedule), false)))
-  const isThorough = seed === '1' || end.steps <= shortRunSteps || createRandom(`thorough/${seed}`).chance(thoroughShare)
-  const runOn = isThorough || !isRandom ? new RunOn() : new RunOn(0)
-  const position = await runOn.from(model, end, 0)
-  if (isRandom && isThorough) await checkIsolation(model, position)
-  return { position, leftTimers: runOn.leftTimers }
-}
-
-function assess(
-  { evidence, budget }: Model,
-  { verdict, steps, world }: Position,
-  { schedule }: RunSpec,
-  leftTimers: boolean,
-): RunAssessment {
-  const { outcome, message = '' } = verdict ?? {}
-  const kind = world.refused ? 'escape' : 'run'
-  const ended: Obligation = { kind, measured: outcome === 'inconclusive' ? 0 : 1, met: `${steps} steps`, unmet: message }
-  const goals = [...evidence.obligations(), ...(leftTimers ? [timersLeft] : [])]
-  const met = goals.filter(({ measured }) => measured > 0)
-  if (outcome !== 'passed') return { ...assessRun({ ok: outcome !== 'failed', message }, [ended, ...met]), goals: met }
-  // One run need not draw a fault, if there was one to draw.
-  const isExcused = schedule !== undefined || faultKinds.some((kind) => budget[kind] > 0 && evidence.possible.has(kind))
-  const own = [ended, ...evidence.obligations(isExcused ? faultKinds : []), ...(leftTimers ? [timersLeft] : [])]
-  return { ...assessRun({ ok: true, message }, own), goals }
 }
 
 function resultOf(position: Position, { seed, schedule }: RunSpec, scenario: string): Omit<RunResult, keyof RunAssessment> {

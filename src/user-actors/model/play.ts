@@ -10,6 +10,7 @@ import { checkIsolation } from './isolation.js'
 import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
 import type { ModelRun } from './protocol.js'
 import { createPathRecorder, hashOf } from './record.js'
+import { continued, RunOn } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
 import { actorViews, choiceView, messageView, stepViews } from './view.js'
 
@@ -29,7 +30,8 @@ export function playModel(definition: SystemDefinition, options: PlayOptions): P
     const reached = await follow(model, await model.start(), parseSchedule(schedule), lenient)
     const position = options.complete ? await complete(model, reached) : reached
     if (position.verdict) await checkIsolation(model, position)
-    return runOf(model, position)
+    const end = await new RunOn().from(model, position, 0)
+    return runOf(model, options.complete || end === position ? end : continued(position))
   })
 }
 

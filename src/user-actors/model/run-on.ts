@@ -17,6 +17,10 @@ const allowance = { first: 30_000, share: 0.25 }
 
 export const timersLeft = outOfScope('Timers that keep repeating after the faults end: they ran for a limited time, in one order')
 
+/** Withdraws the pass of a run that still has a timer, and offers that timer as its only choice. */
+export const continued = (position: Position): Position =>
+  position.beyond ? { ...position, verdict: undefined, choices: [position.beyond] } : position
+
 export class RunOn {
   /** Whether some run still had a timer when it was stopped. */
   leftTimers = false

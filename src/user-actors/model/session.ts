@@ -1,4 +1,5 @@
 /** A run of the model as a session of the stepper. Every step is a decision, and its candidates include the faults. */
+
 import { CodedError } from '../../base/errors.js'
 import type { Deviation } from '../../sim/schedule/strategy.js'
 import type { EventSummary } from '../../sim/stepper/event-summary.js'
@@ -12,7 +13,9 @@ import type { SystemDefinition } from '../types.js'
 import type { Choice } from './choices.js'
 import { idsTo, Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
 import { createPathRecorder } from './record.js'
+import { continued } from './run-on.js'
 import { follow, parseSchedule } from './runs.js'
+import { assess, runOf } from './single-run.js'
 import { choiceView } from './view.js'
 
 export function steppableModel(definition: SystemDefinition, options: ModelOptions, replay: (schedule: string) => string): Steppable {
@@ -68,6 +71,8 @@ class ModelSession implements Session {
   )
   #position!: Position
   #offers: readonly Offer[] = []
+  /** The length of the last replay. */
+  #replayedSteps = 0
 
   constructor(model: Model, script: ReadonlyMap<number, number>) {
     this.#model = model
@@ -87,11 +92,29 @@ class ModelSession implements Session {
   }
 
   async moveTo(position: Position): Promise<void> {
-    // A schedule can go on after the run has passed. Its script then has an entry for that step.
-    const beyond = this.#script.has(position.steps) && position.beyond
-    this.#position = beyond ? { ...position, verdict: undefined, choices: [beyond] } : position
+    this.#position = await this.#judged(position)
     this.#record(position)
     this.#offers = await offersOf(this.#model, this.#position)
+  }
+
+  /**
+   * Gives a run that has passed so far the outcome of its replay. If a late timer decides that outcome, the run goes on up to there. The
+   * replay has its own model, because listing the offers adds evidence of steps that were never taken.
+   */
+  async #judged(position: Position): Promise<Position> {
+    const { verdict, beyond, steps } = position
+    if (verdict?.outcome !== 'passed') return position
+    // A schedule can go on after the run has passed. Its script then has an entry for that step.
+    if (beyond && (this.#script.has(steps) || steps < this.#replayedSteps)) return continued(position)
+    const { definition, options } = this.#model
+    const order = { seed: options.seed, schedule: idsTo(position).join(',') }
+    return withModel(definition, options, async (model) => {
+      const { position: end, leftTimers } = await runOf(model, order)
+      this.#replayedSteps = end.steps
+      if (beyond && end.steps > steps) return continued(position)
+      const { outcome, unchecked = [] } = assess(model, end, order, leftTimers)
+      return { ...position, verdict: { ...verdict, outcome, message: end.verdict?.message || unchecked.join('; ') } }
+    })
   }
 
   list(): EventSummary[] {
