@@ -57,6 +57,3 @@ export function pathPattern(glob: string): string {
   }
   return `(?s)^${glob.replace(/\/\*\*(?:\/\*\*)*(?:\/|$)|\[!?.[^\]]*\]|[*?.+^$|(){}[\]\\]/g, (token) => translate(token.replace(/^(\/\*\*)+/, '/**')))}$`
 }
-
-/** Why a container waits during a pod-failure fault. Kubernetes defines the `reason`, so only this message identifies the fault. */
-export const podFailureMessage = 'a pod-failure fault is active on this pod'

@@ -12,6 +12,11 @@ export interface ExpectedCrash {
   readonly message?: string | RegExp
 }
 
+/** A built-in scenario expects a crash of a component by the code of its CodedError. */
+export interface CrashRule extends ExpectedCrash {
+  readonly code?: string
+}
+
 /** Crashes of one actor with one message. Kills are not crashes. */
 export interface Crash {
   /** The actor's name. */
@@ -22,6 +27,8 @@ export interface Crash {
   readonly count: number
   /** Whether `expectedCrashes` declares it. */
   readonly expected: boolean
+  /** Set if it failed the run. */
+  readonly fatal?: true
 }
 
 export interface CrashWatch {
@@ -34,17 +41,15 @@ export interface CrashWatch {
 /** Different messages that are kept for each actor. The rest are counted together. */
 const messagesMax = 20
 
-export const describeCrash = ({ actor, message }: Pick<Crash, 'actor' | 'message'>): string => `${actor} crashed: ${message}`
-
 /** Without `expected`, only assertions and programming errors fail the run. With it, every crash that it does not match does. */
-export function createCrashWatch(expected?: readonly ExpectedCrash[]): CrashWatch {
+export function createCrashWatch(expected?: readonly CrashRule[]): CrashWatch {
   const crashes: Crash[] = []
   function count(crash: Omit<Crash, 'count'>): void {
     const own = crashes.filter((one) => one.actor === crash.actor && one.expected === crash.expected)
     const isKept = own.length < messagesMax || own.some((one) => one.message === crash.message)
     const message = isKept ? crash.message : '(other messages)'
     const known = own.find((one) => one.message === message)
-    if (known) crashes[crashes.indexOf(known)] = { ...known, count: known.count + 1 }
+    if (known) crashes[crashes.indexOf(known)] = { ...known, ...crash, message, count: known.count + 1 }
     else crashes.push({ ...crash, message, count: 1 })
   }
   return {
@@ -53,15 +58,17 @@ export function createCrashWatch(expected?: readonly ExpectedCrash[]): CrashWatc
       const { type, message, programmingError } = reason
       if (type === 'killed' || type === 'shutdown') return undefined
       const isExpected = expected?.some((entry) => matches(entry, actor, reason)) === true
-      count({ actor, message, expected: isExpected })
       const cause = programmingError ?? (expected && 'No entry of expectedCrashes matches it')
-      return isExpected || !cause ? undefined : `${describeCrash({ actor, message })}\n  ${cause}`
+      const isFatal = !isExpected && Boolean(cause)
+      count({ actor, message, expected: isExpected, ...(isFatal && { fatal: true }) })
+      return isFatal ? `${actor} crashed: ${message}\n  ${cause}` : undefined
     },
   }
 }
 
-function matches({ actor, message }: ExpectedCrash, name: string, reason: ExitReason): boolean {
+function matches({ actor, message, code }: CrashRule, name: string, reason: ExitReason): boolean {
   if (actor !== undefined && actor !== name) return false
+  if (code !== undefined && code !== reason.code) return false
   if (message === undefined) return reason.programmingError === undefined
   return typeof message === 'string' ? reason.message.includes(message) : reason.message.search(message) >= 0
 }

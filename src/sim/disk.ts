@@ -8,7 +8,6 @@
 
 import { joinBytes } from '../base/bytes.js'
 import type { Clock } from '../base/clock.js'
-import { diskErrorText } from '../base/disk-errors.js'
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import type { Disk, DiskFile } from '../store/disk.js'
@@ -156,7 +155,7 @@ function createFile(file: File, { files, faults, random, perform }: Mount): Disk
         const used = [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
         const room = Math.max(0, faults.capacityBytes - used)
         file.bytes = extended(file.bytes, added.subarray(0, room))
-        if (added.length > room) throw new CodedError('DiskFull', `Cannot append: ${diskErrorText.full}`)
+        if (added.length > room) throw new CodedError('DiskFull', 'Cannot append: no space is left')
       })
     },
     sync: () =>
@@ -164,7 +163,7 @@ function createFile(file: File, { files, faults, random, perform }: Mount): Disk
         if (random.chance(faults.syncLies)) return
         if (random.chance(faults.syncFails)) {
           if (random.chance(0.5)) lose(file, random)
-          throw new CodedError('DiskFailed', `Cannot sync: ${diskErrorText.failed}`)
+          throw new CodedError('DiskFailed', 'Cannot sync: input/output error')
         }
         file.synced = file.bytes.length
       }),

@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.js'
 import type { Clock } from '../base/clock.js'
-import { CodedError, messageOf } from '../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { programmingErrorOf } from '../base/programming-error.js'
 import { type ActivityQuery, type ActivityReport, startingReport } from '../kernel/activity.js'
@@ -156,7 +156,8 @@ interface SharedState extends SimHostOptions {
 
 function crashOf(error: unknown): ExitReason {
   const programmingError = programmingErrorOf(error)
-  return { type: 'crashed', message: messageOf(error), ...(programmingError ? { programmingError } : {}) }
+  const code = codeOf(error)
+  return { type: 'crashed', message: messageOf(error), ...(code ? { code } : {}), ...(programmingError ? { programmingError } : {}) }
 }
 
 class SimActor implements Incarnation {

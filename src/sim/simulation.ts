@@ -13,7 +13,7 @@ import { describe } from '../trace/describe.js'
 import type { TraceHeader, TracePresentation } from '../trace/event.js'
 import type { TraceRecorder } from '../trace/recorder.js'
 import { createSimulatedPorts, type SimulatedPorts } from './behaviours.js'
-import { type Crash, createCrashWatch, type ExpectedCrash, givingUpOf } from './crash-watch.js'
+import { type Crash, type CrashRule, createCrashWatch, givingUpOf } from './crash-watch.js'
 import { type ActorBinding, createSimHost, type SimHost } from './host.js'
 import { leanClock } from './lean.js'
 import { createWire, type WireSettings } from './link.js'
@@ -54,7 +54,7 @@ export interface SimulateOptions extends TreeOptions {
   /** Called before the run starts. Returns a function that is called after every event. */
   readonly monitor?: ((run: MonitoredRun) => () => void) | undefined
   /** See createCrashWatch(). */
-  readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
+  readonly expectedCrashes?: readonly CrashRule[] | undefined
   /** Observes the run (observer.ts). It is ignored if `trace` is set. */
   readonly observer?: HostObserver | undefined
   /** Wraps an actor's binding, for example to get hold of its instance. */

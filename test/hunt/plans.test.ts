@@ -22,6 +22,13 @@ t.test('random plans', async (t) => {
   t.same(randomPlans([], 50, 1), [])
 })
 
+t.test('a request of the start can fail again after a restart', async (t) => {
+  const describeDuring = (change) => `error ${change}`
+  const error = { description: describeDuring(0), describeDuring, point: { fault: 'api-error', change: 0 } }
+  const plan = randomPlans([candidates[1], error], 50, 1).find(({ description }) => description === 'error 2; restart 2')
+  t.same(plan?.point, { fault: 'api-error', change: 2 })
+})
+
 t.test('each point is in exactly one shard', async (t) => {
   const plans = [...candidates.map((one) => planOfAll([one])), ...randomPlans(candidates, 50, 1)]
   const shards = ['1/3', '2/3', '3/3'].map((shard) => plans.filter((plan) => isInShard(plan, shard)))

@@ -8,7 +8,6 @@
 import { parseDuration } from '../../api/meta/duration.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { podFailureMessage } from '../../base/container-effects.js'
 import type { ClusterState } from './cluster-state.js'
 import { isActive } from './kubernetes/pods.js'
 import { containersOf, hasCompleted } from './pod-health.js'
@@ -35,6 +34,8 @@ interface BackOff extends Aftereffect {
   readonly startedAt: number
   readonly seenAt: number
   readonly delayMs: number
+  /** If the container could not be created: its pod, as `Pod default/web-0`. That counts only if a fault has hit the pod. */
+  readonly refusedPod?: string | undefined
 }
 
 /** A container's unsuccessful exit, or without `exitCode` the end of a pod. */
@@ -112,7 +113,8 @@ export class FaultAftermath {
   backOffs(isIgnored: (workload: string) => boolean): Aftereffect[] {
     const now = this.#now()
     const endedAt = this.#active.size > 0 ? now : this.#faultsEndedAt
-    const current = [...[...this.#waiting.values()].flat(), ...this.#jobBackOffs()].filter(
+    const waiting = [...this.#waiting.values()].flat().filter(({ refusedPod }) => !refusedPod || this.#disturbedAt.has(refusedPod))
+    const current = [...waiting, ...this.#jobBackOffs()].filter(
       ({ workload, seenAt, delayMs }) => !isIgnored(workload) && now < Math.max(seenAt, endedAt) + delayMs + overdueMs,
     )
     for (const { workload, startedAt } of current) if (startedAt <= endedAt) this.#heldAt.set(workload, now)
@@ -169,12 +171,13 @@ export class FaultAftermath {
     return containersOf(pod).flatMap(({ name, state, restartCount }) => {
       const { reason, message = '' } = state?.waiting ?? {}
       // The kubelet retries a start that pod-failure refused only after a delay.
-      if (reason !== 'CrashLoopBackOff' && !message.includes(podFailureMessage)) return []
+      const refusedPod = reason === 'CreateContainerError' ? `Pod ${pod.metadata.namespace}/${pod.metadata.name}` : undefined
+      if (reason !== 'CrashLoopBackOff' && !refusedPod) return []
       const delayMs = parseDuration(/^back-off (\S+)/.exec(message)?.[1] ?? '') ?? firstDelayMs
       const cause = `the kubelet's back-off for container "${name}" of pod ${pod.metadata.name}`
       const startedAt = startOf(times, name, restartCount)
       const known = this.#waiting.get(pod.metadata.uid ?? '')?.find((one) => one.cause === cause && one.startedAt === startedAt)
-      return { workload, cause, delayMs: Math.min(delayMs, delayMsMax), startedAt, seenAt: known?.seenAt ?? this.#now() }
+      return { workload, cause, delayMs: Math.min(delayMs, delayMsMax), startedAt, seenAt: known?.seenAt ?? this.#now(), refusedPod }
     })
   }
 

@@ -4,7 +4,6 @@ import type { Assessment } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
 import { troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../sim/coverage.js'
-import { describeCrash } from '../../sim/crash-watch.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
 import { hasCrashed } from '../../sim/tally.js'
@@ -61,7 +60,7 @@ function verdictOf(result: RunResult): string {
 export function remarksOn({ message = '', crashes = [], warnings = [], unchecked = [] }: Partial<RunResult>): string[] {
   return [
     ...crashes
-      .filter((crash) => !message.includes(describeCrash(crash)))
+      .filter(({ fatal }) => !(fatal && message))
       .map(
         ({ actor, message, count, expected }) =>
           `${expected ? 'expected ' : ''}crash: ${actor}${count > 1 ? ` (${count} times)` : ''}: ${message}`,

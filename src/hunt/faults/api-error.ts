@@ -39,12 +39,15 @@ function points(learned: Learned): Candidate<ErrorPoint>[] {
   const turns = new Map<string, number>()
   return all
     .filter((placed) => isNew(placed) || written.has(placed.exchange.request))
-    .flatMap(({ place, text, exchange: { request } }) => {
+    .flatMap(({ place, textDuring, exchange: { request } }) => {
       const kind = `${place.request} ${housekeeping.has(request) || isOfInformer(request, runs[0])}`
       const turn = turns.get(kind) ?? 0
       turns.set(kind, turn + 1)
       const codes = errorCodes.filter((_, i) => turn === 0 || i === turn % errorCodes.length)
-      return codes.map((code) => ({ description: `Error ${code} on ${text}`, point: { fault: 'api-error', ...place, code } }))
+      return codes.map((code) => {
+        const describeDuring = (change: number): string => `Error ${code} on ${textDuring(change)}`
+        return { description: describeDuring(place.change), describeDuring, point: { fault: 'api-error', ...place, code } }
+      })
     })
 }
 

@@ -33,6 +33,8 @@ export interface Learned {
 export interface Candidate<P extends Point = Point> {
   readonly description: string
   readonly point: P
+  /** Describes the same point during another change. Only an API error has it. */
+  readonly describeDuring?: (change: number) => string
 }
 
 export interface Injector extends Hooks {

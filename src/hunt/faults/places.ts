@@ -35,12 +35,11 @@ export interface Placed<E extends Exchange> {
   readonly exchange: E
   /** Such as '"create secrets default/a" (change 1)'. */
   readonly text: string
+  /** The text of the same request during another change. */
+  textDuring(change: number): string
 }
 
 const describeTime = (change: number): string => (change === 0 ? 'at start' : `change ${change}`)
-
-/** Rewrites the description of a request at the operator's start, for a restart during `change`. */
-export const movedFromStart = (text: string, change: number): string => text.replace(`(${describeTime(0)}`, `(${describeTime(change)}`)
 
 /** Leaves out what only some runs did. `object` is the name to show. */
 export function commonPlaces<E extends Exchange>(
@@ -61,8 +60,9 @@ export function commonPlaces<E extends Exchange>(
     if (lists.some((list) => countIn(list) < occurrence)) return []
     const object = objectOf(exchange)
     const isAmbiguous = occurrence > 1 && (isStable || !object)
-    const when = `${describeTime(change)}${isAmbiguous ? `, occurrence ${occurrence}` : ''}`
-    return [{ place: { ...selector, occurrence }, exchange, text: `"${`${request.label} ${object}`.trim()}" (${when})` }]
+    const textDuring = (during: number): string =>
+      `"${`${request.label} ${object}`.trim()}" (${describeTime(during)}${isAmbiguous ? `, occurrence ${occurrence}` : ''})`
+    return [{ place: { ...selector, occurrence }, exchange, text: textDuring(change), textDuring }]
   })
 }
 

@@ -2,6 +2,7 @@
  * Tests points while the runs without faults are still going on, if cores are idle. The changes that all of those runs have finished form
  * a shorter workload with a baseline of its own. A result counts only if the whole baseline later bears it out.
  */
+
 import { sleep } from '../../base/clock.js'
 import type { Settings } from '../options.js'
 import type { Run } from '../run.js'
@@ -12,6 +13,7 @@ import { Baseline, type Reference, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import type { JobPool } from './job-pool.js'
 import { type AnyPlan, isInShard, titleOf } from './plans.js'
+import { planOfAll } from './random.js'
 import { allowsShortRuns } from './short-runs.js'
 import type { TestContext, Tested } from './tested.js'
 
@@ -119,7 +121,7 @@ export class EarlyPoints {
         () => {},
       )
       .filter(({ point }) => point.change > 0 && (point.fault !== 'stale-view' || point.through !== undefined))
-      .map((candidate): AnyPlan => ({ kind: 'HuntPlan', ...candidate }))
+      .map((candidate): AnyPlan => planOfAll([candidate]))
       .filter((plan) => !shard || isInShard(plan, shard))
     this.#prefix = { changes, runs, baseline, plans }
     return this.#prefix

@@ -2,7 +2,6 @@
 
 import { createRandom, type Random } from '../../base/random.js'
 import type { Candidate } from '../faults/fault.js'
-import { movedFromStart } from '../faults/places.js'
 import type { HuntPlan } from '../types.js'
 import { titleOf } from './plans.js'
 
@@ -52,9 +51,7 @@ function fits({ point, description }: Candidate, chosen: readonly Candidate[]): 
 /** A restarted operator repeats the requests of its start, which no fault-free run makes at that time. */
 function errorsAfter({ point: { fault, change } }: Candidate, candidates: readonly Candidate[]): Candidate[] {
   if (!restarts.includes(fault) || change === 0) return []
-  return candidates.flatMap(({ point, description }) =>
-    point.fault === 'api-error' && point.change === 0
-      ? [{ point: { ...point, change }, description: movedFromStart(description, change) }]
-      : [],
+  return candidates.flatMap(({ point, describeDuring }) =>
+    describeDuring && point.change === 0 ? [{ point: { ...point, change }, description: describeDuring(change) }] : [],
   )
 }

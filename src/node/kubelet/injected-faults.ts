@@ -1,5 +1,4 @@
 /** The kubelet's part in the container-kill and pod-failure faults. It uses only the runtime port, so it works on every runtime. */
-import { podFailureMessage } from '../../base/container-effects.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { Container, Runtime } from '../runtime/runtime.js'
@@ -18,7 +17,7 @@ export async function killContainers(runtime: Runtime, isTarget: (container: Con
 }
 
 export function refuseFailedPod(context: Context, podUid: string): void {
-  if (hitFailures(context, podUid)) throw new CodedError('CreateContainer', podFailureMessage)
+  if (hitFailures(context, podUid)) throw new CodedError('CreateContainer', 'a pod-failure fault is active on this pod')
 }
 
 /** Kills the containers of a failed pod, including one that was being created when the fault began. */

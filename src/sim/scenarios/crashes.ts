@@ -5,7 +5,6 @@
 
 import type { Deployment } from '../../api/types/apps-v1.js'
 import { sleep } from '../../base/clock.js'
-import { diskErrorText } from '../../base/disk-errors.js'
 import { CodedError } from '../../base/errors.js'
 import { deployments, pods } from '../../client/resources.js'
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
@@ -26,7 +25,7 @@ export const crashes: Scenario = {
   topology: 'cluster',
   takesNoPlan: true,
   // The replica that stays broken may have a full or failing disk.
-  expectedCrashes: Object.values(diskErrorText).map((message) => ({ message })),
+  expectedCrashes: [{ code: 'DiskFull' }, { code: 'DiskFailed' }],
   async run(sim, { seed }) {
     await crashesUnderDeployment(sim)
     await clusterMustServe(sim, await pickMinority(sim, seed), 'web')

@@ -8,7 +8,7 @@ import type { Plan } from '../../chaos/plan/plan.js'
 import type { RandomPlanOptions } from '../../chaos/plan/random-plan.js'
 import type { ChaosResult } from '../../chaos/result.js'
 import type { TracePresentation } from '../../trace/event.js'
-import type { ExpectedCrash } from '../crash-watch.js'
+import type { CrashRule } from '../crash-watch.js'
 import type { RehearsalReport } from '../manifests/rehearsal-spec.js'
 import type { OwnActor } from '../own-actor.js'
 import type { ScenarioContext } from '../scenario-context.js'
@@ -66,7 +66,7 @@ export interface Scenario {
   readonly monitor?: SimulateOptions['monitor']
   /** Whether it supports `skip`. */
   readonly skippable?: boolean
-  readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
+  readonly expectedCrashes?: readonly CrashRule[] | undefined
   /** Whether the scenario supports directed exploration: it runs any given plan and calls `onEnd`. */
   readonly directed?: boolean
   /** Whether the scenario has fixed faults, or none, and so accepts no plan. */

@@ -6,7 +6,6 @@
 import { joinBytes } from '../../base/bytes.js'
 import type { Clock } from '../../base/clock.js'
 import { sleep } from '../../base/clock.js'
-import { diskErrorText } from '../../base/disk-errors.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
 import type { Faults } from '../../kernel/faults.js'
@@ -163,12 +162,12 @@ class FaultyFile implements DiskFile {
     const full = disk.find('full')
     if (full) {
       disk.hit(full)
-      throw new CodedError('DiskFull', `Cannot append: ${diskErrorText.full}`)
+      throw new CodedError('DiskFull', 'Cannot append: no space is left')
     }
     if (disk.draw('torn-write')) {
       const bytes = joinBytes(chunks)
       await this.#write([bytes.subarray(0, disk.below(bytes.length + 1))])
-      throw new CodedError('DiskFailed', `Cannot append: ${diskErrorText.failed}`)
+      throw new CodedError('DiskFailed', 'Cannot append: input/output error')
     }
     if (disk.draw('bit-flip')) {
       const bytes = joinBytes(chunks)
