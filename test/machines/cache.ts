@@ -15,6 +15,9 @@ export async function cached(name: string, fill: (dir: string) => Promise<void>)
   try {
     await fill(partial)
     renameSync(partial, dir)
+  } catch (error) {
+    // Another test file may have installed the same system meanwhile.
+    if (!existsSync(dir)) throw error
   } finally {
     rmSync(partial, { recursive: true, force: true })
   }
