@@ -125,14 +125,24 @@ t.test('late timers fire, and their failures replay', async (t) => {
   }
 })
 
-t.test('a stepped run needs the same evidence as its replay', async (t) => {
-  const far = timed(({ after, every }, fail) => every(100, () => {}) && after(3_600_000, fail))
-  t.match(await stepToEnd(far), { outcome: 'inconclusive', message: /was still pending/ })
-  const inVain = systemOf({ tx, rx }, { scenario: ({ drop }) => drop('tx', 'rx') })
-  t.match(await stepToEnd(inVain), { outcome: 'inconclusive', message: /never affected/ })
-  t.has(await stepToEnd(timed(({ every }) => every(100, () => {}))), { outcome: 'passed', message: '' })
-  t.has(await stepToEnd(systemOf({ tx, rx }, { scenario: go, faults: { drops: 1 } })), { outcome: 'passed' }, 'it need not choose a fault')
-})
+const verdictOf = async (system, options) => (await playModel(system, { turn: nextTurn, ...options })).verdict
+const singleRuns = {
+  'in the stepper': stepToEnd,
+  'of a lesson': (system) => verdictOf(system, { complete: true }),
+  'chosen step by step': async (system) => verdictOf(system, { schedule: (await stepToEnd(system)).schedule }),
+}
+
+for (const [name, run] of Object.entries(singleRuns))
+  t.test(`a run ${name} needs the same evidence as its replay`, async (t) => {
+    const far = timed(({ after, every }, fail) => every(100, () => {}) && after(3_600_000, fail))
+    t.match(await run(far), { outcome: 'inconclusive', message: /was still pending/ })
+    const inVain = systemOf({ tx, rx }, { scenario: ({ drop }) => drop('tx', 'rx') })
+    t.match(await run(inVain), { outcome: 'inconclusive', message: /never affected/ })
+    const misspelled = systemOf({ tx, rx }, { scenario: go, invariants: { short: ({ rx }) => !rx.lgo } })
+    t.match(await run(misspelled), { outcome: 'inconclusive', message: /"lgo"/ })
+    t.has(await run(timed(({ every }) => every(100, () => {}))), { outcome: 'passed', message: '' })
+    t.has(await run(systemOf({ tx, rx }, { scenario: go, faults: { drops: 1 } })), { outcome: 'passed' }, 'it need not choose a fault')
+  })
 
 t.test('faults reach what a late timer sends', async (t) => {
   const late = (context) => context.after(5000, tx(context).go) && {}

@@ -16,7 +16,7 @@ function adviceOf({ outcome }: RunVerdict, { lesson, state }: Session): Advice {
   const { tone, runTitle: title } = outcomes[outcome]
   const button = lesson.lab ? 'Grade' : 'Check'
   const isOriginal = !lesson.lab && runCode === lesson.code
-  if (outcome === 'inconclusive') return { tone, title, next: `change the code, and press ${button}.` }
+  if (outcome === 'inconclusive') return { tone, title, next: `press ${button} to try more runs. If that does not pass, change the code.` }
   if (outcome === 'passed')
     return isOriginal
       ? { tone: 'accent', title: 'No bug in this run', next: 'go back, and try another order of events or a fault.' }

@@ -12,6 +12,7 @@ import type { ModelRun } from './protocol.js'
 import { createPathRecorder, hashOf } from './record.js'
 import { continued, RunOn } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
+import { verdictOf } from './single-run.js'
 import { actorViews, choiceView, messageView, stepViews } from './view.js'
 
 export interface PlayOptions extends Omit<ModelOptions, 'seed' | 'merge'> {
@@ -30,8 +31,10 @@ export function playModel(definition: SystemDefinition, options: PlayOptions): P
     const reached = await follow(model, await model.start(), parseSchedule(schedule), lenient)
     const position = options.complete ? await complete(model, reached) : reached
     if (position.verdict) await checkIsolation(model, position)
-    const end = await new RunOn().from(model, position, 0)
-    return runOf(model, options.complete || end === position ? end : continued(position))
+    const runOn = new RunOn()
+    const end = await runOn.from(model, position, 0)
+    if (end !== position && !options.complete) return runView(model, continued(position))
+    return runView(model, { ...end, verdict: verdictOf(model, end, runOn.leftTimers) })
   })
 }
 
@@ -47,7 +50,7 @@ export async function confirm(definition: SystemDefinition, options: PlayOptions
   )
 }
 
-function runOf(model: Model, position: Position): ModelRun {
+function runView(model: Model, position: Position): ModelRun {
   const { world, previous, verdict } = position
   const { seed } = model.options
   const trace = keepTrace()

@@ -15,7 +15,7 @@ import { idsTo, Model, type ModelOptions, type Position, pathTo, withModel } fro
 import { createPathRecorder } from './record.js'
 import { continued } from './run-on.js'
 import { follow, parseSchedule } from './runs.js'
-import { assess, runOf } from './single-run.js'
+import { runOf, verdictOf } from './single-run.js'
 import { choiceView } from './view.js'
 
 export function steppableModel(definition: SystemDefinition, options: ModelOptions, replay: (schedule: string) => string): Steppable {
@@ -112,8 +112,7 @@ class ModelSession implements Session {
       const { position: end, leftTimers } = await runOf(model, order)
       this.#replayedSteps = end.steps
       if (beyond && end.steps > steps) return continued(position)
-      const { outcome, unchecked = [] } = assess(model, end, order, leftTimers)
-      return { ...position, verdict: { ...verdict, outcome, message: end.verdict?.message || unchecked.join('; ') } }
+      return { ...position, verdict: verdictOf(model, end, leftTimers) }
     })
   }
 

@@ -4,8 +4,8 @@ import { createRandom } from '../../base/random.js'
 import type { RunSpec } from '../../sim/run.js'
 import { assessRun, type RunAssessment } from '../../sim/tally.js'
 import { checkIsolation } from './isolation.js'
-import type { Model, Position } from './model.js'
-import { faultKinds } from './protocol.js'
+import { idsTo, type Model, type Position } from './model.js'
+import { faultKinds, type Verdict } from './protocol.js'
 import { runAtRandom } from './random.js'
 import { RunOn, timersLeft } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
@@ -36,7 +36,7 @@ export async function runOf(
 export function assess(
   { evidence, budget }: Model,
   { verdict, steps, world }: Position,
-  { schedule }: Order,
+  { schedule }: Pick<Order, 'schedule'>,
   leftTimers: boolean,
 ): RunAssessment {
   const { outcome, message = '' } = verdict ?? {}
@@ -49,4 +49,11 @@ export function assess(
   const isExcused = schedule !== undefined || faultKinds.some((kind) => budget[kind] > 0 && evidence.possible.has(kind))
   const own = [ended, ...evidence.obligations(isExcused ? faultKinds : []), ...(leftTimers ? [timersLeft] : [])]
   return { ...assessRun({ ok: true, message }, own), goals }
+}
+
+/** The verdict at the end of a schedule. A pass that lacks evidence is inconclusive. The model must not have made any other run. */
+export function verdictOf(model: Model, end: Position, leftTimers: boolean): Verdict | undefined {
+  if (end.verdict?.outcome !== 'passed') return end.verdict
+  const { outcome, unchecked = [] } = assess(model, end, { schedule: idsTo(end).join(',') }, leftTimers)
+  return { ...end.verdict, outcome, message: unchecked.join('; ') }
 }
