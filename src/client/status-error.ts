@@ -1,5 +1,7 @@
 /** Converts a Status response to an ApiError, and classifies such errors. */
 import { ApiError, type Status } from '../api/meta/status.js'
+import { codeOf } from '../base/errors.js'
+import { isOutcomeUnknown } from '../kernel/protocol.js'
 
 export function apiErrorOf(status: Status): ApiError {
   return new ApiError(status.code ?? 500, status.reason ?? '', status.message ?? '', status.details, status.metadata ?? {})
@@ -16,6 +18,15 @@ export const isConflict = (error: unknown): boolean => reasonOf(error) === 'Conf
 /** Whether the requested resourceVersion is too old, so that the caller must relist. */
 export const isExpired = (error: unknown): boolean =>
   error instanceof ApiError && (error.status.code === 410 || error.status.reason === 'Expired')
+
+/**
+ * Whether a failed write may have been applied, or may still be: there was no response, or the server gave up waiting for its store. A 504
+ * that asks for a retry comes before the write.
+ */
+export function mayHaveApplied(error: unknown): boolean {
+  if (!(error instanceof ApiError)) return isOutcomeUnknown(codeOf(error))
+  return error.status.code === 504 && !error.status.details?.retryAfterSeconds
+}
 
 /** For Promise.catch(). A conflict is rethrown like any other error: no watch event need follow it, so only a retry repeats the work. */
 export function ignoreNotFound(error: unknown): undefined {

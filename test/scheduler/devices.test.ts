@@ -49,7 +49,7 @@ t.test('no device is allocated twice when requests and responses are lost', asyn
       watchDelayMs: () => (harness?.random.below(4) === 0 ? 1000 : 5),
       fate: ({ method, path }) =>
         (method === 'POST' ? path.includes('/binding') : path.includes('/resourceclaims')) && harness?.random.chance(0.3)
-          ? harness.random.pick(['lose-answer', 'lose-request', 'refuse'] as const)
+          ? harness.random.pick(['lose-answer', 'lose-request', 'refuse', 'time-out'] as const)
           : 'answer',
     })
     harness = created
@@ -72,6 +72,29 @@ t.test('no device is allocated twice when requests and responses are lost', asyn
     scheduler.check()
     created.stop()
   }
+})
+
+t.test("a reservation for the same pod on another node is not taken for the scheduler's own write", async (t) => {
+  let isOvertaken = false
+  const harness: SchedulerHarness = createSchedulerHarness('overtaken', {
+    fate({ method, path }) {
+      if (isOvertaken || method !== 'PUT' || !path.includes('/resourceclaims/a/status')) return 'answer'
+      isOvertaken = true
+      const results = [{ request: 'r', driver: 'a.com', pool: 'other', device: 'd0' }]
+      const reservedFor = [{ resource: 'pods', name: 'a', uid: harness.pod('a').metadata.uid }]
+      const status = { allocation: { devices: { results }, nodeSelector: missingNode }, reservedFor }
+      writeWithStatus(harness.api, group('resourceclaims'), { ...claimOf(harness, 'a'), status })
+      return 'answer'
+    },
+  })
+  harness.addNode('n1')
+  addDevices(harness, 1)
+  harness.schedule()
+  addClaimant(harness, 'a')
+  await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 60_000)
+  t.ok(isOvertaken)
+  t.notOk(claimOf(harness, 'a').status.allocation.nodeSelector, "the pod's node can use its device")
+  harness.stop()
 })
 
 t.test('a claim whose devices are on an unusable node is deallocated', async (t) => {

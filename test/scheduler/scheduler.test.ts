@@ -65,7 +65,7 @@ t.test('no node is overcommitted when requests and responses are lost', async (t
       watchDelayMs: () => (harness?.random.below(4) === 0 ? 300 : 5),
       fate: ({ method, path }) =>
         method === 'POST' && path.includes('/binding') && harness?.random.chance(0.2)
-          ? harness.random.pick(['lose-answer', 'lose-request', 'refuse'] as const)
+          ? harness.random.pick(['lose-answer', 'lose-request', 'refuse', 'time-out'] as const)
           : 'answer',
     })
     harness = created
@@ -319,21 +319,22 @@ t.test('a scheduler crash between assuming and binding loses no pod', async (t) 
   }
 })
 
-t.test('after a lost binding response, the pod is read instead of bound again', async (t) => {
-  let lost = 0
-  const harness = createSchedulerHarness('lost', {
-    fate: ({ path }) => (path.includes('/binding') && ++lost === 1 ? 'lose-answer' : 'answer'),
+for (const fate of ['lose-answer', 'time-out'] as const)
+  t.test(`after a binding with an unknown outcome (${fate}), the pod is read instead of bound again`, async (t) => {
+    let lost = 0
+    const harness = createSchedulerHarness('lost', {
+      fate: ({ path }) => (path.includes('/binding') && ++lost === 1 ? fate : 'answer'),
+    })
+    harness.addNode('n1')
+    harness.schedule()
+    harness.addPod('a')
+    await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
+    await harness.run(5000)
+    t.equal(lost, 1)
+    t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
+    t.strictSame(harness.events('FailedScheduling'), [])
+    harness.stop()
   })
-  harness.addNode('n1')
-  harness.schedule()
-  harness.addPod('a')
-  await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
-  await harness.run(5000)
-  t.equal(lost, 1)
-  t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
-  t.strictSame(harness.events('FailedScheduling'), [])
-  harness.stop()
-})
 
 t.test('a failed binding releases the node and is retried with backoff', async (t) => {
   let failures = 0

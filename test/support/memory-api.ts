@@ -42,8 +42,8 @@ interface Change {
   readonly object: ApiObject
 }
 
-/** The outcome of a request. With 'refuse', the request is not delivered and the client knows that. */
-export type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse'
+/** The outcome of a request. 'refuse': it is not delivered, and the client knows that. 'time-out': it is applied, but gets a 504. */
+export type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse' | 'time-out'
 
 export interface MemoryApiOptions {
   readonly clock: Clock
@@ -264,6 +264,10 @@ export function createMemoryApi({
     }
     await sleep(clock, random.between(0, delayMs), signal)
     if (outcome === 'lose-answer') throw new CodedError('ActorDown', 'Cannot call "apiserver": it died')
+    if (outcome === 'time-out') {
+      status = 504
+      answer = new ApiError(status, 'Timeout', 'request did not complete within the allotted timeout').status
+    }
     return { status, headers: {}, body: encoder.encode(JSON.stringify(answer)) }
   }
 

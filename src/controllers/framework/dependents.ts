@@ -1,15 +1,14 @@
 /**
- * Creates and deletes dependents so that a lost response never causes a duplicate. The controller resolves generateName itself and retries
- * with the same name, so AlreadyExists on a retry means that an earlier attempt succeeded. Deletes have a UID precondition, which makes
- * them safe to retry. An outcome that is still unknown after the retries forces a relist (client/consistency.ts).
+ * Creates and deletes dependents so that an unknown outcome never causes a duplicate. The controller resolves generateName itself and
+ * retries with the same random name, which identifies the write. Deletes have a UID precondition, which makes them safe to retry.
+ * An outcome that is still unknown after the retries forces a relist (client/consistency.ts).
  */
 import { sleep } from '../../base/clock.js'
-import { CodedError, codeOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import type { DeleteOptions } from '../../client/client.js'
 import type { Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
-import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-error.js'
-import { isOutcomeUnknown } from '../../kernel/protocol.js'
+import { isAlreadyExists, isConflict, isNotFound, mayHaveApplied } from '../../client/status-error.js'
 import type { ControllerKit } from './controller.js'
 import { controllerOf } from './ownership.js'
 
@@ -22,7 +21,7 @@ type Kit = Pick<ControllerKit, 'client' | 'context' | 'writes'>
 
 /**
  * Creates `object` for the owner with the key `ownerKey`, generating a name if it has only metadata.generateName. Throws the server's
- * error, except for an AlreadyExists that an earlier attempt caused.
+ * error. A fixed name does not show which request created an object, so AlreadyExists may be due to an earlier attempt of this call.
  */
 export async function createDependent<T extends ApiObject>(
   { client, context, writes }: Kit,
@@ -54,10 +53,11 @@ export async function createDependent<T extends ApiObject>(
     } catch (error) {
       if (isAlreadyExists(error) && unknown) {
         const selection = { ...(namespace ? { namespace } : {}), fieldSelector: `metadata.name=${wanted.metadata.name}` }
-        const [ours] = (await client.list(informer.resource, selection).catch(fail)).items
-        if (ours && controllerOf(ours)?.uid === controllerOf(object)?.uid) {
-          writes.wrote(ownerKey, informer, ours)
-          return ours
+        const [found] = (await client.list(informer.resource, selection).catch(fail)).items
+        if (found && controllerOf(found)?.uid === controllerOf(object)?.uid) {
+          writes.wrote(ownerKey, informer, found)
+          if (isGenerated) return found
+          throw error
         }
       }
       if (isAlreadyExists(error) && isGenerated && attempt < attemptsMax) {
@@ -65,14 +65,14 @@ export async function createDependent<T extends ApiObject>(
         unknown = false
         continue
       }
-      if (!isOutcomeUnknown(codeOf(error))) fail(error)
+      if (!mayHaveApplied(error)) fail(error)
       unknown = true
       if (attempt === attemptsMax) fail(error)
       await sleep(context.clock, retryDelayMs * 2 ** attempt, context.signal)
     }
 }
 
-/** Deletes `object`, with a UID precondition, for the owner with the key `ownerKey`. Returns whether it existed. */
+/** Deletes `object`, with a UID precondition, for the owner with the key `ownerKey`. Returns false if it was found to be gone. */
 export async function deleteDependent<T extends ApiObject>(
   { client, context, writes }: Kit,
   ownerKey: string,
@@ -89,11 +89,11 @@ export async function deleteDependent<T extends ApiObject>(
     } catch (error) {
       if (isNotFound(error)) {
         writes.deleted(ownerKey, informer, object)
-        return attempt > 1
+        return false
       }
       // A conflict probably means that another object has the name. The original may still exist, so a relist is needed.
       if (isConflict(error) || attempt > 1) writes.unknown(ownerKey, informer)
-      if (!isOutcomeUnknown(codeOf(error)) || attempt === attemptsMax) throw error
+      if (!mayHaveApplied(error) || attempt === attemptsMax) throw error
       await sleep(context.clock, retryDelayMs * 2 ** attempt, context.signal)
     }
 }

@@ -1,12 +1,12 @@
 /** The scheduler's writes to ResourceClaims: allocating, reserving, deallocating and unreserving. */
 import { isReservedFor } from '../../api/devices/pod-claims.js'
+import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { AllocationResult, ResourceClaim, ResourceClaimConsumerReference } from '../../api/types/resource-v1.js'
 import { sleep } from '../../base/clock.js'
-import { codeOf, messageOf } from '../../base/errors.js'
+import { messageOf } from '../../base/errors.js'
 import { keyOf, resourceClaims } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { isConflict, isNotFound, mayHaveApplied } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
-import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { Handle } from '../framework/plugin.js'
 import { usesBindingConditions } from './gated-features.js'
 
@@ -25,6 +25,11 @@ export async function bindClaim(
   claim: ResourceClaim,
   allocation?: AllocationResult,
 ): Promise<ResourceClaim | string> {
+  // A reservation may come from another scheduler or from a delayed write, with devices that the chosen node cannot use.
+  const isBound = (found: ResourceClaim): boolean =>
+    isReservedFor(found, consumer.uid) &&
+    (!allocation || semanticallyEqual(found.status?.allocation?.nodeSelector, allocation.nodeSelector))
+  if (isBound(claim)) return claim
   let current = claim
   for (let attempt = 1; ; attempt++)
     try {
@@ -33,12 +38,12 @@ export async function bindClaim(
       if (handle.signal.aborted) throw error
       const step = allocation ? 'add allocation and reservation to claim' : 'add reservation to claim'
       const failure = `${step} ${keyOf(claim)}: ${messageOf(error)}`
-      if (!isConflict(error) && !isOutcomeUnknown(codeOf(error))) return failure
+      if (!isConflict(error) && !mayHaveApplied(error)) return failure
       // The write may have succeeded, which must be known before the devices can go to another claim.
       const newest = await read(handle, claim)
       if (!newest) return failure
       handle.devices().wrote(newest)
-      if (isReservedFor(newest, consumer.uid)) return newest
+      if (isBound(newest)) return newest
       if (attempt === attemptsMax) return failure
       current = newest
     }

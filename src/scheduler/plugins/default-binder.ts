@@ -1,16 +1,15 @@
 /**
  * DefaultBinder creates the pod's Binding (plugins/defaultbinder). The API server rejects it if the pod is already bound, gated or
- * terminating. If the response is lost, the plugin reads the pod to learn the outcome.
+ * terminating. After an unknown outcome, the plugin reads the pod's node.
  */
 
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Binding } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
-import { codeOf, messageOf } from '../../base/errors.js'
+import { messageOf } from '../../base/errors.js'
 import { withCause } from '../../client/causes.js'
 import { pods, resourceType } from '../../client/resources.js'
-import { isNotFound, reasonOf } from '../../client/status-error.js'
-import { isOutcomeUnknown } from '../../kernel/protocol.js'
+import { isConflict, isNotFound, mayHaveApplied } from '../../client/status-error.js'
 import { bindCause } from '../framework/cause.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
 import { failed, type Status, success } from '../framework/status.js'
@@ -39,9 +38,8 @@ export const defaultBinder: PluginFactory = (handle) => ({
       return success
     } catch (error) {
       if (handle.signal.aborted) throw error
-      // The conflict may be with this same binding, if the transport resent it after losing the first response.
-      if (isOutcomeUnknown(codeOf(error)) || reasonOf(error) === 'Conflict')
-        return await confirmBinding(handle, pod, node, messageOf(error))
+      // A pod that is on this node must keep its reservations, whichever request bound it.
+      if (mayHaveApplied(error) || isConflict(error)) return await confirmBinding(handle, pod, node, messageOf(error))
       return failed(messageOf(error))
     }
   },

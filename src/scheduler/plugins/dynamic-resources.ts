@@ -260,7 +260,7 @@ async function preBind(handle: Handle, unreserving: PendingUnreserves, state: Cy
     const newest = handle.devices().claim(keyOf(seen))
     const claim = newest && uidOf(newest) === uidOf(seen) ? newest : seen
     const consumer = consumerOfClaim(pod.pod, claim, group)
-    const bound = isReservedFor(claim, consumer.uid) ? claim : await bindClaim(handle, consumer, claim, decided.get(uidOf(claim)))
+    const bound = await bindClaim(handle, consumer, claim, decided.get(uidOf(claim)))
     if (typeof bound === 'string') return failed(bound)
     claims[i] = bound
     decided.delete(uidOf(claim))
