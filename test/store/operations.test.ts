@@ -1,7 +1,7 @@
 /** Replicas with lost or damaged disks rejoin as new members and catch up, without losing acknowledged writes. */
 import t, { type Test } from 'tap'
 import { sleep } from '../../src/base/clock.js'
-import { codeOf } from '../../src/base/errors.js'
+import { CodedError, codeOf } from '../../src/base/errors.js'
 import { createClusterStore } from '../../src/cluster/handle/store.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import { ordinalOf } from '../../src/store/repair/member-id.js'
@@ -307,3 +307,50 @@ async function wipe({ disks, clock }: StoreHarness, name: string): Promise<void>
   const disk = disks.get(name)?.mount(clock)
   for (const file of (await disk?.list()) ?? []) await disk?.remove(file)
 }
+
+/** cluster.store, whose first call of `method` takes effect and loses its response. */
+function losingResponse({ context, names }: StoreHarness, method: string) {
+  let isLost = false
+  const actor = (name: string) => ({
+    async call(...args) {
+      const result = await context.actor(name).call(...args)
+      if (isLost || args[0] !== method) return result
+      isLost = true
+      throw new CodedError('ActorDown', `"${name}" died`)
+    },
+  })
+  return createClusterStore(() => ({ actor }), names)
+}
+
+t.test('a membership change that lost its response is not reported as refused', (t) =>
+  withStore({ seed: 'lost change' }, async (harness) => {
+    await allVote(harness)
+    const store = losingResponse(harness, 'changeMember')
+    const { leader } = await store.status()
+    const follower = harness.names.find((name) => name !== leader)
+    await t.rejects(store.changeMember('remove', follower), { code: 'NoLeader', message: /unknown/ })
+    t.equal((await store.members()).length, 2)
+  }),
+)
+
+t.test('of two equal membership changes at once, one is refused', (t) =>
+  withStore({ seed: 'equal changes' }, async (harness) => {
+    await allVote(harness)
+    const store = createClusterStore(() => harness.context, harness.names)
+    const { leader } = await store.status()
+    const follower = harness.names.find((name) => name !== leader)
+    const remove = () => store.changeMember('remove', follower).then(() => 'done', codeOf)
+    t.strictSame((await Promise.all([remove(), remove()])).sort(), ['MemberRefused', 'done'])
+  }),
+)
+
+t.test('a leadership transfer that lost its response is not repeated', async (t) => {
+  for (const seed of seeds)
+    await withStore({ seed: `lost transfer/${seed}` }, async (harness) => {
+      await allVote(harness)
+      const store = losingResponse(harness, 'transferLeadership')
+      const { leader, term } = await store.status()
+      t.not(await store.moveLeader(), leader)
+      t.equal((await store.status()).term, term + 1)
+    })
+})

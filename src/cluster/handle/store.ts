@@ -53,8 +53,9 @@ export interface ClusterStore {
 const statusTimeoutMs = 2_000
 /** A replica that lags by more entries than this is reported as 'behind'. */
 const lagMax = 1_000
+const unknownOutcomes: readonly string[] = ['ActorDown', 'LeaderChanged']
 /** Errors after which another replica is tried. */
-const retryable: readonly string[] = ['NoLeader', 'ActorNotRunning', 'ActorDown']
+const retryable: readonly string[] = ['NoLeader', 'ActorNotRunning', ...unknownOutcomes]
 
 interface Examined {
   readonly name: string
@@ -100,7 +101,7 @@ export function createClusterStore(context: () => Context | undefined, names: re
     return [...new Set([...first, ...candidates, ...names])]
   }
 
-  /** Tries the replicas in turn until one responds. Retrying is safe: a repeated request is either already applied or refused. */
+  /** Tries the replicas in turn until one responds. An attempt that failed may have taken effect. */
   async function tryReplicas<T>(call: (name: string) => Promise<T>, candidates = names): Promise<T> {
     let last: unknown
     for (const name of await servingFirst(candidates))
@@ -149,7 +150,20 @@ export function createClusterStore(context: () => Context | undefined, names: re
     async changeMember(action, name) {
       // Try the affected replica last: adding or removing it restarts it before it can respond.
       const others = names.filter((other) => other !== name)
-      await tryReplicas((replica) => ref(replica).call('changeMember', { action, name }), others)
+      let isUnknown = false
+      const attempt = (replica: string) =>
+        ref(replica)
+          .call('changeMember', { action, name })
+          .catch((error: unknown) => {
+            isUnknown ||= unknownOutcomes.includes(codeOf(error) ?? '')
+            throw error
+          })
+      await tryReplicas(attempt, others).catch((cause: unknown) => {
+        if (!isUnknown) throw cause
+        // Even a refusal may be due to the earlier attempt.
+        const message = `The request to ${action} "${name}" was interrupted, and its outcome is unknown. Check "troupe store members list"`
+        throw new CodedError('NoLeader', message, { cause })
+      })
     },
     async moveLeader(to) {
       const { members } = await tryReplicas((name) => ref(name).call('members', {}))
@@ -159,7 +173,16 @@ export function createClusterStore(context: () => Context | undefined, names: re
           'InvalidRequest',
           `Cannot transfer leadership to "${to}": it is not a voting member; members: ${members.map(({ name }) => name).join(', ')}`,
         )
-      await tryReplicas((name) => ref(name).call('transferLeadership', target ? { to: target.id } : {}))
+      let firstLeader = 0
+      await tryReplicas(async (name) => {
+        if (target) return ref(name).call('transferLeadership', { to: target.id })
+        // A second transfer could move the leadership back. The read makes sure that this replica knows the current leader.
+        await ref(name).call('readRevision', {})
+        const { leader } = await ref(name).call('status', {})
+        if (leader === 0) throw new CodedError('NoLeader', 'Cannot transfer leadership: no leader is known')
+        firstLeader ||= leader
+        return leader === firstLeader ? ref(name).call('transferLeadership', {}) : undefined
+      })
       return (await status()).leader ?? ''
     },
     async *snapshot() {

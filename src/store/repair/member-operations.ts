@@ -24,6 +24,8 @@ interface MemberChange {
 
 export function createMemberOperations(context: Context, settings: ReplicaSettings, replica: Replica): MemberOperations {
   const nameOf = (id: number): string => settings.peers.find((peer) => peer.id === ordinalOf(id))?.name ?? `member ${id}`
+  /** The change in progress. Raft drops a second one, which would then take the first one's effect for its own. */
+  let pending: Promise<number> | undefined
 
   /** Returns a reference to the leader, or undefined if this replica leads. */
   function leader() {
@@ -40,7 +42,7 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
         if (id === undefined && context.clock.monotonic() < end) return
         poll.cancel()
         if (id !== undefined) resolve(id)
-        else reject(new CodedError('NoLeader', 'The membership change timed out; its outcome is unknown'))
+        else reject(new CodedError('LeaderChanged', 'The membership change timed out; its outcome is unknown'))
       })
       replica.proposeMembers(change)
     })
@@ -83,9 +85,13 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
       }
     },
     async changeMember(params) {
+      while (pending) await pending.catch(() => {})
       const other = leader()
       if (other) return other.call('changeMember', params)
-      return { id: await propose(changeFor(params)) }
+      pending = propose(changeFor(params)).finally(() => {
+        pending = undefined
+      })
+      return { id: await pending }
     },
   }
 }
