@@ -1,11 +1,11 @@
-/** A data directory, backup and trace written by the released commit bb0764e still open whole. See fixtures/README.md. */
+/** The data directories, backups, trace and stand-ins of the released commits bb0764e and 511416de still open. See fixtures/README.md. */
 import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
-import { linesOf, unpack } from './unpack.js'
+import { lastingPart, linesOf, unpack } from './unpack.js'
 
 t.setTimeout(290_000)
 
@@ -18,10 +18,10 @@ async function stdoutOf(...args) {
   return stdout
 }
 
-async function checkKeys(t, dataDir) {
+async function checkKeys(t, dataDir, keys = JSON.parse(read('keys.json'))) {
   const hash = (value) => createHash('sha256').update(value).digest('hex').slice(-12)
   const entries = linesOf(await stdoutOf('store', 'dump', dataDir)).map((entry) => ({ ...entry, value: hash(entry.value) }))
-  t.same(entries, JSON.parse(read('keys.json')), 'every key has its value and revisions')
+  t.same(entries, keys, 'every key has its value and revisions')
 }
 
 t.test('the data directory, with its serving certificate deleted', async (t) => {
@@ -67,4 +67,23 @@ t.test('the trace', async (t) => {
   const exported = (format) => stdoutOf('trace', 'export', '--input', join(dir, 'trace.ndjson'), '--format', format)
   t.same(linesOf(await exported('ndjson')).slice(1), linesOf(read('trace.ndjson')).slice(1))
   t.match(await exported('mermaid'), /preVote term 1/)
+})
+
+t.test('the data directory, backup and stand-ins of 0.3.0', async (t) => {
+  const { dir, json } = unpack('511416de-cluster')
+  const [dataDir, restored] = [join(dir, 'data'), join(dir, 'restored')]
+  await stdoutOf('store', 'snapshot', 'restore', join(dir, 'backup.snapshot'), '--data-dir', restored)
+  await Promise.all([dataDir, restored].map((one) => checkKeys(t, one, json('keys.json'))))
+
+  const cluster = await startCluster(t, { dataDir, port: 0, nodes: 1, runtime: 'sim', standIns: join(dir, 'stand-ins.yaml') })
+  const { client } = cluster
+  for (const [ref, object] of Object.entries(json('objects.json'))) t.same(lastingPart(await client.get(ref)), lastingPart(object), ref)
+  const updated = await client.update({ ...json('objects.json')['configmap/changed'], data: { v: '4' } })
+  t.same(updated.data, { v: '4' }, 'an old resourceVersion is still current')
+
+  const spec = { containers: [{ name: 'web', image: 'web:1' }] }
+  const pod = await cluster.waitFor(await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web-new' }, spec }), 'Ready')
+  for (const { command, result } of json('execs.json')) t.has(await client.exec(pod, command), result)
+  const response = await fetch(`http://127.0.0.1:${(await client.portForward(pod, 80)).port}/status`)
+  t.same([response.status, response.headers.get('x-role'), await response.json()], [202, 'leader', { role: 'leader' }])
 })
