@@ -50,6 +50,8 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         range: (params) => service.range(params),
         // A transaction without nesting has a result without nesting.
         txn: (params) => service.txn(params) as Promise<StoreProtocol['calls']['txn']['result']>,
+        openSession: async () => ({ session: await service.openSession() }),
+        resolveWrite: (id) => service.resolveWrite(id),
         async readRevision(_params, { from }) {
           await replica.readBarrier()
           const { revision } = replica.keyspace

@@ -9,12 +9,14 @@ import { refused } from './auth/auth.js'
 import { ByteReader } from './bytes.js'
 import { type BatchId, type Command, decodeBatchId, decodeCommand } from './command.js'
 import { applyTxn } from './mvcc/txn.js'
-import type { Alarm, NestedOperation, NestedTxn, NestedTxnResult, StoreErrorCode } from './protocol.js'
+import type { Alarm, AppliedWrite, NestedOperation, NestedTxn, NestedTxnResult, StoreErrorCode } from './protocol.js'
 import type { StoreState } from './state.js'
 
 /** The result of one command, or its rejection. */
 export type Outcome =
   | { readonly type: 'txn'; readonly result: NestedTxnResult }
+  | { readonly type: 'session'; readonly session: number }
+  | { readonly type: 'resolved'; readonly write: AppliedWrite }
   | { readonly type: 'compact'; readonly revision: number }
   /** Success, with the keyspace's revision after the command. */
   | { readonly type: 'done'; readonly revision: number }
@@ -31,6 +33,8 @@ const expectedErrors: ReadonlySet<string> = new Set<StoreErrorCode>([
   'KeyNotFound',
   'NoSpace',
   'AuthRefused',
+  'NotApplied',
+  'SessionExpired',
 ])
 
 export interface AppliedBatch {
@@ -62,8 +66,13 @@ function applyCommand(state: StoreState, command: Command): Outcome {
   const { keyspace, leases } = state
   switch (command.type) {
     case 'txn':
-      if (state.hasAlarm('noSpace') && takesSpace(command.txn)) throw noSpace()
-      return { type: 'txn', result: applyTxn(keyspace, command.txn, { hasLease: (id) => leases.has(id) }) }
+      return { type: 'txn', result: runTxn(state, command.txn) }
+    case 'openSession':
+      return { type: 'session', session: state.sessions.open() }
+    case 'sessionTxn':
+      return { type: 'txn', result: runTxnOnce(state, command) }
+    case 'resolveWrite':
+      return { type: 'resolved', write: state.sessions.resolve(command.id) }
     case 'compact':
       keyspace.compact(command.revision)
       return { type: 'compact', revision: keyspace.revision }
@@ -95,6 +104,20 @@ function applyCommand(state: StoreState, command: Command): Outcome {
       return unreachable(command)
   }
   return { type: 'done', revision: keyspace.revision }
+}
+
+function runTxn(state: StoreState, txn: NestedTxn): NestedTxnResult {
+  if (state.hasAlarm('noSpace') && takesSpace(txn)) throw noSpace()
+  return applyTxn(state.keyspace, txn, { hasLease: (id) => state.leases.has(id) })
+}
+
+function runTxnOnce(state: StoreState, { id, txn }: Command & { type: 'sessionTxn' }): NestedTxnResult {
+  const earlier = state.sessions.admit(id)
+  if (earlier) return { ...earlier, results: [] }
+  const before = state.keyspace.revision
+  const result = runTxn(state, txn)
+  if (result.revision > before) state.sessions.record(id, result)
+  return result
 }
 
 function applyAlarm(state: StoreState, { action, member, alarm }: Command & { type: 'alarm' }): readonly Alarm[] {

@@ -14,6 +14,10 @@ export const bounds = {
   /** A batch, which becomes one Raft entry, is closed at this many commands or bytes. */
   batchCommandsMax: 512,
   batchBytesMax: 256 * 1024,
+  /** Client sessions. Beyond this, the least recently used one expires. */
+  sessionsMax: 64,
+  /** A write's outcome is forgotten after this many later writes of its session, even if the client is still waiting for it. */
+  sessionWritesMax: 16_384,
   /** A watch item is sent at this many events or bytes. A larger revision is never split. */
   watchItemEventsMax: 512,
   watchItemBytesMax: 1024 * 1024,

@@ -8,20 +8,21 @@ import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import type { ActorRef, Context } from '../kernel/context.js'
-import { isOutcomeUnknown } from '../kernel/protocol.js'
+import { ClientSession } from './client-session.js'
 import { isSortedOrFiltered } from './mvcc/selection.js'
 import type {
   KeyValue,
   Range,
   RangeParams,
   RangeResult,
-  StoreErrorCode,
   StoreProtocol,
   TxnParams,
   TxnResult,
   WatchItem,
   WatchParams,
+  WriteId,
 } from './protocol.js'
+import { hadNoEffect, isReplicaFailure, isUnknown } from './protocol.js'
 import { ReplicaSelector } from './replica-selector.js'
 
 interface StoreCallOptions {
@@ -34,6 +35,15 @@ interface RangeOptions extends StoreCallOptions {
   readonly onePage?: boolean
 }
 
+interface TxnOptions extends StoreCallOptions {
+  /**
+   * Gives the write an identity, and asks the store about it if the response is lost. The call then resolves with empty `results`, or
+   * rejects with 'NotApplied', after which the write can be sent again. The outcome stays unknown on an external etcd, and if the store
+   * is unavailable for 10 s more.
+   */
+  readonly resolvesOutcome?: boolean
+}
+
 export interface StoreClient {
   /**
    * Retried on another replica, until `timeoutMs` (default 10 s), if a replica dies, stops responding or has no leader. A result too large
@@ -44,7 +54,7 @@ export interface StoreClient {
    * Retried only if it is certain that nothing was written ('NoLeader', 'ActorNotRunning', 'Overloaded'). If the write may have been
    * applied, it rejects with 'LeaderChanged' or a code for which isOutcomeUnknown holds.
    */
-  txn(params: TxnParams, options?: StoreCallOptions): Promise<TxnResult>
+  txn(params: TxnParams, options?: TxnOptions): Promise<TxnResult>
   /** Returns a linearizable revision. Concurrent calls without options share one request. */
   readRevision(options?: StoreCallOptions): Promise<number>
   compact(revision: number): Promise<void>
@@ -57,18 +67,6 @@ export interface StoreClient {
 
 /** The pause after all replicas have been tried. */
 const retryDelayMs = 25
-
-/** Whether the request definitely had no effect, so that it can be sent to another replica. */
-function hadNoEffect(code: string | undefined): boolean {
-  const refusal: StoreErrorCode = 'NoLeader'
-  return code === refusal || code === 'ActorNotRunning' || code === 'Overloaded'
-}
-
-/** Whether the request may have taken effect. */
-function isUnknown(code: string | undefined): boolean {
-  const unknown: StoreErrorCode = 'LeaderChanged'
-  return code === unknown || isOutcomeUnknown(code)
-}
 
 /** `replicas` holds the actor names of the store's replicas. */
 export function createStoreClient(context: Context, replicas: readonly string[]): StoreClient {
@@ -94,7 +92,7 @@ export function createStoreClient(context: Context, replicas: readonly string[])
         if (signal?.aborted) throw error
         const code = codeOf(error)
         // Move on even if this request cannot be retried, or the next one would fail in the same way.
-        if (hadNoEffect(code) || isUnknown(code)) selector.leave(replica)
+        if (isReplicaFailure(code)) selector.leave(replica)
         if (!isRetryable(code) || context.clock.monotonic() + retryDelayMs >= end) throw error
         if (++failures % replicas.length === 0) await sleep(context.clock, retryDelayMs, signal)
       }
@@ -102,27 +100,29 @@ export function createStoreClient(context: Context, replicas: readonly string[])
   }
 
   const readOnce = (params: RangeParams, options: StoreCallOptions): Promise<RangeResult> =>
-    callWithFailover(
-      (ref, callOptions) => ref.call('range', params, callOptions),
-      options,
-      (code) => hadNoEffect(code) || isUnknown(code),
-    )
+    callWithFailover((ref, callOptions) => ref.call('range', params, callOptions), options, isReplicaFailure)
 
   const readRevision = coalesce((options: StoreCallOptions) =>
-    callWithFailover(
-      (ref, callOptions) => ref.call('readRevision', {}, callOptions),
-      options,
-      (code) => hadNoEffect(code) || isUnknown(code),
-    ).then(({ revision }) => revision),
+    callWithFailover((ref, callOptions) => ref.call('readRevision', {}, callOptions), options, isReplicaFailure).then(
+      ({ revision }) => revision,
+    ),
   )
+
+  const session = new ClientSession({
+    open: async () => (await callWithFailover((ref, options) => ref.call('openSession', {}, options), {}, isReplicaFailure)).session,
+    resolve: (id) => callWithFailover((ref, options) => ref.call('resolveWrite', id, options), {}, isReplicaFailure),
+  })
 
   return {
     range: (params, options = {}) => (options.onePage ? readOnce(params, options) : readPages(params, (page) => readOnce(page, options))),
-    txn: (params, options = {}) => callWithFailover((ref, callOptions) => ref.call('txn', params, callOptions), options, hadNoEffect),
+    txn(params, options = {}) {
+      const send = (id?: WriteId): Promise<TxnResult> =>
+        callWithFailover((ref, callOptions) => ref.call('txn', id ? { ...params, id } : params, callOptions), options, hadNoEffect)
+      return options.resolvesOutcome ? session.write(send) : send()
+    },
     readRevision,
     async compact(revision) {
       // Compaction is safe to retry. After an unknown outcome, 'Compacted' means that the earlier attempt succeeded.
-      const isRetryableRead = (code: string | undefined): boolean => hadNoEffect(code) || isUnknown(code)
       let repeated = false
       await callWithFailover(
         async (ref, options) => {
@@ -135,7 +135,7 @@ export function createStoreClient(context: Context, replicas: readonly string[])
           }
         },
         {},
-        isRetryableRead,
+        isReplicaFailure,
       )
     },
     watch: (params, { signal } = {}) =>
@@ -184,7 +184,7 @@ async function* resumableWatch(
       }
     } catch (error) {
       if (signal?.aborted) return
-      if (!hadNoEffect(codeOf(error)) && !isUnknown(codeOf(error))) throw error
+      if (!isReplicaFailure(codeOf(error))) throw error
     }
     selector.leave(replica)
     if (!alive) await sleep(context.clock, retryDelayMs, signal).catch(() => {})

@@ -12,11 +12,14 @@ import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
 import type { AuthChange } from './auth/auth.js'
 import type { ByteReader, ByteWriter } from './bytes.js'
-import type { Alarm, NestedOperation, NestedTxn, RangeCompare, RangeParams, RangeSort } from './protocol.js'
+import type { Alarm, NestedOperation, NestedTxn, RangeCompare, RangeParams, RangeSort, WriteId } from './protocol.js'
 import type { MemberRecord } from './state.js'
 
 export type Command =
   | { readonly type: 'txn'; readonly txn: NestedTxn }
+  | { readonly type: 'openSession' }
+  | { readonly type: 'sessionTxn'; readonly id: WriteId; readonly txn: NestedTxn }
+  | { readonly type: 'resolveWrite'; readonly id: WriteId }
   | { readonly type: 'compact'; readonly revision: number }
   | { readonly type: 'leaseGrant'; readonly id: number; readonly ttl: number }
   | { readonly type: 'leaseEnd'; readonly id: number }
@@ -46,6 +49,9 @@ const commandType = {
   auth: 7,
   member: 8,
   guarded: 9,
+  openSession: 10,
+  sessionTxn: 11,
+  resolveWrite: 12,
 } as const
 const targets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const
 const relations = ['=', '!=', '<', '>'] as const
@@ -75,6 +81,13 @@ export function encodeCommand(out: ByteWriter, command: Command): void {
   switch (command.type) {
     case 'txn':
       return encodeTxn(out, command.txn)
+    case 'openSession':
+      return
+    case 'sessionTxn':
+      encodeWriteId(out, command.id)
+      return encodeTxn(out, command.txn)
+    case 'resolveWrite':
+      return encodeWriteId(out, command.id)
     case 'compact':
       return out.uint(command.revision)
     case 'leaseGrant':
@@ -108,6 +121,12 @@ export function decodeCommand(reader: ByteReader): Command {
   switch (type) {
     case commandType.txn:
       return { type: 'txn', txn: decodeTxn(reader) }
+    case commandType.openSession:
+      return { type: 'openSession' }
+    case commandType.sessionTxn:
+      return { type: 'sessionTxn', id: decodeWriteId(reader), txn: decodeTxn(reader) }
+    case commandType.resolveWrite:
+      return { type: 'resolveWrite', id: decodeWriteId(reader) }
     case commandType.compact:
       return { type: 'compact', revision: reader.uint() }
     case commandType.leaseGrant:
@@ -133,6 +152,16 @@ export function decodeCommand(reader: ByteReader): Command {
     default:
       throw unknown(`unknown command type ${type}`)
   }
+}
+
+function encodeWriteId(out: ByteWriter, { session, sequence, oldestPending }: WriteId): void {
+  out.uint(session)
+  out.uint(sequence)
+  out.uint(oldestPending)
+}
+
+function decodeWriteId(reader: ByteReader): WriteId {
+  return { session: reader.uint(), sequence: reader.uint(), oldestPending: reader.uint() }
 }
 
 function encodeTxn(out: ByteWriter, { compare, success, failure }: NestedTxn): void {

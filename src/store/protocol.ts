@@ -5,7 +5,7 @@
  * Any replica accepts any call. A follower forwards writes to the leader and confirms linearizable reads with it, so a client only needs to
  * find one running replica.
  */
-import type { Protocol } from '../kernel/protocol.js'
+import { isOutcomeUnknown, type Protocol } from '../kernel/protocol.js'
 
 /** One key at one revision (etcd mvccpb.KeyValue). */
 export interface KeyValue {
@@ -121,6 +121,18 @@ export interface TxnResult {
   readonly revision: number
   readonly results: readonly OperationResult[]
 }
+
+/** The identity of one write (sessions.ts). */
+export interface WriteId {
+  readonly session: number
+  /** Increases with each write of the session. */
+  readonly sequence: number
+  /** The lowest sequence number whose outcome the client is still waiting for. The store forgets the earlier ones. */
+  readonly oldestPending: number
+}
+
+/** What the store remembers of a write with an identity. */
+export type AppliedWrite = Pick<TxnResult, 'succeeded' | 'revision'>
 
 export interface NestedTxnResult {
   readonly succeeded: boolean
@@ -262,6 +274,10 @@ export type StoreErrorCode =
   | 'NoLeader'
   /** Unknown: the write may or may not have been applied, typically because the leader changed. */
   | 'LeaderChanged'
+  /** Failed: the write with this identity has changed nothing, and never will. */
+  | 'NotApplied'
+  /** The store has forgotten this identity. It refuses such a write, and cannot tell whether an earlier copy was applied. */
+  | 'SessionExpired'
   /** The revision is below the compact revision. */
   | 'Compacted'
   /** The revision has not been reached yet. */
@@ -287,7 +303,11 @@ export type StoreErrorCode =
 export interface StoreProtocol extends Protocol {
   calls: {
     range: { params: RangeParams; result: RangeResult }
-    txn: { params: TxnParams; result: TxnResult }
+    txn: { params: TxnParams & { readonly id?: WriteId }; result: TxnResult }
+    /** Returns a new session for the identities of writes, or 0 if the store is an external etcd. */
+    openSession: { params: Record<string, never>; result: { readonly session: number } }
+    /** Returns the outcome of a write, or cancels it and rejects with 'NotApplied'. Rejects with 'SessionExpired' if that is unknown. */
+    resolveWrite: { params: WriteId; result: AppliedWrite }
     /** Returns a linearizable revision: every write acknowledged before the call is at or below it. */
     readRevision: { params: Record<string, never>; result: { revision: number } }
     compact: { params: { revision: number }; result: { revision: number } }
@@ -316,7 +336,7 @@ export interface StoreProtocol extends Protocol {
     members: { params: Record<string, never>; result: { readonly members: readonly MemberStatus[] } }
     /**
      * Removes a replica's member, adds the replica back as a new member, or promotes its learner to voter. Resolves with the member id once
-     * the change is applied. Rejects with 'MemberRefused', or with 'NoLeader' if the outcome is unknown.
+     * the change is applied. Rejects with 'MemberRefused', or with 'LeaderChanged' if the outcome is unknown.
      */
     changeMember: {
       params: { readonly action: 'add' | 'remove' | 'promote'; readonly name: string }
@@ -340,3 +360,18 @@ export interface StoreProtocol extends Protocol {
     snapshot: { params: { readonly index: number; readonly begin?: number }; down: Uint8Array; up: never }
   }
 }
+
+/** Whether the request definitely had no effect, so that it can be sent to another replica. */
+export function hadNoEffect(code: string | undefined): boolean {
+  const refusal: StoreErrorCode = 'NoLeader'
+  return code === refusal || code === 'ActorNotRunning' || code === 'Overloaded'
+}
+
+/** Whether the request may have taken effect. */
+export function isUnknown(code: string | undefined): boolean {
+  const unknown: StoreErrorCode = 'LeaderChanged'
+  return code === unknown || isOutcomeUnknown(code)
+}
+
+/** Whether the replica failed, so that a call that is safe to repeat can go to another. */
+export const isReplicaFailure = (code: string | undefined): boolean => hadNoEffect(code) || isUnknown(code)

@@ -9,13 +9,25 @@ import { noNode } from '../raft/types.js'
 import { takesSpace } from './apply.js'
 import type { Auth, AuthChange } from './auth/auth.js'
 import { bounds } from './bounds.js'
+import type { Command } from './command.js'
 import type { ReplicaSettings } from './config.js'
 import { createLeaseOperations, type LeaseOperations } from './lease/operations.js'
 import { checkKeys, checkRange, checkTxn, sizeOf } from './mvcc/check.js'
 import { type PendingSnapshot, takeSnapshot } from './mvcc/snapshot.js'
 import { applyTxn, isReadOnly } from './mvcc/txn.js'
 import type { WatchStream } from './mvcc/watch-hub.js'
-import type { Alarm, HashResult, NestedTxn, NestedTxnResult, RangeParams, RangeResult, ReplicaStatus, WatchParams } from './protocol.js'
+import type {
+  Alarm,
+  AppliedWrite,
+  HashResult,
+  NestedTxn,
+  NestedTxnResult,
+  RangeParams,
+  RangeResult,
+  ReplicaStatus,
+  WatchParams,
+  WriteId,
+} from './protocol.js'
 import { ordinalOf } from './repair/member-id.js'
 import type { MemberOperations } from './repair/member-operations.js'
 import type { Replica } from './replica.js'
@@ -44,7 +56,9 @@ export interface StoreService extends LeaseOperations {
   readonly leader: number
   /** `bytesMax` as in Keyspace.range. */
   range(params: RangeParams, bytesMax?: number): Promise<RangeResult>
-  txn(params: NestedTxn, guard?: Guard): Promise<NestedTxnResult>
+  txn(params: NestedTxn & { readonly id?: WriteId }, guard?: Guard): Promise<NestedTxnResult>
+  openSession(): Promise<number>
+  resolveWrite(id: WriteId): Promise<AppliedWrite>
   /** Resolves when this replica has applied every write acknowledged before the call. Rejects with 'NoLeader'. */
   readBarrier(): Promise<void>
   compact(revision: number): Promise<number>
@@ -111,8 +125,11 @@ export function createStoreService(
     async txn(params, guard) {
       checkTxn(params)
       if (!isReadOnly(params) && takesSpace(params)) await enforceQuota(replica, quotaBytes, sizeOf(params))
-      return (await submit(replica, 'txn', guarded({ type: 'txn', txn: params }, guard))).result
+      const command: Command = params.id ? { type: 'sessionTxn', id: params.id, txn: params } : { type: 'txn', txn: params }
+      return (await submit(replica, 'txn', guarded(command, guard))).result
     },
+    openSession: async () => (await submit(replica, 'session', { type: 'openSession' })).session,
+    resolveWrite: async (id) => (await submit(replica, 'resolved', { type: 'resolveWrite', id })).write,
     async compact(revision) {
       if (!Number.isSafeInteger(revision) || revision < 1)
         throw new CodedError('InvalidRequest', `revision must be a positive integer: "${revision}"`)

@@ -1,8 +1,9 @@
-/** The replicated state machine's data: the keyspace, leases, alarms, users and member records. A snapshot is a stored copy of it. */
+/** The replicated state machine's data: the keyspace, leases, alarms, users, member records and sessions. A snapshot is a copy of it. */
 import { Auth, type AuthData } from './auth/auth.js'
 import { type Lease, Leases } from './lease/leases.js'
 import { Keyspace } from './mvcc/keyspace.js'
 import type { Alarm } from './protocol.js'
+import { Sessions, type SessionsData } from './sessions.js'
 
 /** A member's attributes, as set through the etcd API (etcd's Member). */
 export interface MemberRecord {
@@ -18,12 +19,14 @@ export interface StateExtras {
   readonly alarms?: readonly Alarm[]
   readonly auth?: AuthData
   readonly members?: readonly MemberRecord[]
+  readonly sessions?: SessionsData | undefined
 }
 
 export class StoreState {
   readonly keyspace: Keyspace
   readonly leases: Leases
   readonly auth: Auth
+  readonly sessions: Sessions
   #alarms: readonly Alarm[]
   /** Records of the members whose attributes differ from the defaults. */
   readonly members: Map<number, MemberRecord>
@@ -33,6 +36,7 @@ export class StoreState {
     this.keyspace = keyspace
     this.leases = new Leases(extras.leases)
     this.auth = new Auth(extras.auth)
+    this.sessions = new Sessions(extras.sessions)
     this.#alarms = extras.alarms ?? []
     this.members = new Map((extras.members ?? []).map((member) => [member.id, member]))
   }
@@ -63,7 +67,8 @@ export class StoreState {
   extras(): StateExtras | undefined {
     const auth = this.auth.data()
     const untouched = auth.revision === 1 && auth.users.length === 0 && auth.roles.length === 0
-    if (this.leases.size === 0 && this.#alarms.length === 0 && untouched && this.members.size === 0) return undefined
-    return { leases: this.leases.all(), alarms: this.#alarms, auth, members: [...this.members.values()] }
+    const sessions = this.sessions.data()
+    if (this.leases.size === 0 && this.#alarms.length === 0 && untouched && this.members.size === 0 && !sessions) return undefined
+    return { leases: this.leases.all(), alarms: this.#alarms, auth, members: [...this.members.values()], sessions }
   }
 }

@@ -7,7 +7,8 @@ import type { Replica } from './replica.js'
 
 /**
  * Transfers leadership to a voter, by default the active one with the longest log. Resolves when another member leads. Rejects with
- * 'NoLeader' if none has taken over within `timeoutMs`, and with 'InvalidRequest' if the target is not a voter.
+ * 'NoLeader' if that is not the named target or none has taken over within `timeoutMs`, and with 'InvalidRequest' if the target is not a
+ * voter.
  */
 export async function transferLeadership(
   { clock }: Context,
@@ -39,7 +40,8 @@ export async function transferLeadership(
       if (replica.leader === id || replica.leader === noNode) return
       timer.cancel()
       listening.cancel()
-      resolve()
+      if (to === undefined || replica.leader === to) resolve()
+      else reject(new CodedError('NoLeader', `Cannot transfer leadership to "${to}": "${replica.leader}" has won an election instead`))
     })
     replica.transferLeadership(target)
   })

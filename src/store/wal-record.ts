@@ -48,8 +48,11 @@ export interface Identity {
 export const segmentHeaderBytes = 24
 const batchHeaderBytes = 12
 const sectorBytes = 512
-/** The version that is written. All earlier versions can be read. */
-export const walFormatVersion = 2
+/**
+ * The version that is written. All earlier versions can be read. Version 3 has the layout of 2, but its entries may hold the commands of
+ * sessions, which an earlier release would take for damage.
+ */
+export const walFormatVersion = 3
 const magic = [0x54, 0x52, 0x50, 0x57, 0x41, 0x4c]
 
 export interface SegmentHeader {

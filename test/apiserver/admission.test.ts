@@ -153,6 +153,36 @@ t.test('a claim gets the default StorageClass and the protection finalizer', asy
   t.same(made.metadata.finalizers, ['kubernetes.io/pvc-protection'])
 })
 
+t.test('an eviction acts only on the pod that it has checked', async (t) => {
+  const harness = await harnessWithAccount()
+  await harness.must(201, 'POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+    metadata: { name: 'b' },
+    spec: { minAvailable: 1, selector: {} },
+  })
+  const pod = await harness.must(201, 'POST', pods, podOf('p'))
+  const evict = (preconditions) => harness.ask('POST', `${pods}/p/eviction`, { metadata: { name: 'p' }, deleteOptions: { preconditions } })
+  for (const preconditions of [{ uid: 'another' }, { resourceVersion: '1' }]) {
+    t.equal((await evict(preconditions)).code, 409)
+    t.strictSame((await harness.ask('GET', `${pods}/p`)).body, pod, 'it is not marked as a disruption target')
+  }
+  // A pending pod needs no budget, but this one becomes ready just before the eviction writes to it.
+  const value = Buffer.from(
+    JSON.stringify({
+      ...pod,
+      metadata: { ...pod.metadata, resourceVersion: undefined },
+      status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
+    }),
+  )
+  harness.store.faults.onTxn = () => {
+    harness.store.faults.onTxn = undefined
+    void harness.store.txn({ compare: [], success: [{ type: 'put', key: '/registry/pods/default/p', value }], failure: [] })
+  }
+  t.equal((await evict({})).code, 429)
+  await harness.must(200, 'DELETE', '/apis/policy/v1/namespaces/default/poddisruptionbudgets/b')
+  const { uid, resourceVersion } = (await harness.must(200, 'GET', `${pods}/p`)).metadata
+  t.equal((await evict({ uid, resourceVersion })).code, 201)
+})
+
 t.test('Pods can be bound, evicted and deleted gracefully', async (t) => {
   const harness = await harnessWithAccount()
   const pod = await harness.must(201, 'POST', pods, podOf('p', { terminationGracePeriodSeconds: 30 }, { labels: { app: 'a' } }))

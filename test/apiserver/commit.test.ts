@@ -1,32 +1,48 @@
-/** A write whose response was lost may still be applied after the API server has looked for it and tried again. */
+/** Of several requests with the same content, each learns its own outcome when the store fails under them. */
+import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { createCommitter, noCompanions } from '../../src/apiserver/resource/commit.js'
-import { CodedError } from '../../src/base/errors.js'
+import { sleep } from '../../src/base/clock.js'
+import { inject } from '../../src/chaos/injection.js'
+import { parseFault } from '../../src/chaos/plan/parse-fault.js'
+import { configMaps } from '../../src/client/resources.js'
+import { reasonOf } from '../../src/client/status-error.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { simulate } from '../../src/sim/simulation.js'
 
-/** `applied` is the value that reaches the store just before the second attempt. */
-function commitAfterLoss(applied, respond) {
-  const events = []
-  let attempts = 0
-  async function txn() {
-    if (attempts++ === 0) throw new CodedError('DeadlineExceeded', 'no response')
-    if (applied) events.push({ type: 'MODIFIED', item: { text: applied }, revision: 8 })
-    return respond()
-  }
-  const { commit } = createCommitter({
-    store: { txn, readRevision: async () => 8 },
-    watchCache: { revision: 7, reached: async () => true },
-  })
-  const resource = { group: '', resource: 'configmaps' }
-  return commit({ ...noCompanions, resource, resourceCache: { eventsOf: () => events }, key: 'k', expected: 7, value: Buffer.from('mine') })
+setMaxListeners(0)
+const namespace = 'default'
+const losses = {
+  requests: { type: 'pause', actors: 'store-*' },
+  responses: { type: 'clog', from: 'store-*', to: 'apiserver' },
 }
-const failsAt = (modRevision) => () => ({ succeeded: false, results: [{ type: 'range', items: [{ modRevision }] }] })
 
-t.test('a retry does not conflict with its own first attempt', async (t) => {
-  t.same(await commitAfterLoss('mine', failsAt(8)), { type: 'done', revision: 8 })
-  t.match(await commitAfterLoss('theirs', failsAt(8)), { type: 'conflict' })
-})
-
-t.test('a refused retry leaves the outcome unknown', async (t) => {
-  for (const respond of [failsAt(7), () => Promise.reject(new CodedError('NoLeader', 'no leader'))])
-    await t.rejects(commitAfterLoss(undefined, respond), { status: { code: 504 } })
-})
+for (const [lost, fault] of Object.entries(losses))
+  t.test(`one write has one winner when the store loses the ${lost}`, async (t) => {
+    const { message } = await simulate({ seed: lost, turn: nextTurn, topology: 'api' }, async (sim) => {
+      const { client, context, faultTarget } = sim
+      /** Sends a request three times at once, and kills the store while the API server waits for it. */
+      const compete = async (request) => {
+        const injection = await inject(faultTarget, parseFault(fault), { id: context.ids.suffix(), random: context.random })
+        const outcomes = Promise.all([1, 2, 3].map(() => request().then(() => 'ok', reasonOf)))
+        await sleep(context.clock, 200)
+        for (const name of sim.replicas) sim.kill(name)
+        await sleep(context.clock, 1)
+        await injection.heal()
+        return (await outcomes).sort()
+      }
+      const read = () => client.get(configMaps, 'a', { namespace })
+      const patch = (op, path, value) => () => client.patch(configMaps, 'a', 'json', [{ op, path, value }], { namespace })
+      await client.create(configMaps, { metadata: { name: 'opens-the-session', namespace } })
+      const object = { metadata: { name: 'a', namespace, finalizers: ['a.test/x'] }, data: { n: '0' } }
+      t.strictSame(await compete(() => client.create(configMaps, object)), ['AlreadyExists', 'AlreadyExists', 'ok'])
+      const seen = await read()
+      t.strictSame(await compete(() => client.update(configMaps, { ...seen, data: { n: '1' } })), ['Conflict', 'Conflict', 'ok'])
+      await read()
+      t.strictSame(await compete(patch('add', '/metadata/finalizers/-', 'a.test/y')), ['ok', 'ok', 'ok'])
+      t.equal((await read()).metadata.finalizers.length, 4, 'each patch is applied once')
+      await client.delete(configMaps, 'a', { namespace })
+      await read()
+      t.strictSame(await compete(patch('replace', '/metadata/finalizers', [])), ['NotFound', 'NotFound', 'ok'])
+    })
+    t.equal(message, '')
+  })

@@ -1,6 +1,6 @@
 /** Deletion in all its forms, writes that span several keys, and writes with an unknown outcome. */
 import t from 'tap'
-import { createRandom } from '../../src/base/random.js'
+
 import type { TxnParams } from '../../src/store/protocol.js'
 import { createResourceHarness, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
@@ -116,25 +116,34 @@ t.test('a create that races with the deletion of its namespace fails', async (t)
 })
 
 for (const fault of ['lost-before', 'lost-after'] as const)
-  t.test(`a write whose outcome is unknown is applied once (${fault})`, async (t) => {
+  t.test(`a write whose outcome the store cannot resolve gets a 504, and is not sent again (${fault})`, async (t) => {
     const harness = await createResourceHarness()
-    let faults = 0
-    harness.store.faults.onTxn = (params) => (params.compare.length > 0 && faults++ % 2 === 0 ? fault : undefined)
     const made = await harness.must(201, 'POST', configMaps, { metadata: { name: 'a' }, data: { n: '0' } })
-    const changed = await harness.must(200, 'PUT', `${configMaps}/a`, { ...made, data: { n: '1' } })
-    t.equal((await harness.must(200, 'GET', `${configMaps}/a`)).metadata.resourceVersion, changed.metadata.resourceVersion)
-    const { items } = await harness.store.range({ key: '/registry/configmaps/default/a' })
-    t.equal(items[0]?.version, 2, 'one write for the create, one for the update')
-    t.equal((await harness.must(200, 'DELETE', `${configMaps}/a`)).status, 'Success')
-    t.equal((await harness.ask('GET', `${configMaps}/a`)).code, 404)
-    t.ok(faults >= 3)
+    let sent = 0
+    harness.store.faults.onTxn = (params) => (puts(params, '/registry/configmaps/default/a') && sent++ === 0 ? fault : undefined)
+    const [lost, twin] = await Promise.all([1, 2].map(() => harness.ask('PUT', `${configMaps}/a`, { ...made, data: { n: '1' } })))
+    t.match(lost, { code: 504, body: { reason: 'Timeout' } })
+    t.notOk(lost.body.details?.retryAfterSeconds, 'a client library does not send it again either')
+    t.equal(twin.code, fault === 'lost-before' ? 200 : 409)
+    t.equal(sent, 2)
   })
 
-t.test('a write whose outcome cannot be determined returns 504 Timeout', async (t) => {
+t.test('an apply creates its object, even if another was created and deleted under it', async (t) => {
   const harness = await createResourceHarness()
-  harness.store.faults.onTxn = (params) => (puts(params, '/registry/configmaps/') ? 'lost-before' : undefined)
-  const response = await harness.ask('POST', configMaps, { metadata: { name: 'a' } })
-  t.match(response, { code: 504, body: { reason: 'Timeout' } })
+  await harness.must(200, 'GET', configMaps)
+  const { store } = harness
+  const { txn } = store
+  const alone = (operation) => txn({ compare: [], success: [operation], failure: [] })
+  store.txn = async (params) => {
+    if (!puts(params, '/registry/configmaps/default/a')) return txn(params)
+    store.txn = txn
+    const [put] = params.success
+    await alone(put)
+    return txn(params).finally(() => alone({ type: 'delete', key: put.key }))
+  }
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }
+  t.equal((await harness.ask('PATCH', `${configMaps}/a?fieldManager=m`, object, patchHeaders('apply'))).code, 201)
+  t.equal(store.txn, txn, 'the first attempt was disturbed')
 })
 
 t.test('cluster IPs and node ports stay unique across concurrent creates and restarts', async (t) => {
@@ -279,28 +288,6 @@ t.test('both API versions of an Event or a HorizontalPodAutoscaler serve the sam
     second.spec.metrics.toReversed(),
     'the round trip through v1 loses nothing, and puts the CPU metric last',
   )
-})
-
-t.test('concurrent writers lose no update', async (t) => {
-  const seed = 3
-  const harness = await createResourceHarness({ seed })
-  await harness.must(201, 'POST', configMaps, { metadata: { name: 'counter' }, data: { n: '0' } })
-  let lost = 0
-  harness.store.faults.onTxn = (
-    (random) => () =>
-      random.chance(0.1) ? (random.chance(0.5) ? 'lost-before' : 'lost-after') : undefined
-  )(createRandom(seed))
-  const work = async (): Promise<void> => {
-    for (let done = 0; done < 10; ) {
-      const read = await harness.must(200, 'GET', `${configMaps}/counter`)
-      const { code } = await harness.ask('PUT', `${configMaps}/counter`, { ...read, data: { n: String(Number(read.data.n) + 1) } })
-      if (code === 200) done++
-      else if (code !== 409) lost++
-    }
-  }
-  await Promise.all(Array.from({ length: 5 }, work))
-  t.equal((await harness.must(200, 'GET', `${configMaps}/counter`)).data.n, '50', `seed ${seed}`)
-  t.equal(lost, 0)
 })
 
 t.test('empty lists and maps cause no change and get no field manager', async (t) => {

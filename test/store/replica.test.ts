@@ -9,8 +9,9 @@ import { createStoreClient } from '../../src/store/client.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import type { StoreEvent, StoreProtocol, WatchItem } from '../../src/store/protocol.js'
 import type { RaftProbe } from '../../src/store/raft-probe.js'
+import { transferLeadership } from '../../src/store/transfer.js'
 import { expectCrash } from '../support/crashes.js'
-import { always, bytes, put, type StoreHarness, text, withStore } from '../support/store-harness.js'
+import { always, bytes, put, type StoreHarness, text, turnClock, withStore } from '../support/store-harness.js'
 
 // The simulated disks fail on purpose.
 expectCrash(/crashed: .*input\/output error/)
@@ -489,6 +490,23 @@ t.test('leadership is transferred to the requested voter, through any replica', 
   t.equal(result.after, result.target)
   t.not(result.last, result.after)
   t.equal(result.wrong, 'InvalidRequest')
+})
+
+t.test('a transfer of leadership fails if another member than its target is elected', async (t) => {
+  let changed: () => void
+  const replica = {
+    leader: 1,
+    raftStatus: () => ({ leader: 1, progress: new Map(), members: { voters: [1, 2, 3] } }),
+    onChange(listener) {
+      changed = listener
+      return { cancel() {} }
+    },
+    transferLeadership() {
+      replica.leader = 3
+      changed()
+    },
+  }
+  await t.rejects(transferLeadership({ clock: turnClock }, replica, { id: 1, to: 2, timeoutMs: 1 }), /"3" has won/)
 })
 
 t.test('a range that is too large for one message is joined by the client', async (t) => {

@@ -18,7 +18,9 @@ function convert({ desiredAPIVersion, objects }: Loose): Loose {
 }
 
 t.test('Custom Resource Definition Conversion Webhook', async (t) => {
-  const server = await createWebhookServer({ conversion: { '/convert': convert } }, ['converter.default.svc'])
+  const failOnce = new Set<string>()
+  const flaky = (request: Loose) => (failOnce.delete(request.objects[0].hostPort) ? { result: { status: 'Failure' } } : convert(request))
+  const server = await createWebhookServer({ conversion: { '/convert': flaky } }, ['converter.default.svc'])
   const fixture = await createExtensionFixture()
   t.teardown(async () => {
     await fixture.close()
@@ -70,6 +72,15 @@ t.test('Custom Resource Definition Conversion Webhook', async (t) => {
     const link = { apiVersion: 'link.example.com/v2', kind: 'Link', metadata: { name: 'b' }, host: 'there', port: '1' }
     t.match(await must(201, 'POST', at('v2'), link), link)
     t.match(await must(200, 'GET', `${at('v1')}/b`), { apiVersion: 'link.example.com/v1', hostPort: 'there:1' })
+  })
+
+  await t.test('a stored update does not conflict with itself when its response cannot be converted', async (t) => {
+    const at = await define('flake')
+    await must(201, 'POST', at('v2'), { apiVersion: 'flake.example.com/v2', kind: 'Link', metadata: { name: 'a' }, host: 'old', port: '1' })
+    const seen = await must(200, 'GET', `${at('v2')}/a`)
+    failOnce.add('new:1')
+    t.equal((await ask('PUT', `${at('v2')}/a`, { ...seen, host: 'new' })).status, 500)
+    t.equal((await must(200, 'GET', `${at('v1')}/a`)).hostPort, 'new:1')
   })
 
   await t.test('Custom Resource Definition Conversion Webhook, convert mixed version list', async (t) => {

@@ -1,7 +1,7 @@
 /**
- * Commits one write to the store exactly once. A write is a compare-and-swap on the object's modRevision, so it cannot apply twice. If its
- * outcome is unknown, because the replica died or the leader changed, the watch cache's history shows whether it was applied, and it is
- * retried if not. The first attempt may still arrive later, so a failed retry is checked the same way.
+ * Commits one write to the store at most once, as a compare-and-swap on the object's modRevision. If the response is lost, the store says by
+ * the write's identity whether it was applied (store/sessions.ts), and it is sent again if not. The stored object cannot show that, because
+ * another client may have written the same content. An external etcd knows no identities, so there the client gets a 504.
  *
  * Anything that must be atomic with the write (allocating addresses and node ports, checking that the namespace exists) joins the
  * transaction as additional compares and operations.
@@ -12,14 +12,14 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
-import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreClient } from '../../store/client.js'
-import type { Compare, KeyValue, Operation, TxnResult } from '../../store/protocol.js'
+import type { Compare, KeyValue, Operation, TxnParams, TxnResult } from '../../store/protocol.js'
+import { isUnknown } from '../../store/protocol.js'
 import type { ApiCall } from '../pipeline/request.js'
 import type { ResourceCache } from '../watch-cache/resource-cache.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { noSpace, tooManyObjects } from './no-space.js'
-import { type Caller, freshnessTimeoutMs } from './read.js'
+import type { Caller } from './read.js'
 
 /** Additional compares and operations for a write's transaction. */
 export interface Companions {
@@ -56,7 +56,7 @@ export type Committed =
   /** The object was unchanged, but the companion compares at these indexes failed. */
   | { readonly type: 'refused'; readonly failed: readonly number[] }
 
-/** The number of attempts with an unknown outcome before the client gets a 504. */
+/** How often a write is sent, if each attempt is lost on its way. */
 const attemptsMax = 5
 
 export interface Committer {
@@ -65,59 +65,27 @@ export interface Committer {
 }
 
 export function createCommitter({ store, watchCache }: { store: StoreClient; watchCache: WatchCache }): Committer {
-  const attempt = async (write: Write): Promise<Committed> => {
-    const guard: Compare = { key: write.key, target: 'modRevision', is: '=', value: write.expected }
-    const operation: Operation =
-      write.value === undefined ? { type: 'delete', key: write.key } : { type: 'put', key: write.key, value: write.value }
-    const result = await store.txn({
-      compare: [guard, ...write.compare],
-      success: [operation, ...write.operations],
-      failure: [write.key, ...write.compare.map(({ key }) => key)].map((key) => ({ type: 'range', key })),
-    })
-    return result.succeeded ? { type: 'done', revision: result.revision } : refusal(write, result)
-  }
-
-  /** Looks for a write with an unknown outcome in the watch history. Returns undefined if it has not been applied yet. */
-  const findInHistory = async (write: Write, before: number): Promise<Committed | undefined> => {
-    const revision = await store.readRevision()
-    const events = (await watchCache.reached(revision, freshnessTimeoutMs)) ? write.resourceCache.eventsOf(write.key, before) : undefined
-    if (!events) throw unknownOutcome()
-    const text = write.value && new TextDecoder().decode(write.value)
-    const mine = events.find(({ type, item, previous }) =>
-      text === undefined ? type === 'DELETED' && previous?.revision === write.expected : type !== 'DELETED' && item.text === text,
-    )
-    return mine && { type: 'done', revision: mine.revision }
-  }
-
   return {
     async commit(write, caller) {
       if (write.expected === 0 && watchCache.size >= limits.objectsMax && !write.resourceCache.get(write.key)) throw tooManyObjects()
-      const before = watchCache.revision
-      for (let i = 0; ; i++) {
-        let refused: Committed | CodedError | undefined
+      for (let attempt = 1; ; attempt++) {
         try {
-          const result = await attempt(write)
-          if (i === 0 || result.type === 'done') return result
-          refused = result
+          const result = await store.txn(transactionOf(write), { resolvesOutcome: true })
+          return result.succeeded ? { type: 'done', revision: result.revision } : refusal(write, result)
         } catch (error) {
           if (!(error instanceof CodedError)) throw error
-          if (!isOutcomeUnknown(error.code) && error.code !== 'LeaderChanged') {
-            if (i === 0) throw failure(write, error)
-            refused = error
-          }
+          if (error.code !== 'NotApplied' || attempt === attemptsMax || caller?.signal.aborted) throw failure(write, error)
         }
-        let settled: Committed | undefined
-        try {
-          settled = await findInHistory(write, before)
-        } catch (error) {
-          throw error instanceof CodedError ? unknownOutcome() : error
-        }
-        if (settled) return settled
-        // Only another writer's change rules out the earlier attempts.
-        if (refused && 'type' in refused && refused.type === 'conflict') return refused
-        if (refused || i + 1 >= attemptsMax || caller?.signal.aborted) throw unknownOutcome()
       }
     },
+  }
+}
+
+function transactionOf({ key, expected, value, compare, operations }: Write): TxnParams {
+  return {
+    compare: [{ key, target: 'modRevision', is: '=', value: expected }, ...compare],
+    success: [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }, ...operations],
+    failure: [key, ...compare.map((one) => one.key)].map((read) => ({ type: 'range', key: read })),
   }
 }
 
@@ -143,11 +111,8 @@ function holds({ target, is, value }: Compare, item: KeyValue | undefined): bool
   }
 }
 
-function unknownOutcome(): ApiError {
-  return timeout('request did not complete within the allotted timeout', 0)
-}
-
 function failure({ resource, action }: Write, error: CodedError): ApiError {
+  if (isUnknown(error.code)) return timeout('request did not complete within the allotted timeout', 0)
   if (error.code === 'InvalidRequest') return new ApiError(500, '', `etcdserver: ${error.message}`)
   if (error.code === 'NoSpace') return noSpace()
   return serverTimeout(resource, action, 1)

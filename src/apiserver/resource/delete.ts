@@ -306,7 +306,7 @@ function wantsForeground({ orphanDependents, propagationPolicy }: DeleteOptions,
   return finalizers.find((name) => name === 'orphan' || name === 'foregroundDeletion') === 'foregroundDeletion'
 }
 
-function checkPreconditions(
+export function checkPreconditions(
   { kind, name }: ResourceTarget,
   { preconditions: { uid, resourceVersion } }: DeleteOptions,
   { metadata }: KubeObject,

@@ -31,7 +31,7 @@ import { present } from './present.js'
 import { type Selection, selectionOf } from './selection.js'
 
 /** How long a read waits for the watch cache to reach a revision (cacher's blockTimeout). */
-export const freshnessTimeoutMs = 3_000
+const freshnessTimeoutMs = 3_000
 /** The same wait for a request without a resourceVersion. It equals the default request timeout. */
 const catchUpTimeoutMs = 60_000
 const storePageKeysMin = 100

@@ -82,10 +82,10 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
       if (item) await scope.converter.prepare(kind, [item])
       outcome = await updateOnce(scope, request, item)
     } catch (error) {
-      // Another request has created the object meanwhile, so this one updates it.
-      if (!item && error instanceof ApiError && error.status.reason === 'AlreadyExists') {
+      // Another request has created the object meanwhile, so this one updates it, or creates it if it is gone again.
+      if (!item && error instanceof ApiError && error.status.reason === 'AlreadyExists' && error.status.details?.name === name) {
         await refresh()
-        if (item) continue
+        continue
       }
       if (current && item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
       if (current || !(error instanceof ApiError) || error.status.code === 504) throw error
@@ -93,6 +93,11 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
       continue
     }
     if (outcome.type === 'done') return outcome.updated
+    if (outcome.type === 'stored') {
+      // This is outside the retry above, which would apply the write again if a conversion webhook failed now.
+      await scope.converter.prepare(kind, [outcome.item])
+      return { served: present(kind, outcome.item), created: false }
+    }
     if (outcome.type === 'same') {
       if (current) return { served: present(kind, outcome.item), created: false }
       const { revision } = outcome.item
@@ -112,6 +117,7 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
 
 type Outcome =
   | { readonly type: 'done'; readonly updated: Updated }
+  | { readonly type: 'stored'; readonly item: StoredItem }
   | { readonly type: 'same'; readonly item: StoredItem }
   /** Another writer changed the object. */
   | { readonly type: 'conflict'; readonly current: KeyValue | undefined }
@@ -197,9 +203,7 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   if (committed.type === 'refused') return { type: 'companion-conflict' }
   if (deletes) await afterRemoval(scope, call, target)
   const { key, namespace, name } = item
-  const stored = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
-  await scope.converter.prepare(kind, [stored])
-  return { type: 'done', updated: { served: present(kind, stored), created: false } }
+  return { type: 'stored', item: new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form) }
 }
 
 /** Whether the update removes the last finalizer of a terminating object (ShouldDeleteDuringUpdate). */

@@ -15,7 +15,7 @@ import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson } from '../../base/records.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
-import { deleteObject } from '../resource/delete.js'
+import { checkPreconditions, deleteObject } from '../resource/delete.js'
 import { unsafeOption, validateDeleteOptions } from '../resource/delete-options.js'
 import { withOwnStatus } from '../resource/internal-writes.js'
 import { keyOf } from '../resource/keys.js'
@@ -46,27 +46,26 @@ export async function eviction(scope: RequestScope, call: ApiCall, target: Resou
   metadata.namespace = target.namespace
   await admitSubresource(scope, { call, target, object, dryRun })
   const pod = present(target.kind, await scope.reader.get(target, new URLSearchParams(), call)).object as Pod & KubeObject
-  let resourceVersion = given.preconditions.resourceVersion
-  if (!ignoresBudgets(pod)) {
-    const budget = budgetOf(scope, pod)
-    if (budget && !canEvictUnhealthy(budget, pod)) await charge(scope, call, { budget, pod: target.name, dryRun })
+  const budget = budgetToCharge(scope, pod)
+  if (budget) await charge(scope, call, { budget, pod: target.name, dryRun })
+  const preconditions = { ...given.preconditions, uid: given.preconditions.uid ?? pod.metadata.uid }
+  // The pod may have been replaced since it was read, or have become one that its budget protects.
+  const check = (latest: Pod & KubeObject): void => {
+    checkPreconditions(target, { ...given, preconditions }, latest)
+    const uncharged = budget ? undefined : budgetToCharge(scope, latest)
+    if (uncharged) throw budgetIsBehind(uncharged.metadata.name)
   }
-  if (!dryRun) resourceVersion = (await markDisrupted(scope, call, target)) ?? resourceVersion
-  await deleteObject(
-    scope,
-    call,
-    { ...target, verb: 'delete' },
-    {
-      ...given,
-      dryRun,
-      preconditions: {
-        uid: given.preconditions.uid ?? pod.metadata.uid,
-        resourceVersion: given.preconditions.resourceVersion && resourceVersion,
-      },
-    },
-  )
+  const markedVersion = dryRun ? undefined : await markDisrupted(scope, call, target, check)
+  const resourceVersion = preconditions.resourceVersion && (markedVersion ?? preconditions.resourceVersion)
+  await deleteObject(scope, call, { ...target, verb: 'delete' }, { ...given, dryRun, preconditions: { ...preconditions, resourceVersion } })
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { type: 'status', status }
+}
+
+/** Returns the budget that must allow the Pod's eviction, if any. */
+function budgetToCharge(scope: RequestScope, pod: Pod & KubeObject): PodDisruptionBudget | undefined {
+  const budget = ignoresBudgets(pod) ? undefined : budgetOf(scope, pod)
+  return budget && !canEvictUnhealthy(budget, pod) ? budget : undefined
 }
 
 /** Returns the budget that selects the Pod, if any. Throws 500 if there is more than one. */
@@ -162,8 +161,13 @@ function budgetIsBehind(name: string): ApiError {
   ])
 }
 
-/** Sets the Pod's DisruptionTarget condition, and returns its new resourceVersion. */
-async function markDisrupted(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<string | undefined> {
+/** Sets the Pod's DisruptionTarget condition, unless `check` throws, and returns its new resourceVersion. */
+async function markDisrupted(
+  scope: RequestScope,
+  call: ApiCall,
+  target: ResourceTarget,
+  check: (latest: Pod & KubeObject) => void,
+): Promise<string | undefined> {
   if (!scope.watchCache.resource(target.kind).get(keyOf(target.kind, target.namespace, target.name))) return undefined
   const now = formatTime(scope.context.clock.now())
   const { served } = await updateObject(scope, {
@@ -175,6 +179,7 @@ async function markDisrupted(scope: RequestScope, call: ApiCall, target: Resourc
     rules: { prepare: () => {}, validate: () => [], createsWhenAbsent: false, unconditional: true },
     make: (old) => {
       const pod = cloneJson(old) as KubeObject & Pod
+      check(pod)
       const disruption: PodCondition = {
         type: 'DisruptionTarget',
         status: 'True',

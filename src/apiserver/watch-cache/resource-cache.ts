@@ -140,12 +140,6 @@ export class ResourceCache {
     return this.#first + low
   }
 
-  /** Returns one key's events after `revision`, oldest first, or undefined if some may have been trimmed. */
-  eventsOf(key: string, revision: number): CacheEvent[] | undefined {
-    if (revision < this.start) return undefined
-    return this.#log.slice(this.positionAfter(revision) - this.#first).filter(({ item }) => item.key === key)
-  }
-
   /** Adds an item to the initial state, without logging an event. */
   fill(item: StoredItem): void {
     const at = this.#position(item.key)

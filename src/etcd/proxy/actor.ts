@@ -60,6 +60,10 @@ export const storeProxyActor: Behaviour<StoreProtocol, StoreProxyConfig, StorePr
           // A read-only transaction may be answered by a lagging member.
           return responses.txn(await (access === 'write' ? rollback.check(send) : send()))
         },
+        openSession: () => ({ session: 0 }),
+        resolveWrite: () => {
+          throw unsupported('look up a write')
+        },
         async readRevision(_params, { from }) {
           const revision = await currentRevision()
           // The caller will probably wait for its watches to reach this revision, so send them a progress notification.

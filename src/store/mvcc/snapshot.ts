@@ -2,7 +2,7 @@
  * Serializes a keyspace to a sequence of blocks, and back. A snapshot holds the state just before the compact revision (the base), followed
  * by every write since. Loading replays those writes, which restores versions, history and events exactly.
  *
- * The rest of the store's state (leases, alarms, users and members; see state.ts) is one extra block of JSON. A snapshot without that block
+ * The rest of the store's state (such as leases, users and sessions; see state.ts) is one extra block of JSON. A snapshot without that block
  * uses format 1, and one with it format 2.
  *
  * Blocks are generated lazily, and writes may happen in between. The keyspace is pinned and versions are immutable, so all blocks show the
