@@ -7,6 +7,7 @@ import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
 import type { EarlyEnd, EffectReport, PodEffect } from '../base/pod-effects.js'
 import type { Random } from '../base/random.js'
+import type { BusyActor } from '../client/barrier.js'
 import { type Client, createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
@@ -120,6 +121,8 @@ export interface FaultTarget {
   kill(actor: string, message: string): boolean | undefined
   /** Whether the actor's event loop responds. */
   responds?(actor: string): Promise<boolean>
+  /** Asks the actors whether their caches have caught up with the store, and returns those that have not after `patienceMs`. */
+  laggingActors?(patienceMs: number): Promise<readonly BusyActor[]>
   /** Starts checking the Kubernetes invariants. Absent in the simulator, where the scenario checks them. */
   monitor?(limits?: RecoveryLimits): Promise<ClusterMonitor>
   /** Absent in the simulator, whose time does not depend on the machine. */
@@ -134,6 +137,8 @@ export interface FaultTarget {
   readonly signal?: AbortSignal
   /** An API transport with administrator rights. */
   readonly transport: Transport
+  /** Returns such a transport that starts with the API server of this name. */
+  transportTo?(apiServer: string): Transport
   /** An administrator's transport over HTTPS. Absent where there are no sockets. */
   readonly https?: Transport
   /** Sends a GET and returns its status code. Absent where there are no sockets. */

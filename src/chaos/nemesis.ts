@@ -1,7 +1,7 @@
 /**
  * The nemesis executes a chaos plan:
  *
- * 1. It runs the `before` probes, and starts the plan's clients.
+ * 1. It runs the `before` probes, and starts the plan's clients and, with `contention`, Troupe's competing ones.
  * 2. It starts the workload, the read check and the `during` probes, and injects each step at its time or on its trigger.
  * 3. It heals every fault, and waits for the operations to end and for the cluster to recover.
  * 4. It reads back the acknowledged writes, lets the clients go on through the observation period, and runs the `after` probes.
@@ -15,6 +15,7 @@ import { decide, type Obligation, outOfScope, type Problem, problemWith, stateme
 import { createRandom, type Random } from '../base/random.js'
 import { applicationOf } from './application.js'
 import { ClientRunner } from './clients/client-runner.js'
+import { ContentionRunner } from './contention/contention-runner.js'
 import { obligationsOf } from './coverage.js'
 import { EventLog } from './event-log.js'
 import { FaultPhase } from './fault-phase.js'
@@ -77,6 +78,7 @@ class Run {
   readonly #steps: StepRunner
   readonly #probes: readonly ProbeRunner[]
   readonly #clients: readonly ClientRunner[]
+  readonly #contention: ContentionRunner | undefined
   /** Why the run was aborted. */
   readonly #aborted: Doubt[] = []
   #observation: Observation | undefined
@@ -94,6 +96,7 @@ class Run {
     this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
+    this.#contention = plan.contention ? new ContentionRunner(plan, context, this.#random.fork('contention')) : undefined
     this.#phase = new FaultPhase(cluster.clock)
     this.#log = new EventLog(cluster.clock, (event) => {
       this.#recovery.observe(event)
@@ -128,17 +131,24 @@ class Run {
       this.#observation?.stop()
       this.#recovery.stop()
       for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
+      await this.#contention?.close()
       this.#meter.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#cluster.signal?.removeEventListener('abort', gone)
     }
-    for (const crash of this.#cluster.crashes?.() ?? [])
-      if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
+    for (const crash of this.#cluster.crashes?.() ?? []) if (!earlierCrashes.has(crash)) this.#reportCrash(crash.actor, crash.message)
     const result = this.#result(startedAt, workload, clients)
     const sources = this.#clients.map((client) => client.source())
     const application = applicationOf(result, this.#log.began, sources, this.#recovery.summary()?.logs)
     return { ...result, application, ...(causes.length > 0 && { causes }) }
+  }
+
+  /** Such a crash is a bug in Troupe, so it fails only a plan that tests Troupe itself. */
+  #reportCrash(actor: string, message: string): void {
+    const problem = problemWith({ kind: 'actor', subject: actor }, `"${actor}" crashed, and no fault caused it`, message)
+    if (this.#contention) this.#findings.failures.push(problem)
+    else this.#findings.warnings.push(problem.message)
   }
 
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
@@ -154,6 +164,7 @@ class Run {
       probes: probePhases.flatMap((phase) => this.#probes.flatMap((probe) => probe.result(phase) ?? [])),
       recoveries: this.#log.recoveries as Recovery[],
       ...(workload ? { workload } : {}),
+      ...(this.#contention?.result && { contention: this.#contention.result }),
       ...(clients.length > 0 ? { clients } : {}),
       ...(this.#observation?.result && { observation: this.#observation.result }),
       preexisting: this.#recovery.preexisting,
@@ -210,6 +221,7 @@ class Run {
         .catch((error: unknown) => this.#findings.doubt({ kind: 'store' }, `cannot read the store before the plan: ${messageOf(error)}`))
     if (this.#aborted.length + doubts.length > 0) return false
     if (!(await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)) return false
+    await this.#contention?.start()
     if (this.#plan.syncVolumes && cutsPower(this.#plan))
       await this.#cluster.nodes
         ?.syncVolumes?.()
@@ -270,6 +282,7 @@ class Run {
     const leftMs = await this.#awaitRecovery(() => workload?.acknowledgedSince(healedAt) !== false)
     await workload?.stop()
     if (this.#cluster.signal?.aborted) return undefined
+    await this.#contention?.finish(leftMs)
     const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
       this.#blame([problemWith({ kind: 'store' }, "cannot read back the workload's writes", messageOf(error))])
       return undefined

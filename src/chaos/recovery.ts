@@ -4,6 +4,7 @@ import type { KubeObject } from '../api/meta/object.js'
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { outOfScope, type Problem, problemWith, unmeasured } from '../base/obligations.js'
+import { type BusyActor, describeBusy } from '../client/barrier.js'
 import type { Source } from './application-result.js'
 import type { Fault } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
@@ -35,6 +36,8 @@ interface State {
 }
 
 const pollMs = 100
+/** How long one check waits for the actors' caches. */
+const catchUpMs = 3_000
 /** A write gets at least this long after the faults, whatever `settle` is. */
 const writeMsMin = 1_000
 /** How long a kubelet may take to report a kill, on an idle machine. */
@@ -53,6 +56,7 @@ export class RecoveryCheck {
   readonly #context: RecoveryContext
   readonly #plan: Plan
   readonly #downBefore = new Set<string>()
+  readonly #laggingBefore = new Set<string>()
   readonly #faulted = new Set<string>()
   readonly #injected = new Map<string, { readonly fault: Fault; readonly actors: readonly string[] }>()
   #monitor: ClusterMonitor | undefined
@@ -75,6 +79,10 @@ export class RecoveryCheck {
     this.#monitor = await cluster.monitor?.(this.#plan)
     for (const { name, running } of cluster.actors()) if (!running) this.#downBefore.add(name)
     for (const name of this.#downBefore) this.preexisting.push(`actor "${name}" was not running`)
+    for (const { actor, what } of await this.#laggingActors()) {
+      this.#laggingBefore.add(actor)
+      this.preexisting.push(`actor "${actor}" had not caught up with the store: ${what}`)
+    }
     for (const problem of this.#monitor?.preexisting ?? []) this.preexisting.push(describeViolation(problem))
   }
 
@@ -237,6 +245,8 @@ export class RecoveryCheck {
     const missing = await this.#missingActors()
     if (missing.length > 0)
       problems.unshift(problemWith({ kind: 'actor' }, `actors did not recover within ${this.#plan.settleMs} ms`, missing.join(', ')))
+    const lagging = missing.length > 0 ? [] : await this.#laggingActors()
+    if (lagging.length > 0) problems.push(problemWith({ kind: 'actor' }, 'actors did not catch up with the store', describeBusy(lagging)))
     if (!canWrite()) problems.push(problemWith({ kind: 'store' }, 'no write was acknowledged after the faults were healed'))
     return { problems, isOnProbation, ...(unknown ? { unknown } : {}) }
   }
@@ -250,6 +260,12 @@ export class RecoveryCheck {
       if (!signal.aborted) findings.doubt({ kind: 'convergence' }, `cannot check convergence: ${messageOf(error)}`)
       return []
     }
+  }
+
+  /** A plan with contention tests Troupe itself, so each actor must also confirm that its caches are current. */
+  async #laggingActors(): Promise<BusyActor[]> {
+    const lagging = this.#plan.contention ? await this.#context.cluster.laggingActors?.(catchUpMs) : []
+    return (lagging ?? []).filter(({ actor }) => !this.wasDown(actor) && !this.#laggingBefore.has(actor))
   }
 
   /** The actors that are not running, or that had a fault and do not respond. */

@@ -4,6 +4,7 @@ import type { Outcome, Statement } from '../base/obligations.js'
 import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
 import type { HistoryResult } from './clients/check-history.js'
+import type { ContentionResult } from './contention/result.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
 import type { ExecutionMode } from './vocabulary.js'
 import type { WorkloadResult } from './workload.js'
@@ -156,6 +157,8 @@ export interface ChaosResult {
   readonly recoveries: readonly Recovery[]
   /** The writes of Troupe's own client. Absent if it did not run. */
   readonly workload?: WorkloadResult
+  /** What Troupe's competing clients did and found, in a plan with `contention`. */
+  readonly contention?: ContentionResult
   /** Those of the plan's clients that were started. */
   readonly clients?: readonly ClientResult[]
   /** How long the plan's clients were observed after the faults. */

@@ -97,6 +97,11 @@ export function barrier(parts: BarrierParts, options: BarrierOptions): Promise<B
   return new Barrier(parts, options).run()
 }
 
+/** The actors whose caches do not reach the store's current revision within `patienceMs`. Later writes do not prolong the wait. */
+export function laggingActors(parts: BarrierParts, patienceMs: number): Promise<BusyActor[]> {
+  return new Barrier(parts, { kinds: ['cache'], patienceMs }).runOnce()
+}
+
 interface Answer {
   readonly worker: SupervisedWorker
   readonly tasks: readonly Task[]
@@ -155,6 +160,11 @@ class Barrier {
       onBusy?.(news)
       before = after
     }
+  }
+
+  async runOnce(): Promise<BusyActor[]> {
+    const { goals } = await this.#progress()
+    return [...this.#silent, ...busyIn(await this.#pass(participants(this.#parts.supervisor), goals))]
   }
 
   /** Asks each actor until it has finished, and returns the last answers. */

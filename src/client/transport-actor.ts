@@ -1,6 +1,6 @@
 /**
  * The Transport for the cluster's own components, which sends requests to an API server as actor messages. It starts with the actor
- * 'apiserver', and switches only when that is down and another is running. While none is running, requests wait.
+ * `first`, and switches only when that is down and another is running. While none is running, requests wait.
  *
  * A request that was not sent is always retried. One that was sent and lost its response is retried only if it is a read. Otherwise it
  * rejects with an unknown outcome, which the caller must resolve.
@@ -21,9 +21,9 @@ const requestTimeoutMsDefault = 32_000
 const retryDelayMsMax = 1_000
 const absentDelayMs = 250
 
-export function createActorTransport(context: Context): Transport {
+export function createActorTransport(context: Context, first = 'apiserver'): Transport {
   const { clock } = context
-  let name = 'apiserver'
+  let name = first
   const server = () => context.actor<ApiServerProtocol>(name)
   /** Switches to another server if `error` shows that the one that was tried is down. */
   const failOver = (tried: string, error: unknown): void => {

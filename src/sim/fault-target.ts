@@ -2,7 +2,9 @@
 import type { Clock } from '../base/clock.js'
 import type { ActorEvent, FaultTarget } from '../chaos/fault-target.js'
 import type { TargetActor } from '../chaos/vocabulary.js'
+import { laggingActors } from '../client/barrier.js'
 import type { Transport } from '../client/transport.js'
+import { createActorTransport } from '../client/transport-actor.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
 import { activatingFaults, isAlive, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
@@ -30,6 +32,8 @@ export function createSimFaultTarget(options: SimFaultTargetOptions): FaultTarge
     clock,
     faults: activatingFaults(faults, supervisor),
     transport,
+    transportTo: (apiServer) => createActorTransport(context, apiServer),
+    laggingActors: (patienceMs) => laggingActors({ context, clock, supervisor }, patienceMs),
     machines: createMachines(supervisor, options.endContainers),
     actors: () => actorsOf(supervisor.tree()),
     async leader() {

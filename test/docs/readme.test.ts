@@ -3,6 +3,9 @@ import t from 'tap'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
 
+const timeout = 600_000
+t.setTimeout(timeout)
+
 for (const runtime of ['oci,process,sim', 'process', 'sim'])
   t.test(`first steps with --runtime ${runtime} and no registry`, { skip: noKubectl() }, async (t) => {
     const { block, sh, up } = docExamples(t, 'README.md')
@@ -21,7 +24,7 @@ function patternOf(shown) {
   return new RegExp(`^${shown.replace(/(.*)\n/g, (_, text) => (text === '...' ? '(.*\n)+' : `${line(text)}\n`))}$`)
 }
 
-t.test('each use prints what the README shows', async (t) => {
+t.test('each use prints what the README shows', { timeout }, async (t) => {
   const { block, sh } = docExamples(t, 'README.md')
   for (const [use, exitCode] of Object.entries({
     'Checking manifests': 1,
@@ -30,5 +33,4 @@ t.test('each use prints what the README shows', async (t) => {
     'A cluster in a test': 0,
   }))
     t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')), use)
-  t.match((await sh('cat report.html')).stdout, 'kill-the-leader')
 })

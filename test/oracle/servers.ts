@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describeCrashes } from '../../src/base/crash-report.js'
 import type { KubernetesVersion } from '../../src/base/kubernetes-version.js'
+import { createHttpTransport } from '../../src/client/drivers/http.js'
 import { type Cluster, createCluster } from '../../src/index.js'
 import { type Answer, apiOf, send, until } from '../support/cluster.js'
 import { freePorts } from '../support/etcd-threads.js'
@@ -66,6 +67,14 @@ export class Servers {
     await Promise.allSettled(starts)
     const [upstream, troupe] = await Promise.all(starts)
     return { release, version: version as KubernetesVersion, upstream, troupe, urls: this.#urls, opens: this.#opens }
+  }
+
+  /** An administrator's transport to upstream's API server. */
+  upstreamTransport() {
+    const ca = readFileSync(join(this.#directory, 'apiserver.crt'), 'utf8')
+    const transport = createHttpTransport({ server: this.#urls[0], ca, token: this.#token })
+    this.#cleanups.push(() => transport.close())
+    return transport
   }
 
   /** Throws if one of upstream's programs has ended or one of Troupe's actors has crashed. */

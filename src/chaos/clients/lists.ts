@@ -27,3 +27,9 @@ export function bisect(from: number, to: number, isPast: (at: number) => boolean
   }
   return low
 }
+
+/** The first item of each list, then the second of each, and so on. */
+export function alternate<T>(lists: readonly (readonly T[])[]): T[] {
+  const length = Math.max(0, ...lists.map((list) => list.length))
+  return Array.from({ length }, (_, i) => lists.flatMap((list) => list.slice(i, i + 1))).flat()
+}

@@ -203,7 +203,7 @@ class Search<State, Input, Output> {
       if (this.steps >= end) return 'unknown'
       this.steps++
       const { input, output, outcome } = this.#operations[at] as Operation<Input, Output>
-      const step = model.apply(this.#state, input)
+      const step = model.apply(this.#state, input, output)
       const isCompleted = outcome === 'ok'
       const fits = isCompleted ? model.accepts(step.output, output as Output) : step.state !== this.#state
       const permitted = fits && (model.permits?.(this.#state, step.state) ?? true)
@@ -212,7 +212,7 @@ class Search<State, Input, Output> {
         continue
       }
       this.#before.push(this.#state)
-      this.#forced.push(isCompleted && model.changesNothing(input, output as Output))
+      this.#forced.push(isCompleted && step.state === this.#state && model.changesNothing(input, output as Output))
       this.#state = step.state
       this.#take(at)
       if (this.taken.length > this.longest.length)
@@ -273,15 +273,15 @@ class Search<State, Input, Output> {
     const model = this.#model
     const operations = this.#operations
     const placed = new Set(this.longest)
-    let state = model.initial
-    for (const at of this.longest) state = model.apply(state, (operations[at] as Operation<Input, Output>).input).state
+    const prefix = this.longest.map((at) => operations[at] as Operation<Input, Output>)
+    const state = prefix.reduce((before, { input, output }) => model.apply(before, input, output).state, model.initial)
     const rest = operations.filter((operation, at) => operation.outcome === 'ok' && !placed.has(at))
     const deadline = rest.reduce((first, operation) => Math.min(first, operation.return ?? first), Number.POSITIVE_INFINITY)
     return {
-      prefix: this.longest.map((at) => operations[at] as Operation<Input, Output>),
+      prefix,
       unplaced: rest
         .filter(({ call }) => call <= deadline)
-        .map((operation) => ({ operation, expected: model.apply(state, operation.input).output })),
+        .map((operation) => ({ operation, expected: model.apply(state, operation.input, operation.output).output })),
       state: model.describeState?.(state) ?? String(model.key(state)),
     }
   }

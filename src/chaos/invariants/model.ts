@@ -10,8 +10,11 @@ export interface Model<State, Input, Output> {
   readonly name: string
   /** The state before the first operation. */
   readonly initial: State
-  /** Applies one operation. It must not mutate `state`, and must accept any operation in any state. */
-  apply(state: State, input: Input): Step<State, Output>
+  /**
+   * Applies one operation. It must not mutate `state`, and must accept any operation in any state. `seen` is the observed response, if
+   * there was one, for the values that the system is free to choose.
+   */
+  apply(state: State, input: Input, seen?: Output): Step<State, Output>
   /** Reports whether an observed response matches the model's. */
   accepts(expected: Output, seen: Output): boolean
   /** Rules out state transitions, using knowledge from outside the responses. By default all are permitted. */

@@ -12,6 +12,8 @@ export interface ObjectVersion {
   readonly name: string
   readonly uid: string
   readonly resourceVersion: string
+  /** A part of its content, which must be the same wherever this version is seen. */
+  readonly value?: string | undefined
 }
 
 /** A watch event. A BOOKMARK has only a resourceVersion. */
@@ -131,20 +133,22 @@ function follow({ request, batches }: ObjectWatch, report: Report): void {
 function checkContinuity({ request, batches }: ObjectWatch, changes: readonly ObjectChange[] | undefined, report: Report): void {
   const { list, namespace, selects = false } = request
   if (!list || !changes || selects) return
-  const received = new Set<string>()
+  const received = new Map<string, ObjectVersion>()
   let last = Number(list.resourceVersion)
   let lastInstant = 0
   for (const { events, instant } of batches)
     for (const event of events) {
       last = Math.max(last, Number(event.resourceVersion))
       lastInstant = instant
-      if (event.type !== 'BOOKMARK') received.add(`${idOf(event)} ${event.resourceVersion}`)
+      if (event.type !== 'BOOKMARK') received.set(`${idOf(event)} ${event.resourceVersion}`, event)
     }
   for (const change of changes) {
     const version = Number(change.resourceVersion)
     if (version <= Number(list.resourceVersion) || version > last || (namespace !== undefined && change.namespace !== namespace)) continue
-    if (received.has(`${idOf(change)} ${change.resourceVersion}`)) continue
-    report('WatchContinuesList', `${change.type} of ${idOf(change)} at ${version} is missing`, change.resourceVersion, lastInstant)
+    const event = received.get(`${idOf(change)} ${change.resourceVersion}`)
+    if (event && event.value === change.value) continue
+    const problem = event ? `has the value "${event.value}" instead of "${change.value}"` : 'is missing'
+    report('WatchContinuesList', `${change.type} of ${idOf(change)} at ${version} ${problem}`, change.resourceVersion, lastInstant)
     return
   }
 }

@@ -54,6 +54,7 @@ export function parsePlan(value: unknown): Plan {
     ...(reader.has(stableFor) ? { stableForMs: reader.duration(stableFor, notOverADay) } : {}),
     ...(observeMs === undefined ? {} : { observeMs }),
     ...(reader.boolean('syncVolumes', false) ? { syncVolumes: true } : reader.has('syncVolumes') && { syncVolumes: false }),
+    ...(reader.boolean('contention', false) ? { contention: true } : reader.has('contention') && { contention: false }),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
     ...(clients.length > 0 ? { clients } : {}),

@@ -156,6 +156,8 @@ export interface PlanInput {
   readonly observe?: Duration
   /** Syncs the power-loss volumes before the steps start, so that a power cut spares the installation. Default false. */
   readonly syncVolumes?: boolean
+  /** Runs Troupe's competing clients, which check the Kubernetes API. Default false. See docs/reference/contention.md. */
+  readonly contention?: boolean
   /** Seeds the plan's random choices. Default 1. */
   readonly seed?: string | number
   /** Where it may run: 'threads' (live clusters), 'sim' (the simulator) or 'any' (the default). */

@@ -29,6 +29,8 @@ export interface Plan {
   readonly observeMs?: number
   /** Syncs the power-loss volumes before the steps start, so that a power cut spares the installation. */
   readonly syncVolumes?: boolean
+  /** Runs Troupe's competing clients, which check the Kubernetes API. See docs/reference/contention.md. */
+  readonly contention?: boolean
   /** The faults and operations, each with its timing. */
   readonly steps: readonly Step[]
   /** Checks that must pass before, during or after the faults. */
@@ -148,6 +150,9 @@ export type Check =
   | { readonly type: 'command'; readonly command: readonly string[]; readonly exitCode: number }
 
 export const cutsPower = ({ steps }: Plan): boolean => steps.some(({ fault }) => fault.type === 'power-loss')
+
+export const injectsConflicts = ({ steps }: Plan): boolean =>
+  steps.some(({ fault }) => fault.type === 'api-error' && Number(fault.code) === 409)
 
 /** Formats a plan as JSON that parsePlan() reads back unchanged. */
 export function formatPlan(plan: Plan): string {

@@ -6,6 +6,7 @@ import { producerOf } from '../../base/version.js'
 import { causeLines } from '../causes.js'
 import type { HistoryResult } from '../clients/check-history.js'
 import type { HistoryReader } from '../clients/history-reader.js'
+import { violationLines } from '../contention/result.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult } from '../workload.js'
@@ -35,7 +36,7 @@ ${applicationSection(result)}${lossCharts(result, faultBands(result))}
       lengthMs,
     )}</section>
 ${applicationCharts(result, faultBands(result))}
-<section><h2>Faults</h2>${stepTable(result)}</section>${causesSection(result)}
+<section><h2>Faults</h2>${stepTable(result)}</section>${linesSection('Violation', violationLines(result.contention))}${linesSection('Causes', causeLines(result.causes))}
 ${listSection('Ended worse than it began', result.worse)}${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
 ${(result.clients ?? []).map((client) => historySection(`Client ${client.name}`, client)).join('')}
 ${probeSection(result)}
@@ -70,8 +71,8 @@ export function reportHistoryHtml(name: string, result: HistoryResult, history?:
   )
 }
 
-function causesSection({ causes }: ChaosResult): string {
-  return causes ? `<section><h2>Causes</h2><div class="scroll"><pre>${text(causeLines(causes).join('\n'))}</pre></div></section>` : ''
+function linesSection(title: string, lines: readonly string[]): string {
+  return lines.length > 0 ? `<section><h2>${title}</h2><div class="scroll"><pre>${text(lines.join('\n'))}</pre></div></section>` : ''
 }
 
 function headline(result: ChaosResult): string {

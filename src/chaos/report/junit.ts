@@ -1,5 +1,6 @@
 /** A run as JUnit XML: a test case for the verdict, and one for each step, probe and client. An inconclusive run is an error, not a failure. */
 import { producerOf } from '../../base/version.js'
+import { violationLines } from '../contention/result.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
 import { without } from './parts.js'
@@ -59,6 +60,7 @@ export function reportJunit(result: ChaosResult): string {
     `seed ${plan.seed}`,
     producerOf(result),
     ...labelled('application', applicationLines(result)),
+    ...labelled('violation', violationLines(result.contention)),
     ...labelled('fault', stepLines(result)),
     ...labelled('ended worse', result.worse),
     ...(result.warnings ?? []),

@@ -1,6 +1,7 @@
 /** A run's summary for a terminal. */
 import { producerOf } from '../../base/version.js'
 import { causeLines } from '../causes.js'
+import { violationLines } from '../contention/result.js'
 import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
@@ -33,6 +34,7 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
     ],
     Application: applicationLines(result),
     Clients: clients,
+    Violation: violationLines(result.contention),
     Faults: stepLines(result),
     Causes: causeLines(result.causes),
     'Ended worse': result.worse,

@@ -26,6 +26,20 @@ export interface Disruption {
   readonly role?: 'background' | 'event'
 }
 
+export type Timed = Action & { readonly atMs: number }
+
+export const typeOf = ({ actions }: Disruption): FaultType => actions[0].fault.type
+
+/** Times the actions one after another, with a gap between them. */
+export function inSequence({ actions }: Disruption, fromMs: number, gapMs: number): Timed[] {
+  const timed: Timed[] = []
+  for (const action of actions) {
+    const last = timed.at(-1)
+    timed.push({ ...action, atMs: last ? last.atMs + (last.forMs ?? 0) + gapMs : fromMs })
+  }
+  return timed
+}
+
 /** Longer than a failure detector of 30 s and the election after it. */
 const failoverMs = 45_000
 const membersMax = 5

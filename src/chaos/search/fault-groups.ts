@@ -5,10 +5,13 @@ import type { FaultType } from '../catalog.js'
 const operations: readonly FaultType[] = ['rolling-restart', 'scale', 'drain']
 const network: readonly FaultType[] = ['pod-split', 'pod-partition', 'pod-traffic']
 const processes: readonly FaultType[] = ['container-kill', 'pod-kill', 'pod-failure', 'pod-pause']
+/** These act on Troupe's own components. */
+export const actorTypes: readonly FaultType[] = ['kill', 'pause', 'hang', 'partition', 'clog', 'delay', 'drop', 'duplicate', 'reorder']
 
 const groups = new Map<string, readonly FaultType[]>([
   ['default', [...network, ...processes, 'power-loss', 'node-stop', 'node-partition', ...operations]],
   ['operations', operations],
+  ['actors', actorTypes],
   ['file-damage', ['pod-file-truncate', 'pod-file-bitflip']],
 ])
 

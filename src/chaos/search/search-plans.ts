@@ -2,7 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
-import { grouped } from '../clients/lists.js'
+import { alternate, grouped } from '../clients/lists.js'
 import type { FaultTarget } from '../fault-target.js'
 import { inClusterUses } from '../in-cluster.js'
 import { parseFault } from '../plan/parse-fault.js'
@@ -10,34 +10,18 @@ import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
 import { parseNamespace } from '../plan/references.js'
 import { refusalOf } from '../plan/workloads.js'
-import { type Action, type Disruption, disruptionsOf } from './disruptions.js'
-import { faultTypesOf } from './fault-groups.js'
+import { actorPlans } from './actor-plans.js'
+import type { Candidate, SearchPlans } from './candidate.js'
+import { type Disruption, disruptionsOf, inSequence, type Timed, typeOf } from './disruptions.js'
+import { actorTypes, faultTypesOf } from './fault-groups.js'
 import { type Survey, survey } from './survey.js'
 
 export interface SearchScope {
   /** Default: those of the plan's probes and clients, or else `default`. */
   readonly namespaces?: readonly string[]
-  /** Fault types, and the groups `default`, `operations` and `file-damage`. Default: the group `default`. */
+  /** Fault types, and the groups `default`, `operations`, `file-damage` and `actors`. Default: `default`, or `actors` without a workload. */
   readonly faults?: readonly string[]
 }
-
-export interface Candidate {
-  /** A short description of the plan's faults. */
-  readonly title: string
-  /** The plan, ready to run. */
-  readonly plan: Plan
-  /** A search does not pass before it has tried this plan. */
-  readonly required: boolean
-}
-
-export interface SearchPlans {
-  /** The plans, in the order in which to try them. */
-  readonly candidates: readonly Candidate[]
-  /** The pods and faults that were left out, and why. */
-  readonly skipped: readonly string[]
-}
-
-type Timed = Action & { readonly atMs: number }
 
 const leadMs = 3_000
 /** Leaves time for writes, but is well below the 30 s after which Linux usually saves them. */
@@ -47,15 +31,29 @@ const gapMs = 3_000
 const aftermathMs = 10_000
 const pairsMax = 40
 
-const typeOf = ({ actions }: Disruption): FaultType => actions[0].fault.type
-
 /** The same seed and the same workloads give the same plans. Throws code 'InvalidPlan'. */
 export async function searchPlans(cluster: FaultTarget, base: Plan, scope: SearchScope): Promise<SearchPlans> {
   const types = faultTypesOf(scope.faults)
+  const [ofActors, ofApplication] = [types.filter((type) => actorTypes.includes(type)), types.filter((type) => !actorTypes.includes(type))]
+  const parts = [
+    ...(ofApplication.length > 0 ? [await applicationPlans(cluster, base, scope, ofApplication)] : []),
+    ...(ofActors.length > 0 ? [actorPlans(cluster.actors(), base, ofActors)] : []),
+  ]
+  const mixed = (required: boolean): Candidate[] =>
+    alternate(parts.map(({ candidates }) => candidates.filter((one) => one.required === required)))
+  return { candidates: [...mixed(true), ...mixed(false)], skipped: parts.flatMap(({ skipped }) => skipped) }
+}
+
+async function applicationPlans(cluster: FaultTarget, base: Plan, scope: SearchScope, types: readonly FaultType[]): Promise<SearchPlans> {
   const named = scope.namespaces?.length ? scope.namespaces : inClusterUses(base).map(({ namespace }) => namespace)
   const namespaces = [...new Set(named.length > 0 ? named : ['default'])].map((name) => parseNamespace(name))
   const skipped: string[] = []
   const found = await survey(cluster, base, namespaces, skipped)
+  // Whoever names a namespace or a fault expects a workload, and one that is there but broken must not be passed over.
+  if (found.subjects.length + skipped.length + named.length === 0 && !scope.faults?.length) {
+    const plans = actorPlans(cluster.actors(), base, actorTypes)
+    return { ...plans, skipped: ['faults of pods and nodes: the namespace "default" has no workload', ...plans.skipped] }
+  }
   const random = createRandom(`search/${base.seed}`)
   const usable = await usableOf(cluster, found, disruptionsOf(found, random), types, skipped)
   if (usable.length === 0) {
@@ -69,7 +67,7 @@ function inOrder(base: Plan, usable: readonly Disruption[], random: Random): Can
   const concern = base.clients ? 'data' : 'availability'
   const byType = (test: (one: Disruption) => unknown): Disruption[] => alternate([...grouped(usable.filter(test), typeOf).values()])
   const candidateOf = (title: string, together: readonly Disruption[], required: boolean): Candidate => {
-    const actions = together.flatMap((one) => inSequence(one, leadOf(one)))
+    const actions = together.flatMap((one) => inSequence(one, leadOf(one), gapMs))
     return { title, plan: planOf(base, actions), required }
   }
   const strong = byType(({ threatens }) => threatens === concern)
@@ -104,22 +102,7 @@ async function usableOf(
   return usable
 }
 
-/** The first item of each list, then the second of each, and so on. */
-function alternate<T>(lists: readonly (readonly T[])[]): T[] {
-  const length = Math.max(0, ...lists.map((list) => list.length))
-  return Array.from({ length }, (_, i) => lists.flatMap((list) => list.slice(i, i + 1))).flat()
-}
-
 const leadOf = (one: Disruption): number => (typeOf(one) === 'power-loss' ? powerLossLeadMs : leadMs)
-
-function inSequence({ actions }: Disruption, fromMs: number): Timed[] {
-  const timed: Timed[] = []
-  for (const action of actions) {
-    const last = timed.at(-1)
-    timed.push({ ...action, atMs: last ? last.atMs + (last.forMs ?? 0) + gapMs : fromMs })
-  }
-  return timed
-}
 
 function pairsOf(base: Plan, usable: readonly Disruption[], random: Random): Candidate[] {
   const [backgrounds = [], events = []] = ['background', 'event'].map((wanted) => usable.filter(({ role }) => role === wanted))
@@ -128,7 +111,7 @@ function pairsOf(base: Plan, usable: readonly Disruption[], random: Random): Can
     // Late enough that the background has had most of its effect, even if the event ends it.
     const delayMs = Math.round(0.7 * (background.actions[0].forMs ?? 0))
     const fromMs = Math.max(leadMs, leadOf(event) - delayMs)
-    const plan = planOf(base, [...inSequence(background, fromMs), ...inSequence(event, fromMs + delayMs)])
+    const plan = planOf(base, [...inSequence(background, fromMs, gapMs), ...inSequence(event, fromMs + delayMs, gapMs)])
     return { title: `${background.title}, and meanwhile ${event.title}`, plan, required: false }
   })
 }

@@ -1,12 +1,13 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
 import { messageOf } from '../../base/errors.js'
 import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { type ContentionResult, goalsOf, summaryOf } from '../contention/result.js'
 import { problemOf, symptomsOf } from '../live-shrink.js'
 import { formatDuration } from '../plan/duration.js'
 import type { Plan } from '../plan/plan.js'
 import { count } from '../report/parts.js'
 import type { ChaosResult } from '../result.js'
-import type { Candidate, SearchPlans } from './search-plans.js'
+import type { Candidate, SearchPlans } from './candidate.js'
 
 export interface SearchOptions {
   /** Called before each try, because pods move. */
@@ -57,6 +58,7 @@ class Search {
   readonly #done = new Set<string>()
   /** The symptoms of the earlier failures. None was confirmed, or the search would have ended. */
   readonly #suspected = new Set<string>()
+  readonly #contention: ContentionResult[] = []
   #round = 1
   #shown: ChaosResult | undefined
   /** The first run without faults on a reused installation. */
@@ -100,6 +102,7 @@ class Search {
     const idleSteps = result.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
     const tried: Try = { title, outcome: outcomeOf(result), reasons: verdict.reasons, plan, idleSteps, lengthMs, ...observed }
     this.#tries.push(tried)
+    if (result.contention && tried.outcome === 'passed') this.#contention.push(result.contention)
     if (this.#shown?.verdict.outcome !== 'failed' || tried.outcome === 'failed') this.#shown = result
     if (!required || isRetry || tried.outcome !== 'inconclusive') this.#done.add(title)
     if (verdict.outcome === 'failed') return this.#confirm(tried, result)
@@ -157,10 +160,12 @@ class Search {
     const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
     const effective = tries.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed')
     const isBlind = !this.#base.clients && !this.#base.probes.some(({ phases }) => phases.includes('during'))
+    const contention = this.#contention.length > 0 ? [summaryOf(this.#contention), ...goalsOf(this.#contention)] : []
     return [
       ...(this.#stopped ? [unmeasured(this.#stopped)] : []),
       { measured: effective.length, unmet: 'no try passed' },
       ...tries.flatMap(obligationOf),
+      ...contention.map((one) => ({ ...one, optional: this.#options.allowPartial })),
       ...open
         .filter(({ required }) => required)
         .map(({ title }) => ({ ...unmeasured(`no result for a strong fault: ${title}`), optional: this.#options.allowPartial })),
@@ -173,8 +178,9 @@ class Search {
 }
 
 /** An anomaly in a history is proof by itself. Other failures can come from the machine's timing, and must repeat. */
-function outcomeOf({ verdict, clients = [], steps }: ChaosResult): Try['outcome'] {
-  if (verdict.outcome === 'failed') return clients.some(({ anomaly }) => anomaly) ? 'failed' : 'unconfirmed'
+function outcomeOf({ verdict, clients = [], contention, steps }: ChaosResult): Try['outcome'] {
+  if (verdict.outcome === 'failed')
+    return clients.some(({ anomaly }) => anomaly) || contention?.violations.length ? 'failed' : 'unconfirmed'
   if (verdict.outcome === 'passed') return 'passed'
   return steps.length > 0 && steps.every(({ injections, hits }) => injections > 0 && hits === 0) ? 'no-effect' : 'inconclusive'
 }

@@ -3,7 +3,8 @@ import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
-import type { SearchPlans, SearchScope } from '../../chaos/search/search-plans.js'
+import type { SearchPlans } from '../../chaos/search/candidate.js'
+import type { SearchScope } from '../../chaos/search/search-plans.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { registrationOf } from '../registry.js'
@@ -32,6 +33,7 @@ export interface DeployOptions {
 export interface EphemeralOptions extends DeployOptions {
   readonly nodes?: number
   readonly replicas?: number
+  readonly apiServers?: number
   readonly runtime?: string
   readonly powerLoss?: boolean
   readonly clientNode?: boolean
@@ -41,14 +43,22 @@ const rolloutMsDefault = 300_000
 
 /** `base` has the clients and probes of all plans that will run. */
 export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: AbortSignal): PlanCluster {
-  const { nodes = 1, replicas, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
+  const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
   let cluster: Cluster | undefined
   const start = async (): Promise<Cluster> => {
     if (cluster) return cluster
     const limit = startTimeout === undefined ? {} : { startTimeoutMs: startTimeout }
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
     const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
-    cluster = await createCluster({ name: 'chaos', nodes, runtime, signal, ...limit, ...(replicas && { replicas }) } as ClusterOptions)
+    cluster = await createCluster({
+      name: 'chaos',
+      nodes,
+      apiServers,
+      runtime,
+      signal,
+      ...limit,
+      ...(replicas && { replicas }),
+    } as ClusterOptions)
     if (powerLoss) await enablePowerLoss(cluster, limits)
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {
@@ -66,7 +76,17 @@ export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: 
     isFresh: true,
     generate: async (plan, namespace) => (await start()).chaos.randomPlan(plan, namespace),
     searchPlans: async (plan, scope) => (await start()).chaos.searchPlans(plan, scope),
-    run: async (plan, more) => (await start()).chaos.run(plan, { ...more, signal }).result.finally(close),
+    async run(plan, more) {
+      let isReusable = false
+      try {
+        const result = await (await start()).chaos.run(plan, { ...more, signal }).result
+        // Troupe's own clients remove what they have created, so a cluster without an application is as good as new after a pass.
+        isReusable = plan.contention === true && manifests.length === 0 && !plan.clients && result.verdict.outcome === 'passed'
+        return result
+      } finally {
+        if (!isReusable) await close()
+      }
+    },
     close,
   }
 }

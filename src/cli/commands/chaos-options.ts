@@ -1,5 +1,6 @@
 /** The flags of `troupe chaos run`, and the combinations that it refuses. */
 import { CodedError } from '../../base/errors.js'
+import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
 import type { EphemeralOptions } from './chaos-clusters.js'
 import { whyNoPowerLoss } from './chaos-deploy.js'
 
@@ -23,10 +24,24 @@ export interface RunOptions extends EphemeralOptions {
   readonly shrinkRuns?: number
 }
 
+/** The runtime of a temporary cluster. Only the search of an application needs real containers by default. */
+export const runtimeOf = ({ runtime, budget, manifests = [] }: RunOptions): string =>
+  runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
+
+/** Whether the flags alone show that a search draws faults of Troupe's actors. Throws code 'InvalidPlan' for an unknown fault. */
+export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: RunOptions): 'only' | 'also' | 'no' {
+  if (!budget) return 'no'
+  if (faults.length === 0) return ephemeral && manifests.length === 0 ? 'only' : 'no'
+  const isOfActors = faultTypesOf(faults).map((type) => actorTypes.includes(type))
+  if (!isOfActors.includes(true)) return 'no'
+  return isOfActors.includes(false) ? 'also' : 'only'
+}
+
 export function checkFlags(options: RunOptions, path: string | undefined): void {
   const { random, budget, faults = [], allowPartial, namespace, dryRun } = options
   const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
-  const obstacle = powerLoss && whyNoPowerLoss(runtime ?? (budget ? 'oci' : 'sim'))
+  const obstacle = powerLoss && whyNoPowerLoss(runtimeOf(options))
+  const needsWorkload = random && searchesActors(options) !== 'only'
   const mistakes: [unknown, string][] = [
     [!random && !path, 'give a plan file, or use --random'],
     [budget === 0, '--budget must be greater than 0'],
@@ -38,7 +53,11 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [random && !budget && !namespace, '--random needs --namespace'],
     [!random && (namespace || dryRun), '--namespace and --dry-run need --random'],
     [!ephemeral && ((manifests.length > 0 && !deleteData) || runtime), '--manifests and --runtime need --ephemeral'],
-    [random && ephemeral && manifests.length === 0, '--random with --ephemeral needs --manifests, because a new cluster has no workloads'],
+    [!ephemeral && options.apiServers !== undefined, '--api-servers needs --ephemeral'],
+    [
+      (needsWorkload || namespace) && ephemeral && manifests.length === 0,
+      '--random with --ephemeral needs --manifests, because a new cluster has no workloads',
+    ],
   ]
   const [, mistake] = mistakes.find(([applies]) => applies) ?? []
   if (mistake) throw new CodedError('InvalidOption', `Cannot run a plan: ${mistake}`)

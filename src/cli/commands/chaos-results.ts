@@ -78,13 +78,15 @@ async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosRe
   return { ...shrunk, file, replay: replayCommand(options, file) }
 }
 
-function replayCommand({ ephemeral, name, nodes = 1, runtime, powerLoss, clientNode, manifests = [] }: RunOptions, file: string): string {
+function replayCommand(options: RunOptions, file: string): string {
+  const { ephemeral, name, nodes = 1, apiServers, runtime, powerLoss, clientNode, manifests = [] } = options
   const fresh = [
     '--ephemeral',
     '--nodes',
     String(nodes),
     '--runtime',
     runtime ?? 'sim',
+    ...(apiServers ? ['--api-servers', String(apiServers)] : []),
     ...(powerLoss ? ['--power-loss'] : []),
     ...(clientNode ? ['--client-node'] : []),
     ...manifests.flatMap((path) => ['--manifests', path]),

@@ -22,7 +22,9 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   const given = await basePlan(options, path)
   await checkOutputs(options, given)
   const interrupt = interruption()
-  if (options.budget) return runSearch(options, given, interrupt)
+  // The default duration suits pods. A try with faults of actors lasts only as long as those.
+  const hasDuration = path !== undefined || options.duration !== undefined
+  if (options.budget) return runSearch(options, hasDuration ? given : { ...given, durationMs: 1 }, given.durationMs, interrupt)
   const cluster = options.ephemeral ? ephemeralCluster(options, given, interrupt) : await runningCluster(options.name, interrupt)
   try {
     const plan = options.random ? await generate(cluster, given, options.namespace ?? '') : given

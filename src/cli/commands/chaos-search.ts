@@ -3,7 +3,8 @@ import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { without } from '../../chaos/report/parts.js'
 import { formatSections } from '../../chaos/report/text.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
-import { faultTypesOf } from '../../chaos/search/fault-groups.js'
+import type { SearchPlans } from '../../chaos/search/candidate.js'
+import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
 import { type SearchResult, search } from '../../chaos/search/search.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
@@ -13,27 +14,35 @@ import { print } from '../output.js'
 import { exitCodeOfOutcome } from './chaos.js'
 import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clusters.js'
 import { namespaceOf, whyNoPowerLoss } from './chaos-deploy.js'
-import type { RunOptions } from './chaos-options.js'
+import { type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { reportAndShrink, writeReports } from './chaos-results.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
 
-export async function runSearch(given: RunOptions, base: Plan, signal: AbortSignal): Promise<number> {
-  const { ephemeral, runtime = 'oci', manifests = [], namespace, deleteData, dryRun } = given
-  const faults = faultTypesOf(given.faults)
+/** A try with faults of pods lasts at least `podTryMsMin`, which leaves a slow failure time to show. */
+export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: number, signal: AbortSignal): Promise<number> {
+  const { ephemeral, manifests = [], faults = [], namespace, deleteData, dryRun } = given
   const objects = await readManifests(manifests, signal)
-  const powerLoss = faults.includes('power-loss') && !whyNoPowerLoss(runtime, objects)
-  const options = ephemeral ? { nodes: 3, replicas: 1, runtime, powerLoss, clientNode: true, ...given } : given
+  const runtime = runtimeOf(given)
+  const powerLoss = faultTypesOf(faults).includes('power-loss') && !whyNoPowerLoss(runtime, objects)
+  // Without faults of the store, its other replicas and its test client would only take CPU time from the application.
+  const replicas = searchesActors(given) === 'no' ? 1 : 3
+  const options = ephemeral ? { nodes: 3, replicas, runtime, powerLoss, clientNode: manifests.length > 0, ...given } : given
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { faults, namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
   const target = ephemeral
     ? ephemeralCluster(options, base, signal)
     : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
-  // No try has a fault of the store, so its test client and its other replicas would only take CPU time from the application.
-  const cluster: PlanCluster = { ...target, run: (plan, more) => target.run(plan, { ...more, workload: false }) }
+  const cluster: PlanCluster = {
+    ...target,
+    searchPlans: async (plan, within) => lengthened(await target.searchPlans(plan, within), podTryMsMin),
+    run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
+  }
   try {
     note(`Seed ${base.seed}`)
+    if (namespace && searchesActors(given) === 'only')
+      note('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
     if (!dryRun) return await searchAndReport(options, cluster, base, scope, signal)
     const plans = await cluster.searchPlans(base, scope)
     print(plans, given.json ?? false, () =>
@@ -43,6 +52,13 @@ export async function runSearch(given: RunOptions, base: Plan, signal: AbortSign
   } finally {
     await cluster.close()
   }
+}
+
+const actsOnActors = ({ steps }: Plan): boolean => steps.some(({ fault }) => actorTypes.includes(fault.type))
+
+function lengthened({ candidates, skipped }: SearchPlans, podTryMsMin: number): SearchPlans {
+  const lengthen = (plan: Plan): Plan => (actsOnActors(plan) ? plan : { ...plan, durationMs: Math.max(plan.durationMs, podTryMsMin) })
+  return { candidates: candidates.map((one) => ({ ...one, plan: lengthen(one.plan) })), skipped }
 }
 
 async function searchAndReport(

@@ -14,9 +14,10 @@ export function addChaos(program: Command, run: Run): void {
     .addOption(clusterName())
     .option('--ephemeral', 'Run on a temporary cluster')
     .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
+    .option('--api-servers <n>', 'With --ephemeral: number of API servers (default: 1)', integer)
     .option(
       '--runtime <runtime>',
-      'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget it is oci',
+      'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget and --manifests it is oci',
     )
     .option(
       '--manifests <path>',
@@ -39,7 +40,7 @@ export function addChaos(program: Command, run: Run): void {
     .option('--budget <time>', 'With --random: try plans until one fails, and start no new one after this time', duration)
     .option(
       '--faults <list>',
-      'With --budget: fault types, or the groups default, operations and file-damage (default: default)',
+      'With --budget: fault types, or the groups default, operations, file-damage and actors (default: default, or actors without a workload)',
       listed,
       [],
     )

@@ -14,7 +14,10 @@ export function addSim(program: Command, run: Run): void {
     .description('Run a deterministic simulation of a cluster in virtual time, or check your manifests in one')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
     .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 2 or 4)', integer)
-    .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race, tour or controllers (default: crashes)')
+    .option(
+      '--scenario <name>',
+      'Built-in scenario: crashes, storm, store, election, race, tour, controllers or contention (default: crashes)',
+    )
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario, or a system of actors as for troupe study check')
     .option(
       '--strategy <name>',

@@ -22,9 +22,12 @@ import { checkNodes } from '../../chaos/plan/resolve-plan.js'
 import type { ChaosController } from '../../chaos/resources/controller.js'
 import type { HealedRecord } from '../../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
-import type { SearchPlans, SearchScope } from '../../chaos/search/search-plans.js'
+import type { SearchPlans } from '../../chaos/search/candidate.js'
+import type { SearchScope } from '../../chaos/search/search-plans.js'
 import type { TargetActor } from '../../chaos/vocabulary.js'
+import { laggingActors } from '../../client/barrier.js'
 import type { Transport } from '../../client/transport.js'
+import { createActorTransport } from '../../client/transport-actor.js'
 import type { Context } from '../../kernel/context.js'
 import type { FaultHost } from '../../kernel/host.js'
 import { isAlive, type SupervisionEvent, type Supervisor, type TreeNode } from '../../kernel/supervision/supervisor.js'
@@ -132,6 +135,11 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     clock,
     faults,
     transport,
+    transportTo: (apiServer) => createActorTransport(context, apiServer),
+    async laggingActors(patienceMs) {
+      const running = supervisor()
+      return running ? laggingActors({ context, clock, supervisor: running }, patienceMs) : []
+    },
     https,
     http,
     command,

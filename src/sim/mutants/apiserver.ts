@@ -6,6 +6,48 @@ export const apiServerMutants = {
     about: 'updates skip the resourceVersion check and overwrite concurrent writes',
     patches: [{ file: 'src/apiserver/resource/update.ts', find: 'checkRevision($request, $object, $old)', replace: 'undefined' }],
   },
+  'write-known-by-content': {
+    about: 'after a lost response, any stored write with the same content counts as the own one',
+    patches: [
+      {
+        file: 'src/apiserver/resource/commit.ts',
+        find: 'store.txn($transaction, $options)',
+        replace: `(async (before) => {
+          const text = write.value && new TextDecoder().decode(write.value)
+          const cache = write.resourceCache
+          for (let sent = 1; sent <= attemptsMax; sent++) {
+            const response = await store.txn($transaction).catch((error) => (sent > 1 || isUnknown(error.code) ? undefined : Promise.reject(error)))
+            if (response && (sent === 1 || response.succeeded)) return response
+            if (!(await store.readRevision().then((now) => watchCache.reached(now, 3000), () => false)) || before < cache.start) break
+            for (let at = cache.positionAfter(before); at < cache.end; at++) {
+              const event = cache.event(at)
+              const isSame = event.type === 'DELETED' ? !text && event.previous?.revision === write.expected : event.item.text === text
+              if (isSame && event.item.key === write.key) return { succeeded: true, revision: event.revision }
+            }
+            if (response && refusal(write, response).type === 'conflict') return response
+            if (response) break
+          }
+          throw new CodedError('LeaderChanged', 'The outcome is unknown')
+        })(watchCache.revision)`,
+      },
+    ],
+  },
+  'unknown-write-repeated': {
+    about: 'a write whose response was lost is sent again, so it can conflict with itself or apply twice',
+    patches: [{ file: 'src/store/client-session.ts', find: 'this.#resolve($id, $error)', replace: 'send(undefined)' }],
+  },
+  'quota-charge-unguarded': {
+    about: "concurrent creates overwrite each other's charges to a quota",
+    patches: [{ file: 'src/apiserver/admission/resource-quota.ts', find: '$companions.compare.push($guard)', replace: 'undefined' }],
+  },
+  'allocation-unguarded': {
+    about: "a node port or a cluster address is checked only against one API server's cache",
+    patches: [{ file: 'src/apiserver/allocation/service-allocation.ts', find: 'this.#compare.push($guard)', replace: 'undefined' }],
+  },
+  'later-page-is-newest': {
+    about: 'the later pages of a list show the latest state instead of that of the first page',
+    patches: [{ file: 'src/apiserver/watch-cache/resource-cache.ts', find: 'then.size === 0', replace: 'true' }],
+  },
   'delete-preconditions-ignored': {
     about: 'deletes ignore their uid and resourceVersion preconditions',
     patches: [{ file: 'src/apiserver/resource/delete.ts', find: 'checkPreconditions($target, $options, $old)', replace: 'undefined' }],

@@ -1,6 +1,7 @@
 /** The built-in scenarios of `troupe sim`. */
 
 import { CodedError } from '../../base/errors.js'
+import { contention } from './contention.js'
 import { controllers } from './controllers.js'
 import { crashes } from './crashes.js'
 import { election } from './election.js'
@@ -11,7 +12,7 @@ import { storm } from './storm.js'
 import { tour } from './tour.js'
 
 /** In listing order. The first is the default. */
-export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour, controllers]
+export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour, controllers, contention]
 
 /** Throws 'InvalidOption' for an unknown name. */
 export function scenarioOf(name: string): Scenario {

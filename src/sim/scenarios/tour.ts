@@ -11,6 +11,7 @@ import { createMonitor } from '../../chaos/invariants/monitor.js'
 import type { Observed } from '../../chaos/invariants/observed.js'
 import { describeViolation } from '../../chaos/invariants/violation.js'
 import { runPlan } from '../../chaos/nemesis.js'
+import { injectsConflicts } from '../../chaos/plan/plan.js'
 import { type ApiObject, configMaps, deployments, jobs, namespaces, pods, serviceAccounts, services } from '../../client/resources.js'
 import { isConflict, reasonOf } from '../../client/status-error.js'
 import { loadComponents } from '../mutants/load.js'
@@ -55,7 +56,7 @@ export const tour: Scenario = {
       const violations = [first, ...clients.violations().slice(0, 2)]
       fail(new CodedError('Violated', violations.map(describeViolation).join('\n'), { details: { violations } }))
     }
-    const clients = startClients(sim, over.signal)
+    const clients = startClients(sim, plan !== undefined && injectsConflicts(plan), over.signal)
     observeObjects(sim, (event) => {
       clients.changed(event)
       observe(event)

@@ -10,7 +10,7 @@ import { createRandom, type Random } from '../../../src/base/random.js'
 import { createHistoryRecorder, mergeHistories, type Operation } from '../../../src/chaos/history.js'
 import { checkLinearizable, describeCounterexample } from '../../../src/chaos/invariants/linearizable.js'
 import type { Model } from '../../../src/chaos/invariants/model.js'
-import { type ApiObjectInput, apiObjectModel } from '../../../src/chaos/invariants/models/api-object.js'
+
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../../../src/chaos/invariants/models/key-value.js'
 import { type RegisterInput, type RegisterOutput, registerModel } from '../../../src/chaos/invariants/models/register.js'
 import { noReference, reference } from '../../api/reference.js'
@@ -194,57 +194,6 @@ t.test('generated histories are accepted, and an impossible response is detected
     }
   }
   t.ok(illegal > seeds.length / 2, `${illegal} spoiled histories of ${seeds.length} seeds`)
-})
-
-t.test('API objects: a lost update and a success reported as an error are detected', async (t) => {
-  let planted = 0
-  for (const seed of seeds) {
-    const random = createRandom(`objects ${seed}`)
-    let made = 0
-    const values = ['v1']
-    const draw = (): ApiObjectInput => {
-      const key = random.pick(['a', 'b'])
-      const expected = random.chance(0.5) ? { expected: random.pick(values.slice(-3)) } : {}
-      const type = random.pick(['get', 'get', 'create', 'update', 'update', 'delete'] as const)
-      if (type === 'get') return { type, key }
-      if (type === 'delete') return { type, key, ...expected }
-      const value = `v${++made}`
-      values.push(value)
-      return type === 'create' ? { type, key, value } : { type, key, value, ...expected }
-    }
-    const operations = legal(random, apiObjectModel, draw, { clients: 3, count: 50 })
-    const result = checkLinearizable(apiObjectModel, operations)
-    if (result.verdict !== 'ok') t.fail(`seed ${seed}: a legal history is ${result.verdict}`)
-    verifyEvidence(t, apiObjectModel, operations, result)
-    // If a successful write is reported as a conflict, a later read returns a value that was never written.
-    const wrong = operations.find((one, at) => {
-      const later = operations.slice(at + 1)
-      return (
-        one.input.type === 'update' &&
-        one.output?.type === 'done' &&
-        later.some(({ output }) => output?.type === 'value' && output.value === (one.input as { value: string }).value)
-      )
-    })
-    if (!wrong) continue
-    planted++
-    const spoiled = operations.map((one) => (one === wrong ? { ...one, output: { type: 'error', reason: 'Conflict' } as const } : one))
-    if (checkLinearizable(apiObjectModel, spoiled).verdict !== 'illegal')
-      t.fail(`seed ${seed}: a successful write reported as a conflict was not detected`)
-  }
-  if (only === undefined) t.ok(planted > seeds.length / 3, `${planted} planted`)
-  // Two clients read the same version, and both replace it.
-  const at = (call: number, input: ApiObjectInput, type: 'done' | 'Conflict' = 'done') => ({
-    client: 'c',
-    input,
-    outcome: 'ok' as const,
-    call,
-    return: call + 0.5,
-    output: type === 'done' ? ({ type } as const) : ({ type: 'error', reason: type } as const),
-  })
-  const update = (value: string): ApiObjectInput => ({ type: 'update', key: 'a', value, expected: 'one' })
-  const created = at(0, { type: 'create', key: 'a', value: 'one' })
-  t.equal(checkLinearizable(apiObjectModel, [created, at(1, update('two')), at(2, update('three'), 'Conflict')]).verdict, 'ok')
-  t.equal(checkLinearizable(apiObjectModel, [created, at(1, update('two')), at(2, update('three'))]).verdict, 'illegal', 'a lost update')
 })
 
 t.test('the verdict matches a brute-force search', async (t) => {

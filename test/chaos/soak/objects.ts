@@ -1,12 +1,7 @@
-/**
- * HTTPS clients that record their history. Some read and write a few ConfigMaps, for the linearizability check. Two others watch several
- * kinds, for the watch guarantees and the cluster invariants.
- */
+/** Two HTTPS clients that watch several kinds and record their history, for the watch guarantees and the cluster invariants. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KubeObject } from '../../../src/api/meta/object.js'
-import { createHistoryRecorder, type WatchBatch } from '../../../src/chaos/history.js'
-import { checkLinearizable, describeCounterexample } from '../../../src/chaos/invariants/linearizable.js'
-import { type ApiObjectInput, type ApiObjectOutput, apiObjectModel } from '../../../src/chaos/invariants/models/api-object.js'
+import type { WatchBatch } from '../../../src/chaos/history.js'
 import { createMonitor, inOrder } from '../../../src/chaos/invariants/monitor.js'
 import {
   checkObjectWatches,
@@ -26,72 +21,6 @@ import type { Transport } from '../../../src/client/transport.js'
 import { createSystemClock } from '../../../src/kernel/thread/platform.js'
 
 const userAgent = 'soak-observer'
-const configMaps = '/api/v1/namespaces/default/configmaps'
-
-/** Reads and writes a few objects from several clients. */
-export function startRegisters(transport: Transport, { clients = 3, keys = 3, everyMs = 60 } = {}) {
-  const recorder = createHistoryRecorder<ApiObjectInput, ApiObjectOutput>(() => performance.now())
-  let stopped = false
-  const encode = (object: unknown) => new TextEncoder().encode(JSON.stringify(object))
-  const send = (method: string, path: string, body?: object, type = 'application/json') =>
-    transport.request(
-      { method, path, headers: { 'user-agent': userAgent, 'content-type': type }, ...(body ? { body: encode(body) } : {}) },
-      { timeoutMs: 10_000 },
-    )
-  const act = async (client: string, input: ApiObjectInput): Promise<void> => {
-    const operation = recorder.called(client, input)
-    const path = `${configMaps}/${input.key}`
-    try {
-      const { status, body } = await (input.type === 'get'
-        ? send('GET', path)
-        : input.type === 'create'
-          ? send('POST', configMaps, { metadata: { name: input.key }, data: { value: input.value } })
-          : send('PATCH', path, { data: { value: 'value' in input ? input.value : '' } }, 'application/merge-patch+json'))
-      const answer = JSON.parse(new TextDecoder().decode(body)) as { data?: { value?: string }; reason?: string }
-      if (status === 200 || status === 201)
-        operation.ok(input.type === 'get' ? { type: 'value', value: answer.data?.value ?? '' } : { type: 'done' })
-      else if (answer.reason === 'NotFound' || answer.reason === 'AlreadyExists') operation.ok({ type: 'error', reason: answer.reason })
-      else if (input.type === 'get' || status === 429) operation.failed()
-      else operation.unknown()
-    } catch {
-      if (input.type === 'get') operation.failed()
-      else operation.unknown()
-    }
-  }
-  let count = 0
-  const work = async (client: string): Promise<void> => {
-    const known = new Set<string>()
-    for (let n = 0; !stopped; n++) {
-      // Rotate the keys, because short histories are quick to check.
-      const key = `register-${Math.floor(count / 400)}-${n % keys}`
-      const value = `${client}-${++count}`
-      await act(
-        client,
-        !known.has(key) ? { type: 'create', key, value } : count % 2 === 0 ? { type: 'get', key } : { type: 'update', key, value },
-      )
-      known.add(key)
-      await pause(everyMs)
-    }
-  }
-  const done = Promise.all(Array.from({ length: clients }, (_, i) => work(`client-${i + 1}`)))
-  return {
-    async stop(): Promise<Check> {
-      stopped = true
-      await done
-      const { operations } = recorder.history()
-      const verdict = checkLinearizable(apiObjectModel, operations)
-      const found =
-        verdict.verdict === 'illegal'
-          ? [describeCounterexample(apiObjectModel, verdict.counterexample)]
-          : verdict.verdict === 'unknown'
-            ? [`too hard to say of ${verdict.partition}`]
-            : []
-      for (let epoch = 0; epoch <= Math.floor(count / 400); epoch++)
-        for (let n = 0; n < keys; n++) await send('DELETE', `${configMaps}/register-${epoch}-${n}`).catch(() => undefined)
-      return { name: 'Reads and writes are linearizable', scope: `${operations.length} operations of ${clients} clients`, found }
-    },
-  }
-}
 
 const watched: readonly ResourceType[] = [
   resourceType('v1', 'pods', 'Pod'),

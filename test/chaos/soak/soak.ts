@@ -2,6 +2,8 @@
  * A long chaos run on live threads with every safe fault type. Clients write through actor messages and HTTPS, others read and watch,
  * kubectl rolls out a Deployment, and all checkers verify the result.
  */
+
+import { describeViolation } from '../../../src/chaos/invariants/violation.js'
 import type { Check, CommandRun, MemorySeries } from '../../../src/chaos/report/extra-sections.js'
 import type { ChaosResult } from '../../../src/chaos/result.js'
 import { createHttpTransport } from '../../../src/client/drivers/http.js'
@@ -9,7 +11,7 @@ import { type Cluster, createCluster } from '../../../src/index.js'
 import { noKubectl } from '../../support/kubectl.js'
 import { watchGrowth } from './growth.js'
 import { type Roller, startRoller } from './kubectl.js'
-import { startRegisters, startWatchers } from './objects.js'
+import { startWatchers } from './objects.js'
 import { soakPlan } from './plan.js'
 
 export interface SoakResult {
@@ -56,26 +58,18 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
     kubeApiServer: { 'etcd-compaction-interval': '1m' },
   })
   const others = (await cluster.actors()).filter(({ role }) => role !== 'store-replica' && role !== 'apiserver').map(({ name }) => name)
-  const [first, second, third] = [httpsTo(cluster), httpsTo(cluster), httpsTo(cluster)]
+  const [first, second] = [httpsTo(cluster), httpsTo(cluster)]
   const watchers = startWatchers([first, second])
-  const registers = startRegisters(third)
   const roller: Roller | undefined = noKubectl() ? undefined : startRoller(cluster.kubeconfigPath)
   const growth = watchGrowth(cluster, Math.max(500, Math.min(5_000, ms / 60)))
   const plan = soakPlan({ seed, ms, others, ...(everyMs === undefined ? {} : { everyMs }) })
-  const run = cluster.chaos.run(plan, { mayIdle: true, checks: false, onEvent: (event) => watchers.told(event) })
-  // Stop the clients when the faults end, before the run checks for recovery.
+  const run = cluster.chaos.run({ ...plan, contention: true }, { mayIdle: true, checks: false, onEvent: (event) => watchers.told(event) })
+  // Stop kubectl when the faults end, before the run checks for recovery.
   let stopping: Promise<unknown> | undefined
-  let registerCheck: Check | undefined
   for await (const event of run) {
     if (event.type === 'injected') onNews(`${(event.atMs / 1000).toFixed(1)} ${event.step} → ${event.actors.join(', ')}`)
     if (event.type === 'actor') onNews(`${(event.atMs / 1000).toFixed(1)}   ${event.actor} ${event.event} ${event.reason ?? ''}`)
-    if (event.type === 'phase' && event.phase === 'healed')
-      stopping = Promise.all([
-        roller?.stop(),
-        registers.stop().then((check) => {
-          registerCheck = check
-        }),
-      ])
+    if (event.type === 'phase' && event.phase === 'healed') stopping = roller?.stop()
   }
   const result = await run.result
   await stopping
@@ -83,7 +77,11 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
   const memory = growth.stop()
   const checks: Check[] = [
     { name: 'Acknowledged writes are there', scope: `${result.workload?.acknowledged ?? 0} acknowledged writes`, found: lost },
-    ...(registerCheck ? [registerCheck] : []),
+    {
+      name: 'Reads and writes are linearizable',
+      scope: `${result.contention.contests.reduce((sum, { operations }) => sum + operations, 0)} operations of competing clients`,
+      found: [...result.contention.violations.map(describeViolation), ...result.contention.doubts],
+    },
     ...(await watchers.stop()),
     ...(roller ? [{ name: 'Every rollout arrives', scope: `${roller.rollouts} rollouts by kubectl`, found: roller.surprises }] : []),
     {
@@ -92,6 +90,6 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
       found: cluster.state === 'running' ? [] : [cluster.state],
     },
   ]
-  for (const transport of [first, second, third]) transport.close()
+  for (const transport of [first, second]) transport.close()
   return { result, checks, commands: roller?.runs ?? [], rollouts: roller?.rollouts ?? 0, memory }
 }

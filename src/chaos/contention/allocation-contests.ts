@@ -1,0 +1,136 @@
+/** Contests for what the cluster hands out only once. */
+import { persistentVolumes, podDisruptionBudgets, pods, resourceQuotas } from '../../client/resources.js'
+import type { ApiInput } from '../invariants/models/api-operations.js'
+import { workloadLabel } from '../vocabulary.js'
+import { type ContestedKind, claimVolume, clusterAddress, leaseHolder, nodePort, podNode, revisionNumber } from './kinds.js'
+import { manifestOf, nameOf } from './requests.js'
+import type { Contest, Round } from './round.js'
+
+const names = ['a', 'b', 'c', 'd']
+const list: ApiInput = { type: 'list', limit: 2 }
+/** A finalizer keeps each pod until its round ends, whatever a controller does with it. */
+const newPod = (name: string): ApiInput => ({ type: 'create', name, value: '', finalizers: ['hold'] })
+
+const bindings: Contest = {
+  name: 'pod bindings',
+  // A pod is collected when its node has been absent for 40 s.
+  kind: { ...podNode, mayBeCollected: true },
+  rules: { hasOtherWriters: true },
+  async begin(round) {
+    const { random, scope } = round
+    await Promise.all(names.map((name) => round.require(newPod(name))))
+    return () => (random.chance(0.2) ? list : { type: 'bind', name: random.pick(names), value: nameOf(scope, random.pick(['x', 'y'])) })
+  },
+}
+
+const availableMin = 2
+
+const evictions: Contest = {
+  name: 'evictions',
+  kind: podNode,
+  rules: { hasOtherWriters: true, availableMin },
+  // A budget forgets an eviction whose timestamp is two minutes old.
+  needsClocks: true,
+  alsoCreates: podDisruptionBudgets,
+  async begin(round) {
+    const { random, scope, client } = round
+    await Promise.all(names.map((name) => round.require(newPod(name))))
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+    for (const name of names)
+      await client.patch(pods, nameOf(scope, name), 'merge', { status }, { ...scope.options, subresource: 'status' })
+    const spec = { minAvailable: availableMin, selector: { matchLabels: { [workloadLabel]: scope.id } } }
+    await client.create(podDisruptionBudgets, manifestOf(scope, podDisruptionBudgets, 'budget', { spec }), scope.options)
+    await round.until('the disruption budget allows an eviction', async () => {
+      const budget = await client.get(podDisruptionBudgets, nameOf(scope, 'budget'), scope.options)
+      return Boolean(budget.status?.disruptionsAllowed)
+    })
+    return () => (random.chance(0.2) ? list : { type: 'evict', name: random.pick(names) })
+  },
+}
+
+/** Each object takes something when it is created, and frees it when it is deleted. */
+function takeOrFree({ random }: Round, value: string): ApiInput {
+  const name = random.pick(names)
+  if (random.chance(0.1)) return list
+  return random.chance(0.55) ? { type: 'create', name, value } : { type: 'delete', name }
+}
+
+const countMax = 2
+
+const quotas: Contest = {
+  name: 'quotas',
+  kind: revisionNumber,
+  rules: { countMax },
+  alsoCreates: resourceQuotas,
+  async begin(round) {
+    const { scope, client } = round
+    // A quota counts the whole namespace, where a fault may have left the objects of an earlier round.
+    await client.deleteCollection(revisionNumber.resource, { ...scope.options, labelSelector: `${workloadLabel}!=${scope.id}` })
+    const spec = { hard: { 'count/controllerrevisions.apps': String(countMax) } }
+    await client.create(resourceQuotas, manifestOf(scope, resourceQuotas, 'quota', { spec }), scope.options)
+    await round.until('the quota is enforced', async () => {
+      const quota = await client.get(resourceQuotas, nameOf(scope, 'quota'), scope.options)
+      return quota.status?.used !== undefined
+    })
+    return () => takeOrFree(round, '1')
+  },
+}
+
+/** The API server allocates a free value to a first Service. That Service is deleted, and all clients ask for its value. */
+const serviceContest = (name: string, kind: ContestedKind): Contest => ({
+  name,
+  kind,
+  rules: { hasUniqueValues: true },
+  async begin(round) {
+    const { scope, client } = round
+    const outsideHistory = { ...scope, id: `${scope.id}-first` }
+    const first = await client.create(
+      kind.resource,
+      manifestOf(outsideHistory, kind.resource, 'a', kind.fieldsOf('', scope.id)),
+      scope.options,
+    )
+    await client.delete(kind.resource, first.metadata.name, scope.options)
+    return () => takeOrFree(round, kind.readValue(first))
+  },
+})
+
+const volumes: Contest = {
+  name: 'volumes',
+  kind: claimVolume,
+  rules: { hasOtherWriters: true, isValueAssigned: true },
+  alsoCreates: persistentVolumes,
+  async begin({ random, scope, client }) {
+    const spec = {
+      storageClassName: scope.id,
+      accessModes: ['ReadWriteOnce'],
+      capacity: { storage: '1Mi' },
+      persistentVolumeReclaimPolicy: 'Retain',
+      csi: { driver: 'contention.troupe.dev', volumeHandle: scope.id },
+    }
+    await client.create(persistentVolumes, manifestOf(scope, persistentVolumes, 'volume', { spec }), scope.options)
+    return () => (random.chance(0.3) ? list : { type: 'create', name: random.pick(names), value: '' })
+  },
+}
+
+/** A free Lease is acquired, and a held one is released. Candidates may have the same identity, as after a restart. */
+const leases: Contest = {
+  name: 'Leases',
+  kind: leaseHolder,
+  begin: async (round) => () => {
+    const [name, holder] = ['a', round.random.pick(['x', 'y'])]
+    const known = round.latest(name)
+    if (round.random.chance(0.2)) return { type: 'get', name }
+    if (!known) return { type: 'create', name, value: holder }
+    return { type: 'update', name, value: known.value === '' ? holder : '', ifVersion: known.version }
+  },
+}
+
+export const allocationContests: readonly Contest[] = [
+  bindings,
+  evictions,
+  quotas,
+  serviceContest('node ports', nodePort),
+  serviceContest('cluster addresses', clusterAddress),
+  volumes,
+  leases,
+]

@@ -1,0 +1,30 @@
+/** What the competing clients share in a run, and in one round. */
+import type { Clock } from '../../base/clock.js'
+import type { Client } from '../../client/client.js'
+import type { ObjectView } from '../invariants/models/api-operations.js'
+import type { ContestedKind } from './kinds.js'
+
+export interface Arena {
+  readonly clock: Clock
+  readonly namespace: string
+  /** Returns a connection to one of the API servers. */
+  connect(): Client
+  /** The average pause between the bursts of one contest. */
+  readonly pauseMs: number
+  /** Whether a fault responds with 409 at random, so that such a response shows only that the request had no effect. */
+  readonly hasFalseConflicts?: boolean
+  /** Whether the rounds should make their final reads. */
+  isEnding(): boolean
+  /** Cancels all requests. */
+  readonly signal: AbortSignal
+  /** Called with each stored version of an object that a response shows. */
+  onSeen?(scope: RoundScope, view: ObjectView): void
+}
+
+/** The objects of one round. The model's object "a" has the name `${id}-a`, and all have the id as a label. */
+export interface RoundScope {
+  readonly kind: ContestedKind
+  /** Unique in the cluster. */
+  readonly id: string
+  readonly options: { readonly namespace: string; readonly signal: AbortSignal; readonly timeoutMs: number }
+}

@@ -1,0 +1,86 @@
+/** Runs the competing clients during a chaos plan, and adds what they find to the run's findings. */
+import { messageOf } from '../../base/errors.js'
+import { outOfScope } from '../../base/obligations.js'
+import type { Random } from '../../base/random.js'
+import type { Client } from '../../client/client.js'
+import { clientOf } from '../fault-target.js'
+import { injectsConflicts, type Plan } from '../plan/plan.js'
+import type { RecoveryContext } from '../recovery.js'
+import { allContests, Contention } from './contention.js'
+import { type ContentionResult, failuresOf, obligationsOfContention } from './result.js'
+import type { Contest } from './round.js'
+
+/** With all contests, this makes a few hundred requests a second. */
+const pauseMs = 150
+/** A simulated run draws this many contests, and leaves the others to other seeds. */
+const simulatedContests = 3
+/** The final reads get at least this long, and the removal of the namespace at most. */
+const endingMs = 20_000
+const cancelledCleanUpMs = 3_000
+
+export class ContentionRunner {
+  result: ContentionResult | undefined
+  readonly #plan: Plan
+  readonly #context: RecoveryContext
+  readonly #random: Random
+  #contention: Contention | undefined
+
+  constructor(plan: Plan, context: RecoveryContext, random: Random) {
+    this.#plan = plan
+    this.#context = context
+    this.#random = random
+  }
+
+  async start(): Promise<void> {
+    const { cluster, findings, signal } = this.#context
+    const { clock, transport, https } = cluster
+    const random = this.#random
+    const servers = cluster.actors().filter(({ role }) => role === 'apiserver')
+    const routes = [
+      ...servers.map(
+        ({ name }) =>
+          () =>
+            cluster.transportTo?.(name) ?? transport,
+      ),
+      ...(https ? [() => https] : []),
+    ]
+    const connect = (): Client => clientOf({ clock, transport: random.pick(routes)() })
+    if (servers.length === 0) return findings.doubt({ kind: 'store' }, 'cannot start the competing clients: the cluster has no API server')
+    const hasFalseConflicts = injectsConflicts(this.#plan)
+    if (hasFalseConflicts) findings.obligations.push(outOfScope('whether a response of 409 was justified: the plan injects such responses'))
+    try {
+      this.#contention = await Contention.start({ clock, random, connect, signal, pauseMs, hasFalseConflicts, contests: this.#contests() })
+    } catch (error) {
+      findings.doubt({ kind: 'store' }, `cannot start the competing clients: ${messageOf(error)}`)
+    }
+  }
+
+  /** Call it when the cluster has recovered. */
+  async finish(leftMs: number): Promise<void> {
+    if (!this.#contention || this.result) return
+    const { findings, meter } = this.#context
+    this.result = await this.#contention.finish(Math.max(leftMs, endingMs) * meter.slowdown())
+    findings.failures.push(...failuresOf(this.result))
+    findings.obligations.push(...obligationsOfContention(this.result).map((one) => ({ ...one, kind: 'store' as const })))
+  }
+
+  /** Stops the clients however the run has ended, and removes their objects. */
+  async close(): Promise<void> {
+    const { cluster, findings, signal } = this.#context
+    await this.finish(0)
+    const limitMs = signal.aborted ? cancelledCleanUpMs : endingMs
+    const warning = await this.#contention?.cleanUp(cluster.signal?.aborted ? 1 : limitMs)
+    if (warning) findings.warnings.push(warning)
+  }
+
+  /** Chooses the contests of this run, and lists the others as not checked. */
+  #contests(): Contest[] {
+    const { cluster, findings } = this.#context
+    const movesClocks = this.#plan.steps.some(({ fault: { type } }) => type === 'clock-skew' || type === 'clock-jump')
+    const possible = allContests.filter(({ needsClocks }) => !(needsClocks && movesClocks))
+    const chosen = cluster.name === 'sim' ? this.#random.shuffle(possible).slice(0, simulatedContests) : possible
+    for (const contest of allContests.filter((one) => !chosen.includes(one)))
+      findings.obligations.push(outOfScope(`contention for ${contest.name}${possible.includes(contest) ? '' : ': the plan moves clocks'}`))
+    return chosen
+  }
+}

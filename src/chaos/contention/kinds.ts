@@ -1,0 +1,92 @@
+/** The kinds of objects for which clients compete, and the field of each that holds the model's value. */
+import type { ConfigMap, PersistentVolumeClaim, Pod, PodTemplate, Service } from '../../api/types/core-v1.js'
+import {
+  type ApiObject,
+  configMaps,
+  controllerRevisions,
+  leases,
+  persistentVolumeClaims,
+  pods,
+  type ResourceType,
+  resourceType,
+  services,
+} from '../../client/resources.js'
+
+export interface ContestedKind<T extends ApiObject = ApiObject> {
+  readonly resource: ResourceType<T>
+  /** The fields beside `metadata` of an object with this value. `round` is unique in the cluster. */
+  fieldsOf(value: string, round: string): object
+  readValue(object: T): string
+  /** The JSON pointer at which a patch appends to the value. */
+  readonly appendPath?: string
+  /** Whether a controller may mark the object for deletion. */
+  readonly mayBeCollected?: boolean
+}
+
+const kind = <T extends ApiObject>(definition: ContestedKind<T>): ContestedKind<T> => definition
+
+/** No container is ever started, so the image need not exist. */
+const container = { name: 'main', image: 'troupe.local/none' }
+export const serviceAccountName = 'contention'
+
+export const configMapData = kind<ConfigMap>({
+  resource: configMaps,
+  fieldsOf: (value) => ({ data: { value } }),
+  readValue: ({ data }) => data?.['value'] ?? '',
+})
+
+export const templateArguments = kind({
+  resource: resourceType<PodTemplate>('v1', 'podtemplates', 'PodTemplate'),
+  fieldsOf: (value) => ({ template: { spec: { containers: [{ ...container, args: [value] }] } } }),
+  readValue: ({ template }) => template?.spec?.containers[0]?.args?.join('') ?? '',
+  appendPath: '/template/spec/containers/0/args/-',
+})
+
+export const leaseHolder = kind({
+  resource: leases,
+  fieldsOf: (holderIdentity) => ({ spec: { holderIdentity } }),
+  readValue: ({ spec }) => spec?.holderIdentity ?? '',
+})
+
+/** Nothing else creates this kind in the namespace, so the clients have its quota to themselves. */
+export const revisionNumber = kind({
+  resource: controllerRevisions,
+  fieldsOf: (value) => ({ revision: Number(value), data: {} }),
+  readValue: ({ revision }) => String(revision),
+})
+
+/** No scheduler takes these pods, and they are bound only to nodes that do not exist. */
+export const podNode = kind<Pod>({
+  resource: pods,
+  fieldsOf: () => ({
+    spec: {
+      schedulerName: 'none',
+      serviceAccountName,
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 0,
+      containers: [container],
+    },
+  }),
+  readValue: ({ spec }) => spec?.nodeName ?? '',
+})
+
+/** With an empty value, the API server allocates one. */
+export const nodePort = kind<Service>({
+  resource: services,
+  fieldsOf: (value) => ({ spec: { type: 'NodePort', ports: [{ port: 80, nodePort: Number(value) }] } }),
+  readValue: ({ spec }) => String(spec?.ports?.[0]?.nodePort),
+})
+
+export const clusterAddress = kind<Service>({
+  resource: services,
+  fieldsOf: (clusterIP) => ({ spec: { clusterIP, ports: [{ port: 80 }] } }),
+  readValue: ({ spec }) => spec?.clusterIP ?? '',
+})
+
+export const claimVolume = kind<PersistentVolumeClaim>({
+  resource: persistentVolumeClaims,
+  fieldsOf: (_, storageClassName) => ({
+    spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+  }),
+  readValue: ({ spec }) => spec?.volumeName ?? '',
+})

@@ -1,0 +1,52 @@
+/** The temporary namespace in which the clients compete. */
+import { sleep } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
+import type { Client } from '../../client/client.js'
+import { configMaps, namespaces, persistentVolumes, pods, serviceAccounts } from '../../client/resources.js'
+import { ignoreNotFound } from '../../client/status-error.js'
+import { workloadLabel } from '../vocabulary.js'
+import type { Arena } from './arena.js'
+import { serviceAccountName } from './kinds.js'
+import { removeAll } from './requests.js'
+
+const retryMs = 100
+
+/** Resolves with the namespace's name. */
+export async function createNamespace(client: Client): Promise<string> {
+  // The pods never run, so a cluster's default Pod Security level need not refuse them.
+  const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
+  const { metadata } = await client.create(namespaces, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { generateName: 'troupe-chaos-', labels },
+  })
+  await client.create(serviceAccounts, {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: serviceAccountName, namespace: metadata.name },
+  })
+  return metadata.name
+}
+
+/** Resolves when the namespace is gone, and its volumes are deleted. Rejects with the last error after `timeoutMs`. */
+export async function removeNamespace({ clock, namespace, connect }: Arena, timeoutMs: number): Promise<void> {
+  for (const end = clock.monotonic() + timeoutMs; ; await sleep(clock, retryMs)) {
+    try {
+      return await tryToRemove(connect(), namespace, { timeoutMs })
+    } catch (error) {
+      if (clock.monotonic() >= end) throw error
+    }
+  }
+}
+
+async function tryToRemove(client: Client, namespace: string, options: { readonly timeoutMs: number }): Promise<void> {
+  const found = await client.get(namespaces, namespace, options).catch(ignoreNotFound)
+  if (found && !found.metadata.deletionTimestamp) await client.delete(namespaces, namespace, options)
+  const own = { ...options, labelSelector: workloadLabel }
+  for (const { metadata } of (await client.list(persistentVolumes, own)).items)
+    if (metadata.name.startsWith(`${namespace}-`)) await client.delete(persistentVolumes, metadata.name, options).catch(ignoreNotFound)
+  if (!found) return
+  // These kinds have the clients' finalizers, for which the namespace would wait.
+  for (const resource of [configMaps, pods]) await removeAll(client, resource, { ...own, namespace })
+  throw new CodedError('Unavailable', 'it is still terminating')
+}

@@ -1,0 +1,76 @@
+/** What the competing clients did and found, and what a pass needs from them. */
+import { type Obligation, type Problem, unmeasured } from '../../base/obligations.js'
+import { describeViolation, type Violation } from '../invariants/violation.js'
+import { count } from '../report/parts.js'
+
+export interface ContestResult {
+  /** What the clients competed for, such as 'counters' or 'node ports'. */
+  readonly name: string
+  /** The number of rounds in which a client got it. */
+  readonly rounds: number
+  /** The number of requests in the checked histories. */
+  readonly operations: number
+  /** The number of those whose outcome the client did not learn. */
+  readonly unknown: number
+  /** The last error, if no client ever got it. */
+  readonly lastError?: string
+}
+
+export interface ContentionResult {
+  /** One entry for each contest. */
+  readonly contests: readonly ContestResult[]
+  /** The number of events that watches delivered after they had resumed. */
+  readonly resumedEvents: number
+  /** The first ten histories and watches that the Kubernetes API does not allow. */
+  readonly violations: readonly Violation[]
+  /** What could not be checked to its end. */
+  readonly doubts: readonly string[]
+}
+
+/** The first violation of each invariant, with the first line of its message. */
+export function failuresOf({ violations }: ContentionResult): Problem[] {
+  return violations
+    .filter((one) => one === violations.find(({ invariant }) => invariant === one.invariant))
+    .map(({ invariant, objects, message }) => ({
+      kind: 'invariant',
+      subject: invariant,
+      symptom: `invariant violated: ${invariant}`,
+      message: `invariant violated: ${invariant}: ${objects.join(', ')}: ${message.split('\n')[0]}`,
+    }))
+}
+
+/** The whole of the first violation, for a report. */
+export function violationLines(result: ContentionResult | undefined): string[] {
+  return (result?.violations ?? []).slice(0, 1).flatMap((first) => describeViolation(first).split('\n'))
+}
+
+/** The obligations of one run. A fault can keep a contest from having a winner, so only a search needs all of goalsOf(). */
+export function obligationsOfContention(result: ContentionResult): Obligation[] {
+  const goals = goalsOf([result]).map((goal) => ({ ...goal, optional: true }))
+  return [...result.doubts.map((doubt) => unmeasured(doubt)), summaryOf([result]), ...goals]
+}
+
+export function summaryOf(results: readonly ContentionResult[]): Obligation {
+  const won = results.flatMap(({ contests }) => contests).filter(({ rounds }) => rounds > 0)
+  const measured = won.reduce((sum, { operations }) => sum + operations, 0)
+  const names = new Set(won.map(({ name }) => name))
+  return {
+    measured,
+    met: `${count(measured, 'request')} of competing clients in ${count(names.size, 'contest')}, against a model of the Kubernetes API`,
+    unmet: 'no write of the competing clients succeeded',
+  }
+}
+
+/** Each contest must have had a winner in one of the runs, and a watch must have resumed. */
+export function goalsOf(results: readonly ContentionResult[]): Obligation[] {
+  const all = results.flatMap(({ contests }) => contests)
+  const byContest = (results.at(-1)?.contests ?? []).map(({ name, lastError }) => ({
+    measured: all.filter((one) => one.name === name && one.rounds > 0).length,
+    unmet: `contention for ${name}: no client succeeded${lastError ? ` (${lastError})` : ''}`,
+  }))
+  const events = results.reduce((sum, { resumedEvents }) => sum + resumedEvents, 0)
+  return [
+    ...byContest,
+    { measured: events, met: `${count(events, 'event')} of watches that resumed`, unmet: 'watches that resume: none got an event' },
+  ]
+}

@@ -1,0 +1,179 @@
+/**
+ * One round of a contest: clients send bursts of concurrent requests for a few new objects, and their history is checked against the model
+ * of the API. A round is short, because the cost of the check grows exponentially with the requests whose outcome is unknown.
+ */
+import { ApiError } from '../../api/meta/status.js'
+import { sleep } from '../../base/clock.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { Random } from '../../base/random.js'
+import type { Client } from '../../client/client.js'
+import type { ResourceType } from '../../client/resources.js'
+import { reasonOf } from '../../client/status-error.js'
+import { createHistoryRecorder, type HistoryRecorder, type Operation } from '../history.js'
+import { checkLinearizable, describeCounterexample } from '../invariants/linearizable.js'
+import { type ApiRules, apiModel } from '../invariants/models/api.js'
+import type { ApiInput, ApiOutput, ObjectView } from '../invariants/models/api-operations.js'
+import type { Violation } from '../invariants/violation.js'
+import type { Arena, RoundScope } from './arena.js'
+import type { ContestedKind } from './kinds.js'
+import { removeAll, requestTimeoutMs, selectorOf, send } from './requests.js'
+
+export interface Contest {
+  /** What the clients compete for, as results name it. */
+  readonly name: string
+  readonly kind: ContestedKind
+  readonly rules?: ApiRules
+  /** Whether its guarantee holds only while the actors' clocks agree. */
+  readonly needsClocks?: boolean
+  /** Another resource in which `begin` creates an object. */
+  readonly alsoCreates?: ResourceType
+  /** Sets a round up, and resolves with the function that draws a client's next request. A rejection ends the round. */
+  begin(round: Round): Promise<() => ApiInput>
+}
+
+export interface RoundResult {
+  readonly operations: readonly Operation<ApiInput, ApiOutput>[]
+  /** Whether a client got what they competed for. */
+  readonly hasWinner: boolean
+  readonly violation?: Violation
+  /** Why the history could not be checked to its end. */
+  readonly doubt?: string
+  readonly lastError: string | undefined
+}
+
+const clients = ['client-1', 'client-2', 'client-3']
+const burstsMax = 12
+/** No burst starts while this many writes have no known outcome. */
+const undecidedMax = 4
+const retryMs = 100
+const setUpMsMax = 10_000
+
+const isRead = ({ type }: ApiInput): boolean => type === 'get' || type === 'list'
+
+export class Round {
+  readonly random: Random
+  readonly scope: RoundScope
+  readonly #arena: Arena
+  readonly #contest: Contest
+  readonly #recorder: HistoryRecorder<ApiInput, ApiOutput, never, never>
+  readonly #latest = new Map<string, ObjectView>()
+  /** The writes that are in flight, or whose outcome is unknown. */
+  readonly #undecided = new Set<object>()
+  #hasWritten = false
+  #lastError: string | undefined
+
+  constructor(arena: Arena, contest: Contest, id: string, random: Random) {
+    this.random = random
+    // Its own signal, because Node warns about many listeners on one.
+    const options = { namespace: arena.namespace, signal: AbortSignal.any([arena.signal]), timeoutMs: requestTimeoutMs }
+    this.scope = { kind: contest.kind, id, options }
+    this.#arena = arena
+    this.#contest = contest
+    this.#recorder = createHistoryRecorder(() => arena.clock.monotonic())
+  }
+
+  /** For requests outside the history. */
+  get client(): Client {
+    return this.#arena.connect()
+  }
+
+  /** The newest version that a response has shown. The clients share it, so that their writes collide. */
+  latest(name: string): ObjectView | undefined {
+    return this.#latest.get(name)
+  }
+
+  /** Sends a request of the set-up, as part of the history. Rejects unless it succeeds. */
+  async require(input: ApiInput): Promise<void> {
+    if (!(await this.#perform('set-up', input))) throw new CodedError('Unavailable', this.#lastError ?? `cannot ${input.type} an object`)
+  }
+
+  /** Waits for a controller during the set-up. */
+  async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
+    const { clock, isEnding } = this.#arena
+    for (const end = clock.monotonic() + setUpMsMax; !(await isDone()); await sleep(clock, retryMs))
+      if (isEnding() || clock.monotonic() >= end) throw new CodedError('Unavailable', `gave up waiting until ${what}`)
+  }
+
+  /** `onSetUp` is called when the set-up has succeeded or failed. */
+  async run(onSetUp?: () => void): Promise<RoundResult> {
+    const draw = await this.#contest.begin(this).catch((error: unknown) => {
+      this.#lastError = messageOf(error)
+    })
+    onSetUp?.()
+    if (draw) await this.#compete(draw)
+    const result = this.#check(await this.#readFinalState())
+    const { kind, alsoCreates } = this.#contest
+    // What a fault leaves behind here is removed at the end of the run.
+    for (const resource of alsoCreates ? [kind.resource, alsoCreates] : [kind.resource])
+      await removeAll(this.client, resource, { ...this.scope.options, labelSelector: selectorOf(this.scope) }).catch(() => {})
+    return result
+  }
+
+  async #compete(draw: () => ApiInput): Promise<void> {
+    const { clock, pauseMs, isEnding } = this.#arena
+    const pending: Promise<void>[] = []
+    for (let burst = 0; burst < burstsMax && !isEnding(); burst++) {
+      const common = draw()
+      for (const client of clients) pending.push(this.#contend(client, this.random.chance(0.5) ? common : draw()))
+      await sleep(clock, this.random.between(1, 2 * pauseMs))
+      if (this.#undecided.size >= undecidedMax) await Promise.all(pending)
+      if (this.#undecided.size >= undecidedMax) break
+    }
+    await Promise.all(pending)
+  }
+
+  async #contend(client: string, input: ApiInput): Promise<void> {
+    if ((await this.#perform(client, input)) && !isRead(input)) this.#hasWritten = true
+  }
+
+  async #readFinalState(): Promise<boolean> {
+    const { clock, signal } = this.#arena
+    for (; !signal.aborted; await sleep(clock, retryMs)) if (await this.#perform('final read', { type: 'list', limit: 100 })) return true
+    return false
+  }
+
+  /** Sends a request and records it. Resolves with whether it succeeded. */
+  async #perform(client: string, input: ApiInput): Promise<boolean> {
+    const operation = this.#recorder.called(client, input)
+    if (!isRead(input)) this.#undecided.add(operation)
+    try {
+      const output = await send(this.#arena, this.scope, input)
+      operation.ok(output)
+      this.#undecided.delete(operation)
+      if (output.type === 'objects') for (const view of output.objects) this.#remember(view)
+      return true
+    } catch (error) {
+      const reason = reasonOf(error)
+      const isModelled = reason === 'NotFound' || ((reason === 'AlreadyExists' || reason === 'Conflict') && !this.#arena.hasFalseConflicts)
+      if (!isModelled) this.#lastError = messageOf(error)
+      if (!isRead(input) && !(error instanceof ApiError && (error.status.code ?? 500) < 500)) return false
+      this.#undecided.delete(operation)
+      if (isModelled) operation.ok({ type: 'refused', reason })
+      // A quota, a budget or an allocator may refuse more than it must. The model checks only that the request had no effect.
+      else operation.failed()
+      return false
+    }
+  }
+
+  #remember(view: ObjectView): void {
+    // The patch that removes the last finalizer returns a state that was never stored.
+    if (view.isDeleting && view.finalizers.length === 0) return
+    if ((view.version ?? 0) <= (this.#latest.get(view.name)?.version ?? 0)) return
+    this.#latest.set(view.name, view)
+    this.#arena.onSeen?.(this.scope, view)
+  }
+
+  #check(hasFinalRead: boolean): RoundResult {
+    const { name, kind, rules } = this.#contest
+    const model = apiModel(rules)
+    const { operations } = this.#recorder.history()
+    const hasWinner = rules?.isValueAssigned ? [...this.#latest.values()].some(({ value }) => value !== '') : this.#hasWritten
+    const result = { operations, hasWinner, lastError: this.#lastError }
+    const found = checkLinearizable(model, operations, { stepsMax: 200_000 })
+    if (found.verdict === 'unknown') return { ...result, doubt: `the check of a history of ${name} gave up after ${found.steps} steps` }
+    if (found.verdict === 'ok')
+      return hasFinalRead ? result : { ...result, doubt: 'the competing clients could not make their final reads' }
+    const objects = [`${name} (${kind.resource.kind} ${this.scope.id}-*)`]
+    return { ...result, violation: { invariant: 'Linearizable', objects, message: describeCounterexample(model, found.counterexample) } }
+  }
+}

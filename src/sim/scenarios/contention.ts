@@ -1,0 +1,44 @@
+/**
+ * Runs the competing clients of chaos/contention/ on one to three API servers. Most seeds take a plan of the live search for actor faults.
+ * The others take a random plan, which also has faults of disks and requests.
+ */
+import { createRandom } from '../../base/random.js'
+import { allContests } from '../../chaos/contention/contention.js'
+import { summaryOf } from '../../chaos/contention/result.js'
+import { parsePlan } from '../../chaos/plan/parse-plan.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { type RandomPlanOptions, randomPlan } from '../../chaos/plan/random-plan.js'
+import type { ChaosResult } from '../../chaos/result.js'
+import { actorPlans } from '../../chaos/search/actor-plans.js'
+import { actorTypes } from '../../chaos/search/fault-groups.js'
+import { runChecked } from './checkers.js'
+import type { Scenario, ScenarioOptions } from './scenario.js'
+
+function drawPlan(wanted: RandomPlanOptions, draw: ScenarioOptions['draw']): Plan {
+  const { seed, actors } = wanted
+  const random = createRandom(`contention/plan/${seed}`)
+  if (draw || random.chance(0.25)) return { ...(draw ?? randomPlan)(wanted), contention: true }
+  const base = parsePlan({ name: `contention-${seed}`, stage: 'sim', seed, duration: 1 })
+  return random.pick(actorPlans(actors, base, actorTypes).candidates).plan
+}
+
+export const contention: Scenario = {
+  name: 'contention',
+  description: 'clients compete for the same objects under random faults; checks their history against a model of the API',
+  topology: 'cluster',
+  settings: (seed) => ({ nodes: 1, apiServers: createRandom(`contention/${seed}`).between(1, 3) }),
+  run(sim, options) {
+    const onResult = (result: ChaosResult): void => {
+      options.onResult?.(result)
+      options.onMeasured?.(summaryOf(result.contention ? [result.contention] : []))
+      // A search over seeds lists what none of them has checked.
+      for (const { name } of allContests) {
+        const measured = result.contention?.contests.find((one) => one.name === name)?.rounds ?? 0
+        options.onMeasured?.({ measured, met: `contention for ${name}`, unmet: `contention for ${name}`, optional: true })
+      }
+    }
+    const plan = options.plan && { contention: true, ...options.plan }
+    const draw = (wanted: RandomPlanOptions): Plan => drawPlan(wanted, options.draw)
+    return runChecked(sim, { ...options, plan, draw, onResult }, { work: async () => {}, faultsMs: 5_000, workload: false })
+  },
+}

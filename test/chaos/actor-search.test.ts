@@ -1,0 +1,97 @@
+/** The search for faults of Troupe's own actors: its plans, and the command as typed. */
+import t from 'tap'
+import { actorTypes } from '../../src/chaos/search/fault-groups.js'
+import { startCluster } from '../support/cluster.js'
+import { docExamples } from '../support/doc-examples.js'
+
+const timeout = 600_000
+t.setTimeout(timeout)
+const base = { name: 'p', duration: 1 }
+const stepsOf = ({ candidates }) => candidates.flatMap(({ plan }) => plan.steps)
+const typesOf = (plans) => [...new Set(stepsOf(plans).map(({ fault }) => fault.type))].sort()
+
+t.test('on a running cluster', { timeout }, async (t) => {
+  const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, apiServers: 2 })
+  const plans = (more?, scope?) => cluster.chaos.searchPlans({ ...base, ...more }, scope)
+  const leftovers = async () => JSON.stringify([await cluster.client.list('namespaces'), await cluster.client.list('persistentvolumes')])
+
+  await t.test('actors are the default only where no workload is expected', async (t) => {
+    const found = await plans()
+    t.strictSame(typesOf(found), [...actorTypes].sort())
+    t.ok(found.candidates.every(({ plan }) => plan.contention && plan.durationMs < 10_000))
+    t.equal(new Set(found.candidates.map(({ title }) => title)).size, found.candidates.length)
+    t.match(found.skipped, [/has no workload/])
+    t.strictSame(await plans(), found)
+    t.notSame(stepsOf(await plans({ seed: 2 })), stepsOf(found))
+    t.strictSame(typesOf(await plans({}, { faults: ['hang'] })), ['hang'])
+    for (const scope of [{ faults: ['default'] }, { faults: ['actors', 'drain'] }, { namespaces: ['default'] }])
+      await t.rejects(plans({}, scope), /no running workload/)
+  })
+
+  await t.test('wrong responses fail a run', { timeout }, async (t) => {
+    const steps = [{ fault: { type: 'api-applied-twice', requests: { resource: ['podtemplates', 'configmaps'] } } }]
+    const { verdict } = await cluster.chaos.run({ ...base, duration: '4s', contention: true, steps }).result
+    t.match(verdict, { outcome: 'failed', reasons: [/Linearizable/] })
+  })
+
+  await t.test('a cancelled run removes its objects', { timeout }, async (t) => {
+    const cancel = new AbortController()
+    const onEvent = ({ phase }) => phase === 'during' && cancel.abort()
+    const { verdict } = await cluster.chaos.run({ ...base, duration: '1m', contention: true }, { signal: cancel.signal, onEvent }).result
+    t.equal(verdict.outcome, 'aborted')
+    await cluster.settled()
+    t.notMatch(await leftovers(), 'troupe-chaos')
+  })
+
+  await t.test('a workload that is not running is no reason to search the actors instead', async (t) => {
+    const labels = { app: 'web' }
+    const template = { metadata: { labels }, spec: { nodeSelector: { absent: 'yes' }, containers: [{ name: 'web', image: 'nginx' }] } }
+    await cluster.apply({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'web' },
+      spec: { selector: { matchLabels: labels }, template },
+    })
+    await t.rejects(plans(), /no running workload/)
+    await cluster.client.delete('deployment/web')
+  })
+
+  await t.test('an application keeps its own faults, and the actors that carry its traffic', { timeout }, async (t) => {
+    await cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web' },
+      spec: { containers: [{ name: 'web', image: 'nginx' }] },
+    })
+    await cluster.waitFor('pod/web', 'Ready')
+    t.notOk(typesOf(await plans()).includes('kill'))
+    const both = typesOf(await plans({}, { faults: ['default', 'actors'] }))
+    t.ok(both.includes('kill') && both.includes('container-kill'))
+    const probes = [
+      {
+        name: 'needs-the-api',
+        phases: 'during',
+        every: '200ms',
+        timeout: '500ms',
+        check: { type: 'object', path: '/api/v1/namespaces/default/pods/web' },
+      },
+    ]
+    const probed = await plans({ probes }, { faults: ['actors'] })
+    t.notMatch(JSON.stringify(stepsOf(probed)), /kubelet|proxy-|dns/)
+    const { verdict } = await cluster.chaos.run(probed.candidates.find(({ title }) => title === 'pause the whole store').plan).result
+    t.match(verdict.reasons.join(), 'needs-the-api')
+  })
+})
+
+t.test('the command', { timeout }, async (t) => {
+  const { sh } = docExamples(t, 'README.md')
+  const search = 'troupe chaos run --random --budget 1s'
+  const partial = JSON.parse((await sh(`${search} --ephemeral --api-servers 2 --save-plan last.json --json`, 7)).stdout)
+  t.match(partial.search, { tries: [{ title: "kill the store's leader", outcome: 'passed' }] })
+  t.match(partial.search.reasons.join(), 'no result for a strong fault')
+  t.ok(partial.plan.durationMs < 10_000)
+  t.match((await sh('troupe chaos run last.json --ephemeral')).stdout, 'requests of competing clients')
+  t.match((await sh(`${search} --ephemeral --api-servers 2 --dry-run`)).stdout, 'kill all API servers')
+  for (const flags of ['--ephemeral --faults default,actors', '--ephemeral --namespace shop', '--api-servers 2'])
+    t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot run a plan: --/, flags)
+})

@@ -1,0 +1,58 @@
+/** A plan with `contention` in the simulator: its verdict, its reports, and what it leaves behind. */
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { runPlan } from '../../src/chaos/nemesis.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { reportHtml } from '../../src/chaos/report/html.js'
+import { reportJunit } from '../../src/chaos/report/junit.js'
+import { reportText } from '../../src/chaos/report/text.js'
+import { namespaces } from '../../src/client/resources.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { simulate } from '../../src/sim/simulation.js'
+
+setMaxListeners(0)
+t.setTimeout(300_000)
+
+const planOf = (...steps) => parsePlan({ name: 'p', duration: '1s', settle: '10s', contention: true, steps })
+const storeFails = planOf(
+  { at: 0, for: '900ms', fault: { type: 'clog', from: 'store-*', to: 'apiserver' } },
+  { at: '800ms', fault: { type: 'kill', actors: 'store-*' } },
+)
+
+async function inCluster(t, options, use) {
+  const run = (sim) => use((plan, more = {}) => runPlan({ ...sim.faultTarget, ...more }, plan, { workload: false }), sim)
+  t.equal((await simulate({ seed: '1', turn: nextTurn, nodes: 0, ...options }, run)).message, '')
+}
+
+t.test('a lost update fails the run, and each report shows its history', (t) =>
+  inCluster(t, { mutants: ['write-known-by-content'] }, async (run) => {
+    let result = await run(storeFails)
+    for (let seed = 2; seed < 8 && result.outcome === 'passed'; seed++) result = await run({ ...storeFails, seed: String(seed) })
+    t.match(result.verdict, { outcome: 'failed', reasons: [/^invariant violated: Linearizable/] })
+    for (const report of [reportText, reportHtml, reportJunit]) t.match(report(result), 'but the model returns', report.name)
+  }),
+)
+
+t.test('a correct cluster passes, unless an actor lags or crashes by itself', (t) =>
+  inCluster(t, {}, async (run, { client, faultTarget }) => {
+    const { verdict, checked } = await run(storeFails)
+    t.strictSame(verdict.reasons, [])
+    t.match(checked.join(), /\d+ requests of competing clients/)
+    t.notMatch(JSON.stringify(await client.list(namespaces)), 'troupe-chaos')
+
+    const conflicts = await run(planOf({ fault: { type: 'api-error', requests: {}, code: 409, probability: 0.3 } }))
+    t.strictSame(conflicts.verdict.reasons, [])
+    t.match(conflicts.notChecked.join(), 'response of 409')
+
+    // From the check for recovery on, the controllers get no more events.
+    let calls = 0
+    const laggingActors = async (patienceMs) => {
+      if (calls++ === 0) await faultTarget.faults.fault('apiserver', { id: 'lag', layer: 'message', type: 'clog', peers: ['controller'] })
+      await client.create(namespaces, { metadata: { generateName: 'news-' } })
+      return faultTarget.laggingActors(patienceMs)
+    }
+    const crashes = () => (calls > 0 ? [{ actor: 'dns', message: 'a bug' }] : [])
+    const broken = await run({ ...planOf(), settleMs: 1 }, { laggingActors, crashes })
+    t.match(broken.verdict, { outcome: 'failed', reasons: [/did not catch up with the store: \S+-controller/, /"dns" crashed/] })
+  }),
+)

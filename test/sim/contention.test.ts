@@ -1,0 +1,36 @@
+/** The competing clients find each planted bug in the handling of concurrent requests, and nothing without one. */
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { allContests } from '../../src/chaos/contention/contention.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { executeRun } from '../../src/sim/run.js'
+
+const timeout = 900_000
+setMaxListeners(0)
+t.setTimeout(timeout)
+const run = (seed, ...mutants) => executeRun({ scenario: 'contention', seed: String(seed), mutants }, { turn: nextTurn })
+
+t.test('the seeds pass, cover every contest, and replay', { timeout }, async (t) => {
+  const open = new Set(allContests.map(({ name }) => `contention for ${name}`))
+  for (let seed = 1; seed <= 40 && open.size > 0; seed++) {
+    const { message, checked } = await run(seed)
+    t.equal(message, '', `seed ${seed}`)
+    for (const line of checked) open.delete(line)
+  }
+  t.strictSame([...open], [])
+  t.equal((await run(2)).hash, (await run(2)).hash)
+})
+
+for (const mutant of [
+  'write-known-by-content',
+  'unknown-write-repeated',
+  'quota-charge-unguarded',
+  'allocation-unguarded',
+  'later-page-is-newest',
+])
+  t.test(mutant, { timeout }, async (t) => {
+    let message = ''
+    for (let seed = 1; seed <= 40 && message === ''; seed++) message = (await run(seed, mutant)).message
+    t.match(message, /^(Linearizable|ObjectVersionsRise|Watch\w+):/)
+    t.comment(message.split('\n')[0])
+  })
