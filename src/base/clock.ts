@@ -16,8 +16,9 @@ export interface Timer {
  * - 'container': a container is starting or stopping.
  * - 'removal': a pod that a reset has removed is still on its node.
  * - 'timer': nothing happens until a timer fires.
+ * - 'check': the timer of a periodic check that has something to write. Only settled() asks for these, because finding out can take requests.
  */
-export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer'
+export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer' | 'check'
 
 /** Why a timer is set. It does not affect when the timer fires. */
 export interface TimerPurpose {
@@ -32,6 +33,15 @@ export interface TimerPurpose {
 export const asHeartbeat: TimerPurpose = { kind: 'heartbeat', what: '' }
 export const asWork = (what: string): TimerPurpose => ({ kind: 'work', what })
 export const asTimer = (what: string): TimerPurpose => ({ kind: 'timer', what })
+
+/** A periodic check. It counts as a heartbeat unless `mayWrite` holds when the barrier asks. */
+export const asCheck = (what: string, mayWrite: () => boolean = () => true, dueAt?: number): TimerPurpose => ({
+  what,
+  ...(dueAt !== undefined && { dueAt }),
+  get kind() {
+    return mayWrite() ? 'check' : 'heartbeat'
+  },
+})
 
 export interface Clock {
   /** Wall time, whole milliseconds since the Unix epoch. May jump. Use for timestamps only. */

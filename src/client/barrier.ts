@@ -33,7 +33,7 @@ export interface PendingTimer extends BusyActor {
 export interface Settled {
   /** Every actor has seen the store up to this version. */
   readonly resourceVersion: string
-  /** The earliest first. Heartbeats and other periodic checks are left out. */
+  /** The earliest first. Until then, Troupe only writes heartbeats and deletes expired Events. */
   readonly timers: readonly PendingTimer[]
 }
 
@@ -44,7 +44,7 @@ export interface BarrierParts {
 }
 
 export interface BarrierOptions {
-  /** What to wait for. 'timer' is never awaited, but fills the result's `timers`. */
+  /** What to wait for. 'timer' and 'check' are never awaited, but fill the result's `timers`. */
   readonly kinds: readonly TaskKind[]
   /** The revision that the actors must have seen. Default: the store's latest. */
   readonly revision?: number | undefined
@@ -68,6 +68,10 @@ export interface BarrierResult extends Settled, Pick<WriteProgress, 'watchedRevi
 }
 
 export const everyTask: readonly TaskKind[] = ['cache', 'work', 'container', 'removal', 'timer']
+/** What settled() asks for. */
+export const everyTaskAndCheck: readonly TaskKind[] = [...everyTask, 'check']
+
+const isTimer = (kind: TaskKind): boolean => kind === 'timer' || kind === 'check'
 
 const pollMsMax = 25
 /** A watch that reconnects needs another bookmark. */
@@ -107,17 +111,22 @@ interface Answer {
   readonly tasks: readonly Task[]
   /** The actor cannot make progress by itself. */
   readonly isStuck: boolean
+  /** When the actor's report arrived. */
+  readonly at?: number
 }
 
 const busyIn = (answers: Iterable<Answer>): BusyActor[] =>
   [...answers].flatMap(({ worker, tasks }) =>
-    tasks.flatMap(({ kind, what }) => (kind === 'timer' ? [] : { actor: worker.spec.start.name, what })),
+    tasks.flatMap(({ kind, what }) => (isTimer(kind) ? [] : { actor: worker.spec.start.name, what })),
   )
 
-function timersIn(answers: readonly Answer[]): PendingTimer[] {
+/** An actor may have answered long before the last one did. */
+function timersIn(answers: readonly Answer[], now: number): PendingTimer[] {
   return answers
-    .flatMap(({ worker, tasks }) =>
-      tasks.flatMap(({ kind, what, inMs = 0 }) => (kind === 'timer' ? { actor: worker.spec.start.name, what, inMs } : [])),
+    .flatMap(({ worker, tasks, at = now }) =>
+      tasks
+        .filter(({ kind }) => isTimer(kind))
+        .map(({ what, inMs = 0 }) => ({ actor: worker.spec.start.name, what, inMs: Math.max(0, inMs - Math.floor(now - at)) })),
     )
     .sort((a, b) => a.inMs - b.inMs)
 }
@@ -155,7 +164,8 @@ class Barrier {
       ]
       if (news.length === 0 || this.#isOverdue) {
         const busy = [...this.#silent, ...busyIn(answers), ...news]
-        return { resourceVersion: String(before.revision), timers: timersIn(answers), busy, watchedRevision: after.watchedRevision }
+        const timers = timersIn(answers, this.#parts.clock.monotonic())
+        return { resourceVersion: String(before.revision), timers, busy, watchedRevision: after.watchedRevision }
       }
       onBusy?.(news)
       before = after
@@ -171,7 +181,7 @@ class Barrier {
   async #pass(workers: readonly SupervisedWorker[], firstGoals: CacheGoals): Promise<Answer[]> {
     const { signal, onBusy, patienceMs } = this.#options
     const isAwaited = ({ tasks, isStuck }: Answer): boolean =>
-      !(isStuck && patienceMs !== undefined) && tasks.some(({ kind }) => (this.#isOverdue ? kind === 'removal' : kind !== 'timer'))
+      !(isStuck && patienceMs !== undefined) && tasks.some(({ kind }) => (this.#isOverdue ? kind === 'removal' : !isTimer(kind)))
     const last = new Map<SupervisedWorker, Answer>()
     for (let polls = 1, left = workers, goals = firstGoals; ; polls++) {
       signal?.throwIfAborted()
@@ -198,7 +208,7 @@ class Barrier {
     if (!incarnation?.isReady) return busy(state === 'running' ? 'starting' : state, state === 'degraded')
     try {
       const { tasks, isPaused } = await incarnation.activity({ kinds, goals, reset })
-      return isPaused ? busy('paused by an injected fault', true) : { worker, tasks, isStuck: false }
+      return isPaused ? busy('paused by an injected fault', true) : { worker, tasks, isStuck: false, at: this.#parts.clock.monotonic() }
     } catch (error) {
       return busy(messageOf(error))
     }

@@ -4,13 +4,13 @@
  * event, every half hour, and when the series ends. There is no rate limit.
  */
 import type { Event } from '../api/types/events-v1.js'
-import { asHeartbeat, type Timer } from '../base/clock.js'
+import { asCheck, type Timer } from '../base/clock.js'
 import type { Context } from '../kernel/context.js'
 import { forgetful } from '../kernel/resets.js'
 import type { Client } from './client.js'
 import { createEventSender, remember } from './event-sender.js'
 import { referenceTo } from './events.js'
-import { type ApiObject, resourceType } from './resources.js'
+import { type ApiObject, keyOf, resourceType } from './resources.js'
 import { formatMicroTime } from './time.js'
 
 const events = resourceType<Event>('events.k8s.io/v1', 'events', 'Event')
@@ -62,7 +62,11 @@ export function createSeriesRecorder(context: Context, client: Client, controlle
       if (!signal.aborted && known() === all) write(one)
     }
     one.flush?.cancel()
-    one.flush = clock.after(Math.min(finishMs, one.writtenAt + refreshMs - clock.now()), flush, asHeartbeat)
+    one.flush = clock.after(
+      Math.min(finishMs, one.writtenAt + refreshMs - clock.now()),
+      flush,
+      asCheck(`updating the count of Event ${keyOf(one.event)}`),
+    )
   }
   return {
     event(object, { related: other, ...occurrence }) {

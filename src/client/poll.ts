@@ -43,3 +43,21 @@ export async function pollUntil({ context, resource, firstMs, maxMs, purpose }: 
     polling.abort()
   }
 }
+
+/** Runs `read` when settled() names a change of the resource that no earlier read has seen, and makes it wait. `read` must not reject. */
+export function readWhenSettling(context: Context, resource: ResourceType, read: () => Promise<void>): void {
+  let [seen, isReading] = [0, false]
+  context.activity?.declare((goals, kinds) => {
+    const goal = goals[resourceKeyOf(resource)] ?? 0
+    if (!kinds.includes('check') || seen >= goal) return []
+    if (!isReading) {
+      isReading = true
+      context.spawn(`read ${resource.resource}`, async () => {
+        await read()
+        seen = goal
+        isReading = false
+      })
+    }
+    return [{ kind: 'work', what: `reading ${resource.resource}` }]
+  }, context.signal)
+}

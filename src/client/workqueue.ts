@@ -7,7 +7,7 @@ import { assert } from '../base/assert.js'
 import { asHeartbeat, asTimer, asWork, type Clock, type Timer, type TimerPurpose } from '../base/clock.js'
 import type { Task } from '../kernel/activity.js'
 import { currentTrigger, type RankedTrigger, type TriggerQueue } from './causes.js'
-import { KeyTimers } from './key-timers.js'
+import { type Delay, KeyTimers } from './key-timers.js'
 import { QueueCauses } from './queue-causes.js'
 
 export interface WorkQueueOptions {
@@ -23,12 +23,14 @@ export interface WorkQueueOptions {
 export interface WorkQueue extends TriggerQueue {
   /** The default trigger is the informer event that is being handled. */
   add(key: string, trigger?: RankedTrigger): void
-  /** A heartbeat is a periodic check that is expected to change nothing. */
-  addAfter(key: string, delayMs: number, isHeartbeat?: boolean): void
+  /** Without a purpose, the barrier reports a timer. */
+  addAfter(key: string, delayMs: number, purpose?: TimerPurpose): void
   /** Requeues a key that its worker could not process yet, with the same trigger. */
   postpone(key: string, delayMs: number): void
   /** Requeues a failed key after its own backoff or the token bucket's delay, whichever is longer. */
   addRateLimited(key: string): void
+  /** Says that reconciling the key again may write, so that the barrier also reports a timer that an earlier reconcile left. */
+  mayWriteAgain(key: string): void
   /** Resets the key's backoff. */
   forget(key: string): void
   /** The number of failures since the key was last forgotten. */
@@ -94,17 +96,17 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     }
     taker(take(key))
   }
-  function schedule(key: string, delayMs: number, purpose: TimerPurpose, cause = causes.current(key)): void {
+  function schedule(key: string, delay: Delay, cause = causes.current(key)): void {
     if (isShutDown) return
-    if (delayMs <= 0) return add(key, cause)
-    delayed.set(key, delayMs, purpose, () => add(key, causes.fired(key, cause)))
+    if (delay.delayMs <= 0) return add(key, cause)
+    delayed.set(key, delay, () => add(key, causes.fired(key, cause)))
   }
   return {
     add,
-    addAfter(key, delayMs, isHeartbeat) {
+    addAfter(key, delayMs, purpose = asTimer(`reconciling ${key}`)) {
       const cause = currentTrigger(key) ?? causes.current(key)
       if (delayMs > 0) causes.setDeadline(key, delayMs, cause)
-      schedule(key, delayMs, isHeartbeat ? asHeartbeat : asTimer(`reconciling ${key}`), cause)
+      schedule(key, { delayMs, purpose }, cause)
     },
     postpone(key, delayMs) {
       causes.repeat(key)
@@ -123,8 +125,9 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       failures.set(key, before + 1)
       causes.repeat(key, 'retry')
       const delayMs = retryDelayMs(before)
-      schedule(key, delayMs, (delayMs <= awaitedRetryMsMax ? asWork : asTimer)(`retrying ${key}`))
+      schedule(key, { delayMs, purpose: (delayMs <= awaitedRetryMsMax ? asWork : asTimer)(`retrying ${key}`), isRetry: true })
     },
+    mayWriteAgain: (key) => delayed.keepReporting(key),
     forget: (key) => void failures.delete(key),
     failures: (key) => failures.get(key) ?? 0,
     next() {

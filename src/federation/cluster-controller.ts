@@ -1,5 +1,7 @@
 /** Probes each member and keeps its Ready condition. It also creates and removes the member's execution space. */
+
 import { setCondition } from '../api/meta/conditions.js'
+import { asCheck } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { namespaces } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
@@ -43,7 +45,7 @@ export class ClusterController {
     await this.#updateStatus(cluster)
     return {
       requeueAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3),
-      isHeartbeat: !deletionTimestamp,
+      purpose: deletionTimestamp ? undefined : asCheck(`probing cluster ${name}`, () => this.#contradictedAt.has(name)),
     }
   }
 

@@ -30,7 +30,7 @@ export interface ActivityReport {
   readonly isPaused: boolean
 }
 
-type TaskSource = (goals: CacheGoals) => readonly Task[]
+type TaskSource = (goals: CacheGoals, kinds: readonly TaskKind[]) => readonly Task[]
 
 export interface Activity {
   /** Adds the tasks of `source` to every report, until the signal is aborted. */
@@ -81,7 +81,7 @@ export class ActivityTracker implements Activity {
   /** `messages` describes the actor's queued messages and outstanding calls. */
   tasks({ kinds, goals }: ActivityQuery, messages: () => readonly string[]): Task[] {
     if (kinds.length === 0) return []
-    const tasks = [...this.#sources].flatMap((source) => source(goals))
+    const tasks = [...this.#sources].flatMap((source) => source(goals, kinds))
     const now = this.#clock.monotonic()
     for (const timer of this.#clock.pending()) {
       if (!timer.purpose && this.#isOnlyDeclared) continue

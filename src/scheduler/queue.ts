@@ -19,6 +19,7 @@ import { assert } from '../base/assert.js'
 import { asTimer, type Clock, type Timer } from '../base/clock.js'
 import { Heap } from '../base/heap.js'
 import { currentTrigger } from '../client/causes.js'
+import type { Task } from '../kernel/activity.js'
 import { type ClusterEvent, podChanges } from './framework/events.js'
 import type { Queued } from './framework/plugin.js'
 import type { Framework } from './framework/runtime.js'
@@ -80,6 +81,8 @@ export interface SchedulingQueue {
   activate(key: string): void
   has(uid: string): boolean
   sizes(): { active: number; backoff: number; unschedulable: number; gated: number; inFlight: number }
+  /** The next periodic attempt at an unschedulable pod, for Activity.declare(). It writes an Event, and may change the pod's status. */
+  tasks(): Task[]
   shutDown(): void
   /** Asserts that each pod is in exactly one state. */
   check(): void
@@ -121,6 +124,7 @@ class PriorityQueue implements SchedulingQueue {
   >()
   readonly #counts = { active: 0, backoff: 0 }
   readonly #flush: Timer
+  #flushedAt: number
   #wake: Timer | undefined
   #waiters: (() => void)[] = []
   #ordinals = 0
@@ -130,6 +134,7 @@ class PriorityQueue implements SchedulingQueue {
     this.#options = options
     // All profiles use the same QueueSort, so any of them can compare.
     this.#active = new Heap((a, b) => options.framework(a.pod).before(a, b))
+    this.#flushedAt = options.clock.monotonic()
     this.#flush = options.clock.every(flushPeriodMs, () => this.#flushUnschedulable())
   }
 
@@ -400,8 +405,19 @@ class PriorityQueue implements SchedulingQueue {
     return Math.min(this.#options.maxBackoffMs, this.#options.initialBackoffMs * 2 ** Math.max(0, times - 1))
   }
 
+  tasks(): Task[] {
+    let first: QueuedPod | undefined
+    for (const entry of this.#unschedulable)
+      if (!entry.gate && (!first || entry.unschedulableSince < first.unschedulableSince)) first = entry
+    if (!first) return []
+    const flushes = Math.floor((first.unschedulableSince + unschedulableMsMax - this.#flushedAt) / flushPeriodMs) + 1
+    const inMs = Math.max(0, Math.ceil(this.#flushedAt + flushes * flushPeriodMs - this.#options.clock.monotonic()))
+    return [{ kind: 'check', what: `scheduling ${first.pod.key}`, inMs }]
+  }
+
   #flushUnschedulable(): void {
-    const since = this.#options.clock.monotonic() - unschedulableMsMax
+    this.#flushedAt = this.#options.clock.monotonic()
+    const since = this.#flushedAt - unschedulableMsMax
     for (const entry of [...this.#unschedulable])
       if (entry.unschedulableSince < since) {
         entry.unschedulableSince = this.#options.clock.monotonic()

@@ -122,6 +122,7 @@ class SchedulerLoop {
         if (plugin === 'SchedulingGates') this.#statuses.update(pod, { reason: 'SchedulingGated', message: gatedMessage })
       },
     })
+    context.activity?.declare(() => this.#queue.tasks(), context.signal)
     this.#binding = {
       clock: context.clock,
       signal: context.signal,

@@ -6,7 +6,7 @@ import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { FaultTarget } from '../chaos/fault-target.js'
 import { describeViolation, type Violation } from '../chaos/invariants/violation.js'
-import { type BarrierOptions, type BusyActor, barrier, describeBusy, everyTask, type Settled } from '../client/barrier.js'
+import { type BarrierOptions, type BusyActor, barrier, describeBusy, everyTaskAndCheck, type Settled } from '../client/barrier.js'
 import { type Client, createClient } from '../client/client.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import { why } from '../client/why.js'
@@ -189,7 +189,7 @@ async function settled(context: Context, supervisor: Supervisor): Promise<Settle
     const message = `The cluster did not settle within ${untilTimeoutMs / 1000} s. Busy: ${describeBusy(busy)}`
     late.abort(new CodedError('DeadlineExceeded', message, { details: { busy } }))
   })
-  const options: BarrierOptions = { kinds: everyTask, signal: late.signal, onBusy: (latest) => (busy = latest) }
+  const options: BarrierOptions = { kinds: everyTaskAndCheck, signal: late.signal, onBusy: (latest) => (busy = latest) }
   const { resourceVersion, timers } = await barrier({ context, clock, supervisor }, options).finally(() => timer.cancel())
   return { resourceVersion, timers }
 }

@@ -43,10 +43,18 @@ t.test('a long wait is a timer, and is not awaited', async (t) => {
   const { timers } = await cluster.settled()
   const { spec, status } = await client.get('pod/slow')
   t.equal(status.phase, 'Pending')
-  t.match(timers, [{ actor: `kubelet-${spec.nodeName}`, what: /start.*default\/slow/ }])
-  t.ok(timers[0].inMs > 500_000 && timers[0].inMs <= 600_000)
+  t.match(timers, [
+    { actor: 'scheduler', what: /default\/nowhere/ },
+    { actor: `kubelet-${spec.nodeName}`, what: /start.*default\/slow/ },
+  ])
+  t.ok(timers[1].inMs > 500_000 && timers[1].inMs <= 600_000)
   await cluster.reset()
   t.same((await cluster.settled()).timers, [], 'a reset leaves none')
+})
+
+t.test('a stopped node has a timer at once', async (t) => {
+  await cluster.nodes.stop('node-30')
+  t.match((await cluster.settled()).timers, [{ actor: 'node-lifecycle-controller', what: /node-30/ }])
 })
 
 t.test('an outside client that never stops writing does not hold it up', async (t) => {

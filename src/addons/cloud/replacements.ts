@@ -1,6 +1,6 @@
 /** Detects the user's own cloud-controller-manager or load balancer, to which the add-on gives way. */
 import type { Lease } from '../../api/types/coordination-v1.js'
-import { asHeartbeat, type Timer } from '../../base/clock.js'
+import { asCheck, type Timer } from '../../base/clock.js'
 import { customResourceDefinitions, leases } from '../../client/resources.js'
 import type { ControllerKit } from '../../controllers/framework/controller.js'
 
@@ -15,7 +15,11 @@ export function watchOtherManager(kit: ControllerKit, changed: () => void): Repl
     const { holderIdentity, leaseDurationSeconds = 15 } = lease?.spec ?? {}
     expiry?.cancel()
     expiry = holderIdentity
-      ? kit.context.clock.after(Math.min(leaseDurationSeconds, 86_400) * 1000, () => observe(), asHeartbeat)
+      ? kit.context.clock.after(
+          Math.min(leaseDurationSeconds, 86_400) * 1000,
+          () => observe(),
+          asCheck("the expiry of another manager's Lease"),
+        )
       : undefined
     if (wasHeld !== (expiry !== undefined)) changed()
   }

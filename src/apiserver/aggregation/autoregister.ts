@@ -3,6 +3,7 @@
  * group-version that a CRD serves.
  */
 
+import { conditionIs } from '../../api/meta/conditions.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
@@ -42,7 +43,7 @@ export function startApiServiceControllers(scope: RequestScope, options: ApiServ
   const remote = (): APIService[] => lookup.list<APIService>(apiServices).filter(({ spec }) => spec?.service)
   /** When each APIService became unavailable. */
   const unavailableSince = new Map<string, number>()
-  const queue = startReconciler(context, 'api-service-availability', async (name) => {
+  const check = async (name: string): Promise<number | undefined> => {
     const object = readByName(name)
     const server = object && extensionServerOf(object, options.proxyClient)
     if (!server) {
@@ -70,7 +71,12 @@ export function startApiServiceControllers(scope: RequestScope, options: ApiServ
     const since = unavailableSince.get(name) ?? now
     unavailableSince.set(name, since)
     return Math.min(resyncMs, Math.max(retryMs, now - since))
-  })
+  }
+  const isInDoubt = (name: string): boolean => {
+    const object = readByName(name)
+    return Boolean(object?.spec?.service) && (unavailableSince.has(name) || !conditionIs(object?.status?.conditions, 'Available', 'True'))
+  }
+  const queue = startReconciler(context, 'api-service-availability', check, isInDoubt)
   lookup.subscribe(apiServices, ({ type, object, previous: decodePrevious }) => {
     const previous = decodePrevious?.()
     const { spec } = object as APIService

@@ -11,7 +11,7 @@ import { rootCaConfigMap } from '../../api/meta/controller-defaults.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { formatMicroTime, formatTime } from '../../api/meta/time.js'
-import { sleep } from '../../base/clock.js'
+import { asCheck, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { cloneJson } from '../../base/records.js'
 import type { Compare, Operation } from '../../store/protocol.js'
@@ -135,10 +135,14 @@ export async function restoreSystemObjects(scope: RequestScope, system: readonly
   const { clock, signal, log } = scope.context
   // The root CA's own controller restores its ConfigMaps.
   const kept = system.filter(({ kind, key }) => keptKinds.has(kind.kind) && !key.endsWith(`/${rootCaConfigMap.name}`))
+  const purpose = asCheck('restoring system objects', () => kept.some((one) => isAbsent(scope, one)))
   while (!signal.aborted) {
-    await sleep(clock, keepEveryMs, signal).catch(() => {})
+    await sleep(clock, keepEveryMs, signal, purpose).catch(() => {})
     try {
-      if (!signal.aborted) await createAbsent(scope, kept)
+      if (signal.aborted) return
+      const created = createAbsent(scope, kept)
+      scope.context.activity?.during({ kind: 'work', what: purpose.what }, created, signal)
+      await created
     } catch (error) {
       if (!(error instanceof CodedError)) throw error
       log.warn('Cannot restore the system objects', { message: messageOf(error) })
@@ -146,9 +150,20 @@ export async function restoreSystemObjects(scope: RequestScope, system: readonly
   }
 }
 
+const isAbsent = ({ watchCache }: RequestScope, { kind, key }: Planned): boolean => !watchCache.resource(kind).get(key)
+
+/** Whether createAbsent() or reconcileExisting() would write the object. */
+export const needsRepair = (scope: RequestScope, one: Planned): boolean => isAbsent(scope, one) || repairOf(scope, one) !== undefined
+
+/** These writes belong to no request, so the committer does not record them for the barrier. */
+function recordWrite({ committer, context }: RequestScope, revision: number): void {
+  if (revision > (committer.lastOwnWrite?.revision ?? 0))
+    committer.lastOwnWrite = { revision, writer: context.self.name, what: 'writing system objects' }
+}
+
 /** Creates the objects that are missing from the cache, and returns them. */
 export async function createAbsent(scope: RequestScope, planned: readonly Planned[]): Promise<Planned[]> {
-  const absent = planned.filter(({ kind, key }) => !scope.watchCache.resource(kind).get(key))
+  const absent = planned.filter((one) => isAbsent(scope, one))
   for (let i = 0; i < absent.length; i += batchObjects) await createAll(scope, absent.slice(i, i + batchObjects))
   return absent
 }
@@ -181,20 +196,20 @@ async function createAll(scope: RequestScope, planned: readonly Planned[]): Prom
   const compare = planned.map(({ key }): Compare => ({ key, target: 'modRevision', is: '=', value: 0 }))
   const success = planned.map((one): Operation => ({ type: 'put', key: one.key, value: firstValue(scope, one) }))
   // Safe to retry when the outcome is unknown, because the compares prevent a second write.
-  const { succeeded } = await scope.store.txn({ compare, success, failure: [] })
+  const { succeeded, revision } = await scope.store.txn({ compare, success, failure: [] })
+  if (succeeded) recordWrite(scope, revision)
   if (succeeded || planned.length === 1) return
   for (const one of planned) await createAll(scope, [one])
 }
 
 const isEndpoints = ({ kind }: Kind): boolean => kind === 'Endpoints' || kind === 'EndpointSlice'
 
-/** Reconciles the server-owned fields of an existing object: the endpoints, the RBAC policy or the authentication ConfigMap. */
-export async function reconcileExisting(scope: RequestScope, { kind, decoded, key }: Planned): Promise<void> {
-  const resourceCache = scope.watchCache.resource(kind)
-  const item = resourceCache.get(key)
+/** Returns the object with its server-owned fields restored, and the revision that it replaces, unless nothing would change. */
+function repairOf(scope: RequestScope, { kind, decoded, key }: Planned): { next: KubeObject; expected: number } | undefined {
+  const item = scope.watchCache.resource(kind).get(key)
   const isAuthentication = key.endsWith('/kube-system/extension-apiserver-authentication')
   const isPolicy = kind.group === 'rbac.authorization.k8s.io' && item?.object.metadata.annotations?.[autoupdate] === 'true'
-  if (!item || !(isEndpoints(kind) || isPolicy || isAuthentication)) return
+  if (!item || !(isEndpoints(kind) || isPolicy || isAuthentication)) return undefined
   const object = decoded()
   const next = cloneJson(item.object)
   if (isEndpoints(kind)) {
@@ -207,17 +222,24 @@ export async function reconcileExisting(scope: RequestScope, { kind, decoded, ke
       if (name in object) next[name] = union(next[name], object[name])
     if (object.metadata.labels) next.metadata.labels = { ...object.metadata.labels, ...next.metadata.labels }
   }
-  if (sameObject(next, item.object)) return
-  const value = encoder.encode(storedText(next, kind.schema))
-  await scope.committer.commit({
+  return sameObject(next, item.object) ? undefined : { next, expected: item.revision }
+}
+
+/** Reconciles the server-owned fields of an existing object: the endpoints, the RBAC policy or the authentication ConfigMap. */
+export async function reconcileExisting(scope: RequestScope, one: Planned): Promise<void> {
+  const { kind, key } = one
+  const repair = repairOf(scope, one)
+  if (!repair) return
+  const committed = await scope.committer.commit({
     resource: resourceOf(kind),
     action: 'update',
-    resourceCache,
+    resourceCache: scope.watchCache.resource(kind),
     key,
-    expected: item.revision,
-    value,
+    expected: repair.expected,
+    value: encoder.encode(storedText(repair.next, kind.schema)),
     ...noCompanions,
   })
+  if (committed.type === 'done') recordWrite(scope, committed.revision)
 }
 
 /** The union of both lists, so that entries added by an administrator are kept. */

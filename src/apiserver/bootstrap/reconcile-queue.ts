@@ -1,6 +1,6 @@
 /** A deduplicating work queue for the API server's internal controllers. */
 import { ApiError } from '../../api/meta/status.js'
-import { asTimer, type Timer } from '../../base/clock.js'
+import { asCheck, asTimer, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 
@@ -8,13 +8,20 @@ const retryMs = 500
 
 export interface ReconcileQueue {
   add(name: string): void
+  addAfter(name: string, afterMs: number): void
 }
 
 /**
  * Calls `reconcile` for each added name until the server stops. `reconcile` may return a delay in milliseconds to requeue the name. An
- * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs.
+ * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs. `mayWrite` says
+ * whether a requeued name has something to write, for the barrier.
  */
-export function startReconciler(context: Context, label: string, reconcile: (name: string) => Promise<number | undefined>): ReconcileQueue {
+export function startReconciler(
+  context: Context,
+  label: string,
+  reconcile: (name: string) => Promise<number | undefined>,
+  mayWrite: (name: string) => boolean = () => true,
+): ReconcileQueue {
   const { signal, clock, log } = context
   const names = new Set<string>()
   const timers = new Map<string, Timer>()
@@ -30,7 +37,11 @@ export function startReconciler(context: Context, label: string, reconcile: (nam
     if (afterMs !== undefined && !signal.aborted)
       timers.set(
         name,
-        clock.after(afterMs, () => add(name), isRetry ? asTimer(`${label}: retrying ${name}`) : undefined),
+        clock.after(
+          afterMs,
+          () => add(name),
+          isRetry ? asTimer(`${label}: retrying ${name}`) : asCheck(`${label}: checking ${name}`, () => mayWrite(name)),
+        ),
       )
   }
   const failed = (name: string, error: unknown): void => {
@@ -63,5 +74,5 @@ export function startReconciler(context: Context, label: string, reconcile: (nam
     }
     for (const timer of timers.values()) timer.cancel()
   })
-  return { add }
+  return { add, addAfter: requeue }
 }

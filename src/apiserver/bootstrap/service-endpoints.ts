@@ -11,7 +11,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { changeObject, type ObjectRef, removeObject } from '../resource/internal-writes.js'
 import { ignoreNoSpace } from '../resource/no-space.js'
 import type { RequestScope } from '../resource/request-scope.js'
-import { createAbsent, planned, reconcileExisting } from './bootstrap.js'
+import { createAbsent, needsRepair, type Planned, planned, reconcileExisting } from './bootstrap.js'
 import { type ServerAddress, serverLabel, serverLease, serviceEndpoints, serviceNameLabel } from './objects.js'
 import { startReconciler } from './reconcile-queue.js'
 
@@ -46,13 +46,14 @@ export class ServiceEndpoints {
     for (const { metadata, spec } of this.#leases())
       if (clock.now() - (parseTime(spec?.renewTime ?? '') ?? 0) > leaseTtlMs) this.#changedAt.set(metadata.name, Number.NEGATIVE_INFINITY)
     const next = (await this.#reconcile().catch(ignoreNoSpace)) ?? renewMs
-    const queue = startReconciler(context, 'service-endpoints', async () => {
+    const reconcile = async (): Promise<number | undefined> => {
       if (this.#isWithdrawn) return undefined
       const round = this.#reconcile()
       this.#reconciling = round.catch(() => {})
       return round
-    })
-    clock.after(next, () => queue.add('kubernetes'))
+    }
+    const queue = startReconciler(context, 'service-endpoints', reconcile, () => this.#mayWrite())
+    queue.addAfter('kubernetes', next)
     lookup.subscribe(leases, ({ type, object: { metadata } }) => {
       if (!isServerLease({ metadata })) return
       if (type === 'DELETED') this.#changedAt.delete(metadata.name)
@@ -71,6 +72,16 @@ export class ServiceEndpoints {
   #leases(): Lease[] {
     const all = this.#scope.lookup.list<Lease>(leases, 'kube-system')
     return all.filter(isServerLease)
+  }
+
+  /** Whether the endpoints were changed, or a Lease may expire because no running actor renews it. */
+  #mayWrite(): boolean {
+    const scope = this.#scope
+    const { context } = scope
+    const others = this.#leases().filter(({ metadata }) => metadata.name !== this.#ownName)
+    if (others.length > context.running().filter(({ role, name }) => role === 'apiserver' && name !== context.self.name).length) return true
+    const wanted = endpointsOf(scope, [this.#own, ...others.flatMap(addressOf)])
+    return wanted.some((one) => needsRepair(scope, one)) || straySlices(scope, wanted).length > 0
   }
 
   /** Returns the milliseconds until the next renewal or expiry. */
@@ -122,13 +133,19 @@ const isServerLease = ({ metadata }: Pick<Lease, 'metadata'>): boolean =>
 
 const leaseNamed = (name: string): ObjectRef => ({ ...leases, namespace: 'kube-system', name })
 
+const endpointsOf = (scope: RequestScope, servers: readonly ServerAddress[]): Planned[] =>
+  serviceEndpoints(servers).flatMap((object) => planned(scope, object))
+
+function straySlices({ lookup }: RequestScope, wanted: readonly Planned[]): EndpointSlice[] {
+  const own = lookup.list<EndpointSlice>(slices, 'default').filter(({ metadata }) => metadata.labels?.[serviceNameLabel] === 'kubernetes')
+  return own.filter(({ metadata }) => !wanted.some(({ key }) => key.endsWith(`/default/${metadata.name}`)))
+}
+
 async function publish(scope: RequestScope, servers: readonly ServerAddress[]): Promise<void> {
-  const wanted = serviceEndpoints(servers).flatMap((object) => planned(scope, object))
+  const wanted = endpointsOf(scope, servers)
   const absent = await createAbsent(scope, wanted)
   for (const one of wanted) if (!absent.includes(one)) await reconcileExisting(scope, one)
-  for (const { metadata } of scope.lookup.list<EndpointSlice>(slices, 'default'))
-    if (metadata.labels?.[serviceNameLabel] === 'kubernetes' && !wanted.some(({ key }) => key.endsWith(`/default/${metadata.name}`)))
-      await removeObject(scope, { ...slices, namespace: 'default', name: metadata.name })
+  for (const { metadata } of straySlices(scope, wanted)) await removeObject(scope, { ...slices, namespace: 'default', name: metadata.name })
 }
 
 function addressOf({ spec }: Lease): ServerAddress[] {

@@ -1,7 +1,7 @@
 /** The test API's uses of the barrier. */
 import type { TaskKind } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { type BarrierResult, type BusyActor, barrier, describeBusy, everyTask, type Settled } from '../../client/barrier.js'
+import { type BarrierResult, type BusyActor, barrier, describeBusy, everyTaskAndCheck, type Settled } from '../../client/barrier.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import type { CallOptions } from './options.js'
@@ -44,7 +44,7 @@ export function settled({ context, supervisor }: Started, connection: Connection
     connection.call('wait for the cluster to settle', options, async (signal) => {
       const { resourceVersion, timers } = await barrier(
         { context, supervisor, clock: connection.clock },
-        { kinds: everyTask, signal, onBusy },
+        { kinds: everyTaskAndCheck, signal, onBusy },
       )
       return { resourceVersion, timers }
     }),

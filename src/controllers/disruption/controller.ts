@@ -69,6 +69,8 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
+  // A pod that stops matching, or an owner that is scaled, changes the status without queueing the budget.
+  kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)
   } catch (error) {

@@ -8,7 +8,9 @@
  * 3. A key is not reconciled until the caches show the last writes made for it (client/consistency.ts).
  * 4. A failed reconcile is retried indefinitely, with exponential backoff.
  */
+
 import { InvariantError } from '../../base/assert.js'
+import type { TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { startReconcile } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
@@ -21,14 +23,17 @@ import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
 import { IdleTracker } from './activation/idle.js'
 import type { ControllerCrypto } from './crypto.js'
+import { PolledKeys } from './polled-keys.js'
 import type { ControllerSettings } from './settings.js'
 
 /** The result of a reconcile. An empty result means that the key needs no work until the next event. */
 export interface ReconcileResult {
   /** Reconcile the key again after this many milliseconds, even without an event. */
   readonly requeueAfterMs?: number
-  /** That reconcile is a periodic check, and is expected to change nothing. cluster.settled() does not list it. */
-  readonly isHeartbeat?: boolean
+  /** How cluster.settled() reports that wait. Default: as a timer. */
+  readonly purpose?: TimerPurpose | undefined
+  /** What the reconcile read from the API server, if a change to it may not queue the key. After one, cluster.settled() ends the wait. */
+  readonly polls?: readonly ResourceType[]
 }
 
 /**
@@ -102,6 +107,8 @@ export function runController(
   const tracked: Context = { ...context, clock: idle.clock }
   const queue = createWorkQueue(idle.clock)
   context.activity?.declare(queue.tasks, context.signal)
+  const polled = new PolledKeys()
+  context.activity?.declare((goals, kinds) => polled.tasks(goals, kinds), context.signal)
   const awaited: Informer<ApiObject>[] = []
   const events = createEventRecorder({
     context: tracked,
@@ -158,6 +165,7 @@ export function runController(
     }
   }
   async function processKey(key: string): Promise<void> {
+    const seen = polled.begin(key)
     if (!writes.fresh(key)) {
       queue.postpone(key, staleRetryMs)
       return
@@ -165,9 +173,16 @@ export function runController(
     try {
       const queued = queue.triggerOf(key)
       const add: WorkQueue['add'] = (other) => queue.add(other, queued)
-      const result = await startReconcile(client, queue, key, (own) => reconcile(key, { ...kit, client: own, queue: { ...queue, add } }))
+      const event: EventRecorder['event'] = (...occurrence) => {
+        queue.mayWriteAgain(key)
+        events.event(...occurrence)
+      }
+      const result = await startReconcile(client, queue, key, (own) =>
+        reconcile(key, { ...kit, client: own, queue: { ...queue, add }, events: { event } }),
+      )
       queue.forget(key)
-      if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs), result.isHeartbeat)
+      if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs), result.purpose)
+      if (result?.polls) polled.add(key, { resources: result.polls, seen, repeat: () => add(key) })
     } catch (error) {
       // A violated invariant is a bug that may have corrupted state, so crash and restart. Every other error is retried.
       if (error instanceof InvariantError) throw error

@@ -67,8 +67,8 @@ interface State {
   readonly served: Map<string, DiscoveredResource>
   /** Every monitor has synced, or the sync has timed out. */
   ready: boolean
-  /** The keys that were queued before that, with their causes. */
-  readonly early: Map<string, RankedTrigger | undefined>
+  /** The keys that came before that, are being processed or wait for another attempt, with their causes. */
+  readonly unfinished: Map<string, RankedTrigger | undefined>
   /** Starts the next discovery run early, or right after the one in progress. */
   triggerDiscovery: () => void
 }
@@ -83,14 +83,17 @@ export const garbageCollectorController: Controller = {
       absent: new Set(),
       served: new Map(),
       ready: false,
-      early: new Map(),
+      unfinished: new Map(),
       triggerDiscovery: () => {},
     }
     kit.context.spawn('discovery', () => syncMonitors(kit, state))
     return async (key, kit) => {
-      if (!state.ready) return void state.early.set(key, kit.queue.triggerOf(key))
+      state.unfinished.set(key, kit.queue.triggerOf(key))
+      if (!state.ready) return undefined
       const [type, uid = ''] = key.split(' ')
-      return type === 'orphan' ? orphanDependents(kit, state, uid) : attemptToDelete(kit, state, uid)
+      const result = await (type === 'orphan' ? orphanDependents : attemptToDelete)(kit, state, uid)
+      if (!result) state.unfinished.delete(key)
+      return result
     }
   },
 }
@@ -114,6 +117,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
       const resync = new AbortController()
       state.triggerDiscovery = () => resync.abort()
       const { resources, allVersions, failures } = await discover(kit.client)
+      const hasNewType = allVersions.some((one) => !state.served.has(typeKeyOf(one)))
       if (failures.length === 0) state.served.clear()
       for (const resource of allVersions) state.served.set(typeKeyOf(resource), resource)
       const wanted = resources.filter(
@@ -125,6 +129,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
       if (failures.length === 0)
         for (const name of state.monitors.keys()) if (!wanted.some((one) => nameOf(one) === name)) stopMonitor(kit, state, name)
       if (!state.ready) await awaitFirstSync(kit, state)
+      else if (hasNewType) retryUnfinished(kit, state)
       await sleep(clock, discoveryPeriodMs, resync.signal, asHeartbeat).catch(() => undefined)
       delay = new AbortController()
       await sleep(clock, discoveryDelayMs, delay.signal, asHeartbeat).catch(() => undefined)
@@ -150,8 +155,12 @@ async function awaitFirstSync(kit: ControllerKit, state: State): Promise<void> {
     void Promise.all([...state.monitors.values()].map(({ informer }) => informer.synced())).then(() => resolve(timer.cancel()))
   })
   state.ready = true
-  for (const [key, trigger] of state.early) kit.queue.add(key, trigger)
-  state.early.clear()
+  retryUnfinished(kit, state)
+}
+
+/** A key that waits for a kind to be discovered or listed need not wait out its back-off. */
+function retryUnfinished({ queue }: ControllerKit, { unfinished }: State): void {
+  for (const [key, trigger] of unfinished) queue.add(key, trigger)
 }
 
 /** Replaces the monitor of another version, if there is one. */
@@ -186,11 +195,12 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
   })
   state.monitors.set(nameOf(resource), { resource, informer, stop, inherited })
   kit.context.spawn(`monitor ${nameOf(resource)}`, () => informer.run())
-  if (inherited.size > 0)
+  if (state.ready)
     void informer.synced().then(() => {
       for (const { metadata } of informer.cache.list()) inherited.delete(metadata.uid ?? '')
       for (const uid of inherited) enqueue(kit, state.graph.remove(uid))
       inherited.clear()
+      retryUnfinished(kit, state)
     })
 }
 

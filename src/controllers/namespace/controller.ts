@@ -54,17 +54,21 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
     kit.writes.wrote(key, namespaces, latest)
   }
   if (result.hasPods || result.remaining.size + result.deletionErrors.length + result.failures.length > 0)
-    return { requeueAfterMs: retryMs }
+    return { requeueAfterMs: retryMs, polls: result.awaited }
   await finalize(deleting('its content was gone'), namespaces, latest)
   return undefined
 }
 
 /** Deletes the namespace's content once, and counts what remains. */
-async function deleteContent(kit: ControllerKit, terminating: Namespace): Promise<DeletionResult & { hasPods: boolean }> {
+async function deleteContent(
+  kit: ControllerKit,
+  terminating: Namespace,
+): Promise<DeletionResult & { hasPods: boolean; awaited: DiscoveredResource[] }> {
   const { client } = kit
   const namespace = terminating.metadata.name
   const { resources, failures } = await discover(client)
   const remaining = new Map<string, number>()
+  const awaited: DiscoveredResource[] = []
   const finalizers = new Map<string, number>()
   const deletionErrors: string[] = []
   const content = resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
@@ -78,9 +82,11 @@ async function deleteContent(kit: ControllerKit, terminating: Namespace): Promis
       if (pending.length > 0 && resource.verbs.includes('deletecollection')) await client.deleteCollection(resource, options)
       else for (const { metadata } of pending) await client.delete(resource, metadata.name, options).catch(ignoreNotFound)
       const { items } = pending.length === 0 ? before : await client.list(resource, { namespace, metadataOnly: true })
-      if (items.length > 0) remaining.set(`${resource.resource}.${resource.group}`, items.length)
+      if (items.length === 0) return
+      awaited.push(resource)
+      remaining.set(`${resource.resource}.${resource.group}`, items.length)
       for (const name of items.flatMap(({ metadata }) => metadata.finalizers ?? [])) finalizers.set(name, (finalizers.get(name) ?? 0) + 1)
-      const isHeld = items.length === 0 || items.some(({ metadata }) => metadata.finalizers?.length)
+      const isHeld = items.some(({ metadata }) => metadata.finalizers?.length)
       if (!isHeld && !(isPods(resource) && (await isInGracePeriod(kit, terminating)))) {
         const gvr = `${resource.group}/${resource.version}, Resource=${resource.resource}`
         deletionErrors.push(`unexpected items still remain in namespace: ${namespace} for gvr: ${gvr}`)
@@ -94,9 +100,9 @@ async function deleteContent(kit: ControllerKit, terminating: Namespace): Promis
   }
   for (const pods of content.filter(isPods)) await deleteResource(pods)
   // As upstream, the conditions do not count the remaining pods.
-  if (remaining.size > 0) return { failures, deletionErrors, remaining: new Map(), finalizers: new Map(), hasPods: true }
+  if (remaining.size > 0) return { failures, deletionErrors, remaining: new Map(), finalizers: new Map(), hasPods: true, awaited }
   for (const resource of content) if (!isPods(resource)) await deleteResource(resource)
-  return { failures, deletionErrors, remaining, finalizers, hasPods: false }
+  return { failures, deletionErrors, remaining, finalizers, hasPods: false, awaited }
 }
 
 /** Reports whether the longest grace period of the namespace's running pods, counted from its deletion, has yet to end. */

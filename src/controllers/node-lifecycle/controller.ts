@@ -8,6 +8,7 @@ import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
+import { asCheck, type TimerPurpose } from '../../base/clock.js'
 import { dueTo, versionOf, withCause } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, leases as leasesResource, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
@@ -150,8 +151,25 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     } finally {
       if (state.lost.has(key) || (isFirstCheck && readyNow === 'False')) await markPodsNotReady(dueToReadiness(kit, node), state, node)
     }
-  const silentMs = kit.context.clock.monotonic() - (state.heartbeats.get(node.metadata.uid ?? '')?.at ?? 0)
-  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, isHeartbeat: readyNow === 'True' && silentMs < missedHeartbeatMs }
+  const purpose = readyNow === 'True' ? whileReady(kit, state, node) : undefined
+  return { requeueAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs, purpose }
+}
+
+/** Only a kubelet that runs as one of the cluster's actors is known to send its next heartbeat. */
+function whileReady({ context, settings }: ControllerKit, { heartbeats }: State, { metadata }: Node): TimerPurpose | undefined {
+  const heardAt = heartbeats.get(metadata.uid ?? '')?.at ?? 0
+  if (context.clock.monotonic() - heardAt >= missedHeartbeatMs) return undefined
+  const mayFallSilent = (): boolean => !namesOf(context.running()).has(`kubelet-${metadata.name}`)
+  return asCheck(`the heartbeat deadline of node ${metadata.name}`, mayFallSilent, heardAt + (settings.nodeGraceMs ?? graceMs))
+}
+
+/** Saves searching the same list of actors for each node. */
+const knownNames = new WeakMap<object, ReadonlySet<string>>()
+
+function namesOf(actors: readonly { readonly name: string }[]): ReadonlySet<string> {
+  const names = knownNames.get(actors) ?? new Set(actors.map(({ name }) => name))
+  knownNames.set(actors, names)
+  return names
 }
 
 /** Labels and NoSchedule taints do not depend on Leases, so they are kept up to date. */

@@ -4,7 +4,8 @@
  */
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
-import { keyOf, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.js'
+import { asHeartbeat } from '../../base/clock.js'
+import { keyOf, persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import type { ClaimBinder } from './claims.js'
 import { syncClaim } from './claims.js'
@@ -66,7 +67,7 @@ export const persistentVolumeBinderController: Controller = {
       if (claim) await syncClaim({ ...binder, kit }, key, claim, announced)
       else if (volume) await syncVolume({ ...binder, kit }, key, volume)
       else kit.writes.forget(key)
-      return binder.waiting.has(key) ? { requeueAfterMs: consumerCheckMs, isHeartbeat: true } : undefined
+      return binder.waiting.has(key) ? { requeueAfterMs: consumerCheckMs, purpose: asHeartbeat, polls: [pods] } : undefined
     }
   },
 }

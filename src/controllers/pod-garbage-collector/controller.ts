@@ -6,6 +6,7 @@
 import type { TriggerSource } from '../../api/causes/explanation.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
+import { asCheck } from '../../base/clock.js'
 import { because, currentTrigger, withCause } from '../../client/causes.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -51,13 +52,18 @@ export const podGarbageCollectorController: Controller = {
         change: 'deleted',
         list: 'relist',
       }
+    const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
+    const nextSweep = asCheck('collecting pods', () => {
+      const all = pods.cache.list()
+      if (all.some(({ spec }) => spec?.nodeName && !nodes.cache.get(spec.nodeName))) return true
+      return podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes: new Set(), endedMax }).length > 0
+    })
     kit.queue.add(sweep)
     return async (_key, kit) => {
       const all = pods.cache.list()
       trackMissingNodes(missing, new Set(all.flatMap(({ spec }) => spec?.nodeName ?? [])), nodes.cache.get, kit.context.clock.monotonic())
       for (const name of deletions.keys()) if (!missing.has(name)) deletions.delete(name)
       const lostNodes = await findLostNodes(kit, missing)
-      const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
       for (const { pod, lost } of podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes, endedMax })) {
         const source = lost ? deletionOf(pod.spec?.nodeName ?? '') : undefined
         const caused = source ? { ...kit, client: withCause(kit.client, { trigger: { type: 'timer', source } }) } : kit
@@ -76,7 +82,7 @@ export const podGarbageCollectorController: Controller = {
           kit.context.log.warn('failed to delete pod', { pod: keyOf(pod), error: error.message })
         }
       }
-      return { requeueAfterMs: periodMs, isHeartbeat: missing.size === 0 }
+      return { requeueAfterMs: periodMs, purpose: missing.size === 0 ? nextSweep : undefined }
     }
   },
 }

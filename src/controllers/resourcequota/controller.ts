@@ -13,10 +13,19 @@ import type { Amounts } from '../../api/quota/pod-amounts.js'
 import { add } from '../../api/quota/pod-amounts.js'
 import { isInScopes, quotaUsage } from '../../api/quota/usage.js'
 import type { PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, PodSpec, ResourceQuota } from '../../api/types/core-v1.js'
+import { asCheck } from '../../base/clock.js'
 import { discover } from '../../client/discovery.js'
 import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
-import { type ApiObject, customResourceDefinitions, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
+import {
+  type ApiObject,
+  customResourceDefinitions,
+  keyOf,
+  pods,
+  type ResourceType,
+  resourceQuotas,
+  splitKey,
+} from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { pace } from '../framework/pace.js'
@@ -27,8 +36,6 @@ import { resourceQuotaDefinition } from './definition.js'
 const resyncMs = 300_000
 /** The delay before discovery is retried for a resource that is not served. */
 const unservedRetryMs = 30_000
-/** How long discovery may take to show a change to a CustomResourceDefinition. */
-const discoveryDelayMs = 500
 const countedVerbs = ['create', 'list', 'watch', 'delete']
 /** The cost of listing an object from the API server, in reads of a cached object. */
 const listCost = 5
@@ -67,7 +74,7 @@ export const resourceQuotaController: Controller = {
     const redefined = ({ metadata: { name } }: ApiObject): void => {
       const affected = quotas.cache.list().filter((quota) => countsResource(quota, name))
       if (affected.length > 0) state.redefined.add(name)
-      for (const quota of affected) kit.queue.addAfter(keyOf(quota), discoveryDelayMs)
+      for (const quota of affected) kit.queue.add(keyOf(quota))
     }
     const definitions = kit.watch(customResourceDefinitions, { select: { metadataOnly: true }, unawaited: true })
     definitions.addHandler({ add: redefined, update: (_old, definition) => redefined(definition) })
@@ -83,6 +90,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const used: Record<string, string> = {}
   let unserved = false
   let listed = 0
+  let mayRelease = false
+  // Neither a change to the quota's usage nor the start of a pod's deletion queues the quota.
+  const polls: ResourceType[] = [resourceQuotas]
   for (const [resource, names] of byResource(Object.keys(hard))) {
     const served = await monitor(kit, state, resource)
     const items = served && (await kit.client.list(served, { namespace, metadataOnly: !isMeasured(resource) }).catch(ignoreNotFound))?.items
@@ -94,12 +104,22 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
       continue
     }
     listed += items.length
+    if (nameOf(resource) === nameOf(pods)) {
+      polls.push(pods)
+      mayRelease = items.some((pod) => isReleasedLater(pod as ApiObject & KubeObject, kit.now()))
+    }
     const total = totalOf(kit, quota, resource, items)
     for (const one of names) used[one] = String(total.get(one) ?? Quantity.zero)
   }
   if (!semanticallyEqual(quota.status, { hard, used })) await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
   await pace(kit, listed * listCost)
-  return { requeueAfterMs: unserved ? unservedRetryMs : resyncMs, isHeartbeat: !unserved }
+  if (unserved) return { requeueAfterMs: unservedRetryMs, polls }
+  return { requeueAfterMs: resyncMs, purpose: asCheck(`recounting ${key}`, () => mayRelease), polls }
+}
+
+/** A pod that is stuck terminating stops counting, without any change to it. */
+function isReleasedLater(pod: KubeObject, now: number): boolean {
+  return pod.metadata.deletionTimestamp !== undefined && quotaUsage(countedKind(pods), pod, now).has('pods')
 }
 
 /** Groups a quota's resource names by the API resource that must be listed for them. */

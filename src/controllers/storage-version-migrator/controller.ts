@@ -11,7 +11,7 @@ import type { Condition } from '../../api/types/meta-v1.js'
 import type { StorageVersionMigration } from '../../api/types/storagemigration-v1beta1.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
-import { storageVersionMigrations } from '../../client/resources.js'
+import { customResourceDefinitions, storageVersionMigrations } from '../../client/resources.js'
 import { formatTime, parseTime } from '../../client/time.js'
 import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { recordMigrationEnd, recordMigrationStart } from './crd-status.js'
@@ -80,7 +80,8 @@ async function advance(kit: ControllerKit, migrations: MigrationInformer, migrat
     putCondition(kit, migrations, migration, { type: 'Failed', status: 'True', reason: 'StorageVersionMigrationFailed', message })
   const resource = await find(kit, migration)
   if (!resource) {
-    if (kit.now() < (parseTime(migration.metadata.creationTimestamp) ?? 0) + discoveryTimeoutMs) return { requeueAfterMs: retryMs }
+    if (kit.now() < (parseTime(migration.metadata.creationTimestamp) ?? 0) + discoveryTimeoutMs)
+      return { requeueAfterMs: retryMs, polls: [customResourceDefinitions] }
     await fail('resource does not exist in discovery')
     return undefined
   }

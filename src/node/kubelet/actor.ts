@@ -7,7 +7,7 @@
 
 import { ConfigError } from '../../api/pods/environment.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
-import { asHeartbeat, asWork, sleep } from '../../base/clock.js'
+import { asCheck, asHeartbeat, asWork, sleep, type TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { createEventRecorder } from '../../client/events.js'
@@ -244,7 +244,8 @@ class Kubelet {
     // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
     const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)
-    if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
+    const mirroring = asCheck('updating its mirror pods', () => this.#staticPods?.areMirrored(podInformer.cache.list()) === false)
+    if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods, () => mirroring)
     this.#startPeriodicTasks()
   }
 
@@ -260,9 +261,11 @@ class Kubelet {
     const simulatedPeriodMs = config.skipsHeartbeats ? quietPeriodMs : simulatedMs
     const relist = timeRelists(context, () => this.#relist())
     repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, () => this.#housekeeping(relist))
-    repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {
+    const refresh = async (): Promise<void> => {
       for (const worker of this.#workers()) await worker.refreshVolumes()
-    })
+    }
+    const refreshMs = isSimulated ? simulatedPeriodMs : volumeRefreshMs
+    repeat(context, 'volumes', refreshMs, refresh, () => this.#certificateRenewal(context.clock.monotonic() + refreshMs))
     if (csi && dra) {
       repeat(context, 'plugins', pluginsMs, async () => {
         await this.#plugins?.scan()
@@ -270,7 +273,23 @@ class Kubelet {
       })
       repeat(context, 'CSI volumes', volumeRefreshMs, () => csi.refresh())
     }
-    if (runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, () => this.#eviction.synchronize(this.#workers()))
+    const evict = (): Promise<void> => this.#eviction.synchronize(this.#workers())
+    const underPressure = asCheck('evicting pods under node pressure', () => this.#eviction.pressure().length > 0)
+    if (runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, evict, () => underPressure)
+  }
+
+  /** The purpose of the refresh of volumes at `refreshAt`. A certificate can be issued in the meantime. */
+  #certificateRenewal(refreshAt: number): TimerPurpose {
+    const { context, certificates } = this.#parts
+    return {
+      what: 'renewing a pod certificate',
+      get kind() {
+        return Number.isFinite(certificates.nextRefreshAt()) ? 'check' : 'heartbeat'
+      },
+      get dueAt() {
+        return Math.max(refreshAt, context.clock.monotonic() + certificates.nextRefreshAt() - context.clock.now())
+      },
+    }
   }
 
   async #housekeeping(relist: () => Promise<RuntimeState>): Promise<void> {
@@ -345,11 +364,17 @@ async function removeOrphans(
 }
 
 /** Runs a task now and after each pause, until the actor stops. */
-function repeat(context: Context, task: string, pauseMs: number, run: () => Promise<unknown>): void {
+function repeat(
+  context: Context,
+  task: string,
+  pauseMs: number,
+  run: () => Promise<unknown>,
+  purpose = (): TimerPurpose => asHeartbeat,
+): void {
   context.spawn(task, async () => {
     while (!context.signal.aborted) {
       await attempt(context, task, run)
-      await sleep(context.clock, pauseMs, context.signal, asHeartbeat).catch(() => {})
+      await sleep(context.clock, pauseMs, context.signal, purpose()).catch(() => {})
     }
   })
 }

@@ -8,17 +8,18 @@ import { formatMicroTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 import type { CSINode } from '../../api/types/storage-v1.js'
-import { asHeartbeat, asWork, sleep } from '../../base/clock.js'
+import { asCheck, asHeartbeat, asWork, sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { because } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
+import { readWhenSettling } from '../../client/poll.js'
 import { csiNodes, leases, nodes } from '../../client/resources.js'
 import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-error.js'
 import type { Context } from '../../kernel/context.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
-import { newNode, nodeReference, nodeStatus, statusPatch } from './node-status.js'
+import { type NodeHealth, newNode, nodeReference, nodeStatus, statusPatch } from './node-status.js'
 
 const leaseNamespace = 'kube-node-lease'
 const leaseSeconds = 40
@@ -64,6 +65,19 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   let isLost = false
   const pause = (ms: number, purpose = asHeartbeat) => sleep(context.clock, ms, wake.signal, purpose).catch(() => {})
   context.signal.addEventListener('abort', () => wake.abort(), { once: true })
+  let health: NodeHealth = { problem: undefined, images: undefined, pressure: [] }
+  let volumesInUse: string[] = []
+  const statusOf = ({ status }: Node): NodeStatus => ({
+    ...nodeStatus(config, info, nodeIp, status, context.clock.now(), health),
+    volumesInUse,
+  })
+  /** Somebody has deleted the Node, or changed what the next update will restore. */
+  let hasDrifted = false
+  const nextUpdate = asCheck('restoring its Node', () => hasDrifted)
+  readWhenSettling(context, nodes, async () => {
+    const found = await parts.client.get(nodes, config.node).catch(() => undefined)
+    hasDrifted = !found || Boolean(metadataPatch(newNode(config, info, nodeIp), found) ?? statusPatch(statusOf(found), found.status))
+  })
 
   context.spawn('node status', async () => {
     let reportedAt = Number.NEGATIVE_INFINITY
@@ -78,8 +92,9 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         if (isLost) context.problem?.('node', undefined)
         isLost = false
         const before = node.status
-        const wanted = nodeStatus(config, info, nodeIp, before, context.clock.now(), { problem, images, pressure: parts.pressure() })
-        wanted.volumesInUse = parts.volumesInUse(before?.volumesInUse)
+        health = { problem, images, pressure: parts.pressure() }
+        volumesInUse = parts.volumesInUse(before?.volumesInUse)
+        const wanted = statusOf(node)
         const status = statusPatch(wanted, before, context.clock.monotonic() - reportedAt >= reportMs)
         if (status) {
           node = await because(parts, 'the kubelet reported its status').client.patch(
@@ -97,7 +112,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
           await ensureCsiNode(because(parts, 'the kubelet registered its node'), node)
           csiNodeOf = node.metadata.uid ?? ''
         }
-        await pause(config.skipsHeartbeats ? dayMs : statusMs)
+        await pause(config.skipsHeartbeats ? dayMs : statusMs, nextUpdate)
       } catch (error) {
         if (context.signal.aborted) return
         if (codeOf(error) === 'NodeLost') {
@@ -183,14 +198,18 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
   }
   if (joinId && (found.metadata.labels?.[joinedLabel] ?? joinId) !== joinId)
     throw new CodedError('NodeLost', `The Node "${config.node}" now belongs to another host. Stop this node and run "troupe leave".`)
+  const patch = metadataPatch(wanted, found)
+  return patch ? client.patch(nodes, config.node, 'strategic', patch) : found
+}
+
+/** Returns undefined if `found` has all the wanted labels and annotations. */
+function metadataPatch(wanted: Node, found: Node): object | undefined {
   const missing = (kind: 'labels' | 'annotations', of: Readonly<Record<string, string>>) =>
     Object.entries(of).filter(([key, value]) => found.metadata[kind]?.[key] !== value)
   const labels = missing('labels', wanted.metadata.labels ?? {})
   const annotations = missing('annotations', wanted.metadata.annotations ?? {})
-  if (!labels.length && !annotations.length) return found
-  return client.patch(nodes, config.node, 'strategic', {
-    metadata: { labels: Object.fromEntries(labels), annotations: Object.fromEntries(annotations) },
-  })
+  if (!labels.length && !annotations.length) return undefined
+  return { metadata: { labels: Object.fromEntries(labels), annotations: Object.fromEntries(annotations) } }
 }
 
 /**
@@ -228,7 +247,7 @@ async function renewLease(parts: RegistrationParts, nodeUid: () => string | unde
       lease = undefined
       pauseMs = isConflict(error) ? 10 : 500
     }
-    await sleep(clock, pauseMs, signal, asHeartbeat).catch(() => {})
+    await sleep(clock, pauseMs, signal, pauseMs === renewMs ? asHeartbeat : asCheck('retrying to renew its Lease')).catch(() => {})
   }
 }
 

@@ -4,7 +4,7 @@ import { isGateOn } from '../../api/gates/history.js'
 import { inRelease } from '../../api/meta/promoted.js'
 import { ConfigError, type EnvironmentSources } from '../../api/pods/environment.js'
 import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
-import { asHeartbeat, sleep } from '../../base/clock.js'
+import { asCheck, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
@@ -347,7 +347,7 @@ export async function stopContainer(
   const deadline = clock.monotonic() + graceMs
   if (hook)
     await new Promise<void>((resolve) => {
-      const timer = clock.after(graceMs, resolve, asHeartbeat)
+      const timer = clock.after(graceMs, resolve, asCheck(`the grace period of pod ${keyOf(state.pod)}`))
       void hook.finally(() => timer.cancel()).then(resolve)
     })
   // The container can end during its hook, and a pod that a reset restores takes over its id.

@@ -38,6 +38,8 @@ export interface PodCertificates {
    * issued yet or the request failed.
    */
   credentials(pod: Pod, state: string, projection: PodCertificateProjection): Promise<PodCredentials>
+  /** The earliest time, on Clock.now(), from which a refresh of the volumes writes a request or an Event. Infinity if there is none. */
+  nextRefreshAt(): number
   /** Drops a pod's credentials. */
   forget(uid: string): void
 }
@@ -124,6 +126,7 @@ export function createPodCertificates(parts: Parts): PodCertificates {
       if (!state.issued) throw new ConfigError('credential bundle is not issued yet')
       return state.issued
     },
+    nextRefreshAt: () => Math.min(...[...states.values()].flatMap(({ issued, failure }) => (issued && !failure ? issued.refreshAt : []))),
     forget(uid) {
       for (const id of states.keys()) if (id.startsWith(`${uid}/`)) states.delete(id)
     },

@@ -45,6 +45,7 @@ export function createPodProbes(
       probe: isBrief ? { ...probe, initialDelaySeconds: 0, successThreshold: 1 } : probe,
       ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
       eager: kind !== 'liveness',
+      cannotFail: parts.prober.isConstant && !probe.exec,
       async run() {
         // Only the newest status is written, so a slow write could hide the state before the probe.
         if (isBrief && !record.ready) await untilReported().then(() => sleep(clock, briefWaitMs))

@@ -6,7 +6,7 @@
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { expand } from '../../api/pods/environment.js'
 import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
-import { asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
+import { asCheck, asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
 
@@ -163,6 +163,8 @@ export function startProbeLoop(options: {
   readonly ageMs: number
   /** Without an initial delay, probe at once instead of after one period. That attempt counts only if it succeeds. */
   readonly eager: boolean
+  /** Such as a simulated HTTP probe. */
+  readonly cannotFail?: boolean | undefined
   readonly run: () => Promise<ProbeResult>
   /** Called whenever a threshold is met, so the same result can be reported repeatedly. */
   readonly onResult: (healthy: boolean) => void
@@ -195,7 +197,7 @@ export function startProbeLoop(options: {
   timer = clock.after(
     Math.max(0, delayMs - options.ageMs),
     () => void tick(delayMs === 0),
-    options.eager ? asTimer(options.what) : asHeartbeat,
+    options.eager ? asTimer(options.what) : asCheck(options.what, () => !options.cannotFail),
   )
   return {
     cancel() {

@@ -21,6 +21,8 @@ export type ReadManifests = (path: string, node: string) => Promise<readonly Man
 export interface StaticPods {
   /** Reads the manifests, and makes the running pods and the mirror pods match them. */
   synchronize(apiPods: () => readonly Pod[]): Promise<void>
+  /** Whether each manifest that was last read has a mirror pod, and there is no other. */
+  areMirrored(apiPods: readonly Pod[]): boolean
   /** Handles a mirror pod that was added or updated. */
   observe(mirror: Pod): void
   has(uid: string): boolean
@@ -78,6 +80,10 @@ export function createStaticPods(parts: KubeletParts, manager: PodManager, read:
     observe,
     has: (uid) => entries.has(uid),
     mirrorOf: (uid) => entries.get(uid)?.mirror,
+    areMirrored(apiPods) {
+      const mirrors = apiPods.filter(isStaticPod)
+      return mirrors.length === entries.size && mirrors.every((one) => entries.has(hashOf(one)) && !one.metadata.deletionTimestamp)
+    },
     async synchronize(apiPods) {
       await load()
       const unpublished = new Map(entries)

@@ -69,10 +69,13 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
       spec: { signerName: 'example.com/s', podUID: 'p-uid', serviceAccountName: 'default', nodeName: 'n1', nodeUID: 'n-uid' },
     },
   ])
+  t.equal(certificates.nextRefreshAt(), Number.POSITIVE_INFINITY)
   sign('Issued')
   const [first = '', key] = await read()
   t.match(first, /^all.pem key 1\n-----BEGIN CERTIFICATE-----/)
   t.equal(key, 'key.pem key 1\n')
+  const leftMs = certificates.nextRefreshAt() - harness.clock.now()
+  t.ok(leftMs > 29 * minute && leftMs <= 35 * minute, 'settled() can list the refresh')
 
   await harness.run(29 * minute)
   await read()
