@@ -12,12 +12,11 @@ export const zoneLabel = 'topology.kubernetes.io/zone'
 export const brokenImage = 'broken'
 
 const timeOf = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')
-const loadedAt = Date.now()
 /** An exit long ago leaves no back-off to wait for. */
 const longAgo = '2020-01-01T00:00:00Z'
 
 /** Controllers rank pods by the binary logarithm of the nanoseconds for which they have been Ready. Each pod gets a rank of its own. */
-const readyTimeOf = (serial: number): string => timeOf(loadedAt - (1.2 * 2 ** (60 - (serial % 18))) / 1e6)
+const readyTimeOf = ({ plane }: Space, serial: number): string => timeOf(plane.epochMs - (1.2 * 2 ** (60 - (serial % 18))) / 1e6)
 const serialOf = ({ status }: Loose): number => Number(status.podIP?.split('.')[3] ?? 0)
 
 export const isActive = ({ status }: Loose): boolean => status.phase === 'Pending' || status.phase === 'Running'
@@ -26,13 +25,21 @@ const isReady = ({ status }: Loose): boolean => status.conditions?.some(({ type,
 /** In an order that is the same on both sides, because they have just been found to agree. */
 export const podsOf = (space: Space): Loose[] => sorted(space.all('Pod'), (pod) => comparable(space, pod))
 
-export function nodeCondition(type: string, status: string): object {
-  const now = timeOf(Date.now())
+export function nodeCondition(plane: Plane, type: string, status: string): object {
+  const now = timeOf(plane.now())
   return { type, status, lastHeartbeatTime: now, lastTransitionTime: now }
 }
 
-export async function addNode(plane: Plane, name: string, labels: object, capacity: object): Promise<void> {
-  const status = { capacity, allocatable: capacity, conditions: [nodeCondition('Ready', 'True')] }
+export interface NodeSpec {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly capacity: Readonly<Record<string, string>>
+}
+
+export const sharedNode: NodeSpec = { name: 'shared', labels: {}, capacity: { cpu: '1000', memory: '1000Gi', pods: '10000' } }
+
+export async function addNode(plane: Plane, { name, labels, capacity }: NodeSpec): Promise<void> {
+  const status = { capacity, allocatable: capacity, conditions: [nodeCondition(plane, 'Ready', 'True')] }
   const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' }
   await plane.request('POST', pathOf('Node'), { metadata: { name, annotations, labels: { [hostLabel]: name, ...labels } }, status })
   await plane.heartbeat(name)
@@ -42,7 +49,7 @@ export async function addNode(plane: Plane, name: string, labels: object, capaci
 function writeStatus(space: Space, pod: Loose, phase: string, ready: boolean, state: object, restarts?: number): Promise<unknown> {
   const serial = serialOf(pod) || ++space.started
   const podIP = `10.244.0.${serial}`
-  const conditions = [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: ready ? readyTimeOf(serial) : longAgo }]
+  const conditions = [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: ready ? readyTimeOf(space, serial) : longAgo }]
   // Pods that are not Ready are ranked by their restarts, which count against the back-off limit of a Job.
   const restartCount = pod.spec.restartPolicy === 'Always' ? serial : (restarts ?? pod.status.containerStatuses?.[0].restartCount ?? 0)
   const containerStatuses = [{ name: 'c', image: pod.spec.containers[0].image, imageID: '', ready, restartCount, state }]

@@ -19,8 +19,9 @@ export class Refusal extends Error {
   }
 }
 
-const heartbeatMs = 5_000
+export const heartbeatMs = 5_000
 const pulsePauseMs = 100
+export const loadedAt = Date.now()
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
 
 export class Plane {
@@ -30,6 +31,8 @@ export class Plane {
   readonly liveNodes = new Set<string>()
   /** How often the ReplicaSet controller has responded to a change. A quiet time counts only if it has responded meanwhile. */
   pulses = 0
+  /** The time from which steps compute the timestamps that must be equal on both sides. */
+  readonly epochMs: number = loadedAt
   readonly #send: Send
   readonly #open: Open
   #failure: unknown
@@ -38,6 +41,14 @@ export class Plane {
   constructor(send: Send, open: Open) {
     this.#send = send
     this.#open = open
+  }
+
+  now(): number {
+    return Date.now()
+  }
+
+  observe(type: string, object: Loose): void {
+    this.observers.get(namespaceOf(object))?.observe(type, object)
   }
 
   /** Rejects with a Refusal if the status is an error. */
@@ -59,7 +70,7 @@ export class Plane {
           const { type, object } = JSON.parse(line)
           if (!type || type === 'ERROR') throw new Error(`the watch of ${kind} failed: ${line}`)
           resourceVersion = object.metadata.resourceVersion
-          if (type !== 'BOOKMARK') this.observers.get(namespaceOf(object))?.observe(type, object)
+          if (type !== 'BOOKMARK') this.observe(type, object)
         }
       })
     }
@@ -73,7 +84,7 @@ export class Plane {
   }
 
   async heartbeat(name: string): Promise<void> {
-    const spec = { holderIdentity: name, renewTime: new Date().toISOString().replace('Z', '000Z') }
+    const spec = { holderIdentity: name, renewTime: new Date(this.now()).toISOString().replace('Z', '000Z') }
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec }
     await this.request('PATCH', `${leases}/${name}?fieldManager=oracle`, lease, 'apply-patch+yaml')
   }

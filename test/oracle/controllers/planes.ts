@@ -1,7 +1,7 @@
 /** Starts both control planes with their controllers, and gives them the objects that all sequences share. */
 import { caseFor, clientOptions } from '../../support/certificate-cases.js'
 import type { Servers } from '../servers.js'
-import { addNode } from './kubelet.js'
+import { addNode, sharedNode } from './kubelet.js'
 import { serveMetrics } from './metrics.js'
 import { Plane } from './plane.js'
 
@@ -36,7 +36,7 @@ const policy = {
   validations: [{ expression: 'request.resource.resource != namespaceObject.metadata.labels.refuse', message: 'not today' }],
 }
 
-async function prepare(plane: Plane): Promise<() => void> {
+export async function startPlane(plane: Plane): Promise<void> {
   const create = (resource: string, name: string, body: object): Promise<unknown> =>
     plane.request('POST', `/apis/${resource}`, { metadata: { name }, ...body })
   const policies = 'admissionregistration.k8s.io/v1/validatingadmission'
@@ -45,7 +45,11 @@ async function prepare(plane: Plane): Promise<() => void> {
   const classes = { low: { value: 10 }, polite: { value: 50, preemptionPolicy: 'Never' }, high: { value: 100 } }
   for (const [name, body] of Object.entries(classes)) await create('scheduling.k8s.io/v1/priorityclasses', name, body)
   await plane.start()
-  await addNode(plane, 'shared', {}, { cpu: '1000', memory: '1000Gi', pods: '10000' })
+}
+
+async function prepare(plane: Plane): Promise<() => void> {
+  await startPlane(plane)
+  await addNode(plane, sharedNode)
   return serveMetrics(plane)
 }
 

@@ -2,11 +2,11 @@
 import { setTimeout } from 'node:timers/promises'
 import { type Difference, differences } from '../../apiserver/golden/judge.js'
 import { until } from '../../support/until.js'
-import { actAsKubelet, addNode, zoneLabel } from './kubelet.js'
+import { actAsKubelet, addNode } from './kubelet.js'
 import type { Plane } from './plane.js'
 import { eventsOf, managersOf, mask, objectsOf } from './snapshot.js'
 import { Space, unlessRefused } from './space.js'
-import { type Family, nodeNames, type Step } from './steps.js'
+import { type Family, nodesOf, type Step } from './steps.js'
 
 export interface Failure {
   /** Up to the step after which the two sides differed. */
@@ -17,7 +17,7 @@ export interface Failure {
 /** How long one side may lag behind the other. Time is not compared. */
 const patienceMs = 12_000
 const delayedMs = 120_000
-const kubeletActionsMax = 40
+export const kubeletActionsMax = 40
 
 const problem = (text: string): Difference[] => [{ path: text, text }]
 
@@ -33,10 +33,7 @@ class Pair {
   async open(): Promise<Difference[]> {
     await this.#onBoth(async (space) => {
       await space.create('Namespace', '{ns}')
-      for (const [i, name] of this.#family.hasNodes ? nodeNames.entries() : []) {
-        const labels = { case: space.namespace, [zoneLabel]: space.expand(i === 0 ? '{ns}-a' : '{ns}-b') }
-        await addNode(space.plane, space.expand(name), labels, { cpu: '4', memory: '8Gi', pods: '20' })
-      }
+      for (const node of nodesOf(this.#family, space.namespace)) await addNode(space.plane, node)
       const isPrepared = (): boolean => space.all('ServiceAccount').length > 0 && !space.all('Node').some(({ spec }) => spec.taints)
       await until('the namespace and the nodes are prepared', isPrepared)
     })

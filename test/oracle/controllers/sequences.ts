@@ -4,7 +4,7 @@ import { shrink } from '../../../src/base/shrink.js'
 import type { Score } from '../compare.js'
 import { mapConcurrently } from '../seeded/cases.js'
 import { families } from './families/index.js'
-import type { Plane } from './plane.js'
+import { loadedAt, type Plane } from './plane.js'
 import { type Failure, play } from './play.js'
 import type { Family, Step } from './steps.js'
 
@@ -33,12 +33,15 @@ export function namesOf(seed: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${seed}/${titles[i % titles.length]}/${Math.floor(i / titles.length)}`)
 }
 
-export function sequenceNamed(name: string): Sequence {
+export const sequenceNamed = (name: string): Sequence => sequenceAt(name, loadedAt)
+
+/** `epochMs` is that of the plane on which it will run. */
+export function sequenceAt(name: string, epochMs: number): Sequence {
   const title = /\/([^/]+)\/\d+$/.exec(name)?.[1] ?? ''
   if (!Object.hasOwn(families, title))
     throw new Error(`"${name}" is not SEED/FAMILY/NUMBER with one of ${Object.keys(families).join(', ')}`)
   const random = createRandom(`controllers ${name}`)
-  const { first, next, last = [] } = families[title].generate(random)
+  const { first, next, last = [] } = families[title].generate(random, epochMs)
   return { name, family: families[title], steps: [...first, ...Array.from({ length: furtherSteps }, () => random.pick(next)()), ...last] }
 }
 

@@ -10,9 +10,9 @@ let spaces = 0
 
 export class Space implements Observer {
   readonly plane: Plane
-  readonly namespace = `case${String(++spaces).padStart(5, '0')}`
+  readonly namespace: string
   /** The first three bytes of addresses that no other sequence uses. They replace `{net}`. */
-  readonly network = `10.${100 + (spaces >> 8)}.${spaces % 256}`
+  readonly network: string
   /** Every version of every Event. */
   readonly events: Loose[] = []
   /** The template hashes, in the order of their first appearance. */
@@ -26,7 +26,9 @@ export class Space implements Observer {
   readonly #objects = new Map<string, Loose>()
   #changed = { at: 0, pulses: 0 }
 
-  constructor(plane: Plane) {
+  constructor(plane: Plane, serial = ++spaces) {
+    this.namespace = `case${String(serial).padStart(5, '0')}`
+    this.network = `10.${100 + (serial >> 8)}.${serial % 256}`
     this.plane = plane
     plane.observers.set(this.namespace, this)
   }

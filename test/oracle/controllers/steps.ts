@@ -2,7 +2,7 @@
 import { messageOf } from '../../../src/base/errors.js'
 import type { Random } from '../../../src/base/random.js'
 import type { Loose } from '../../apiserver/golden/replay.js'
-import { endPod, hostLabel, isActive, podsOf, runPod } from './kubelet.js'
+import { endPod, hostLabel, isActive, type NodeSpec, podsOf, runPod, zoneLabel } from './kubelet.js'
 import { sorted } from './snapshot.js'
 import { type Space, unlessRefused } from './space.js'
 
@@ -23,13 +23,23 @@ export interface Family {
   /** Its sequences would disturb those of other families, and start when these have ended. */
   readonly runsLast?: boolean
   /** Returns the first steps, the choices for each further one, and the last steps. */
-  generate(random: Random): { readonly first: readonly Step[]; readonly next: readonly (() => Step)[]; readonly last?: readonly Step[] }
+  generate(
+    random: Random,
+    epochMs: number,
+  ): { readonly first: readonly Step[]; readonly next: readonly (() => Step)[]; readonly last?: readonly Step[] }
 }
 
 export const labels = { app: 'a' }
 export const selector = { matchLabels: labels }
 export const held = { finalizers: ['example.com/hold'] }
 export const nodeNames = ['{ns}-n1', '{ns}-n2', '{ns}-n3']
+
+export const nodesOf = ({ hasNodes }: Family, namespace: string): NodeSpec[] =>
+  (hasNodes ? nodeNames : []).map((name, i) => ({
+    name: name.replace('{ns}', namespace),
+    labels: { case: namespace, [zoneLabel]: `${namespace}-${i === 0 ? 'a' : 'b'}` },
+    capacity: { cpu: '4', memory: '8Gi', pods: '20' },
+  }))
 
 export const container = (more: object = {}): object => ({ containers: [{ name: 'c', image: 'v1', ...more }] })
 export const requesting = (cpu: string): object => container({ resources: { requests: { cpu } } })

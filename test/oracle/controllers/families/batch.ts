@@ -92,15 +92,14 @@ export const job: Family = {
 }
 
 const hourMs = 3_600_000
-const loadedAt = Date.now()
-const scheduleOf = (hoursAgo: number): string => `0 ${new Date(loadedAt - hoursAgo * hourMs).getUTCHours()} * * *`
+const scheduleOf = (epochMs: number, hoursAgo: number): string => `0 ${new Date(epochMs - hoursAgo * hourMs).getUTCHours()} * * *`
 
 /** Makes a daily schedule due without waiting: its time has passed today, and the CronJob last ran `days` ago. */
 const becomeDue = (hoursAgo: number, days: number): Step => ({
   text: `become due ${hoursAgo} hours ago, after ${days} days`,
   async run(space) {
-    const lastScheduleTime = new Date(loadedAt - days * 24 * hourMs).toISOString()
-    await space.patch('CronJob', 'a', { spec: { schedule: scheduleOf(hoursAgo) } })
+    const lastScheduleTime = new Date(space.plane.epochMs - days * 24 * hourMs).toISOString()
+    await space.patch('CronJob', 'a', { spec: { schedule: scheduleOf(space.plane.epochMs, hoursAgo) } })
     await space.rest(quietMs)
     await space.patch('CronJob', 'a/status', { status: { lastScheduleTime } })
   },
@@ -108,13 +107,13 @@ const becomeDue = (hoursAgo: number, days: number): Step => ({
 
 export const cronJob: Family = {
   quietMs,
-  generate(random) {
+  generate(random, epochMs) {
     const policy = (): string => random.pick(['Allow', 'Forbid', 'Replace'])
     const limits = (): object => ({ successfulJobsHistoryLimit: random.below(3), failedJobsHistoryLimit: random.below(2) })
     const jobTemplate = { metadata: { labels: { from: 'a' } }, spec: { backoffLimit: 0, template: template({ restartPolicy: 'Never' }) } }
     let hoursAgo = 18
     const due = (): Step => becomeDue(hoursAgo--, random.pick([1, 3, 200]))
-    const spec = { schedule: scheduleOf(hoursAgo), timeZone: 'Etc/UTC', concurrencyPolicy: policy(), ...limits(), jobTemplate }
+    const spec = { schedule: scheduleOf(epochMs, hoursAgo), timeZone: 'Etc/UTC', concurrencyPolicy: policy(), ...limits(), jobTemplate }
     return {
       first: [create('CronJob', 'a', { spec }), due()],
       next: [

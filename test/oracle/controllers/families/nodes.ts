@@ -45,7 +45,10 @@ const report = (node: string, type: string, status: string): Step => ({
   async run(space) {
     if (!space.get('Node', node)) return
     space.plane.liveNodes.add(space.expand(node))
-    const conditions = [nodeCondition(type, status), ...(type === 'Ready' ? [] : [nodeCondition('Ready', 'True')])]
+    const conditions = [
+      nodeCondition(space.plane, type, status),
+      ...(type === 'Ready' ? [] : [nodeCondition(space.plane, 'Ready', 'True')]),
+    ]
     await space.patch('Node', `${node}/status`, { status: { conditions } }, 'strategic-merge')
   },
 })

@@ -72,7 +72,7 @@ export const service: Family = {
 
 /** A deleted ServiceCIDR stays for 10 s, even if no address is in use. */
 const isPastGrace = (space: Space): boolean =>
-  !space.all('ServiceCIDR').some(({ metadata }) => Date.now() - Date.parse(metadata.deletionTimestamp) < 11_000)
+  !space.all('ServiceCIDR').some(({ metadata }) => space.plane.now() - Date.parse(metadata.deletionTimestamp) < 11_000)
 
 export const serviceCidr: Family = {
   // Any Service can get its address from these ranges.

@@ -1,0 +1,114 @@
+/** Checks the promise of settled() in virtual time: nothing but heartbeats is written before the earliest listed timer. */
+import { setMaxListeners } from 'node:events'
+import { isDeepStrictEqual } from 'node:util'
+import { withoutHeartbeat } from '../../src/api/meta/heartbeats.js'
+import { sleep } from '../../src/base/clock.js'
+import type { ObjectEvent } from '../../src/chaos/invariants/observed.js'
+import type { Settled } from '../../src/client/barrier.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import type { ScenarioContext } from '../../src/sim/scenario-context.js'
+import { observeObjects } from '../../src/sim/scenarios/observer.js'
+import { type SimulateOptions, simulate } from '../../src/sim/simulation.js'
+import type { Loose } from '../support/resource-harness.js'
+
+/** `inMs` is rounded up, and is a moment old when it arrives. */
+const slackMs = 2
+const watchLagMs = 10
+/** A fast poll would otherwise cost a barrier for each of its rounds. */
+const roundsMax = 20
+
+type Listener = (type: string, object: Loose) => void
+
+interface Write {
+  readonly revision: number
+  readonly at: number
+  readonly text: string
+}
+
+export class Audit {
+  readonly findings: string[] = []
+  /** The number of results that were checked, and the virtual time for which they were. */
+  readonly checked = { results: 0, ms: 0 }
+  #listener: Listener = () => {}
+  readonly #sim: ScenarioContext
+  readonly #objects = new Map<string, Loose>()
+  readonly #writes: Write[] = []
+  readonly #writers = new Map<number, string>()
+
+  /** It watches the store, because the API server makes some writes without a request. */
+  constructor(sim: ScenarioContext) {
+    this.#sim = sim
+    sim.causes.listen(({ actor, object }) => this.#writers.set(Number(object.resourceVersion), actor))
+    observeObjects(sim, (event) => this.#record(event))
+  }
+
+  /** Passes the store's objects to the listener, and then every change. */
+  follow(listener: Listener): void {
+    this.#listener = listener
+    for (const object of this.#objects.values()) listener('ADDED', object)
+  }
+
+  /** Settles, and observes the cluster until the earliest timer. It repeats that for `forMs`, or for `roundsMax` timers. */
+  async check(after: string, forMs: number, settle = this.#sim.settled): Promise<void> {
+    const { clock } = this.#sim.context
+    const end = clock.monotonic() + forMs
+    for (let round = 1; ; round++) {
+      const settled = await settle()
+      const from = clock.monotonic()
+      const quietMs = Math.max(0, Math.min(settled.timers[0]?.inMs ?? forMs, end - from))
+      await sleep(clock, Math.max(quietMs, watchLagMs))
+      this.#compare(after, settled, from, quietMs)
+      if (from >= end || round === roundsMax) return
+    }
+  }
+
+  #compare(after: string, { resourceVersion, timers: [timer] }: Settled, from: number, quietMs: number): void {
+    this.checked.results++
+    this.checked.ms += quietMs
+    const dueAt = from + (timer?.inMs ?? Number.POSITIVE_INFINITY) - slackMs
+    const early = this.#writes.splice(0).find(({ revision, at }) => revision > Number(resourceVersion) && Math.max(at, from) < dueAt)
+    if (!early) return
+    const listed = timer ? `the first timer was in ${timer.inMs} ms (${timer.actor}: ${timer.what})` : 'no timer was listed'
+    const writer = this.#writers.get(early.revision) ?? 'apiserver'
+    this.findings.push(`${writer} ${early.text} ${Math.round(early.at - from)} ms after settled(), but ${listed}. It followed: ${after}`)
+  }
+
+  #record({ type, object, timeMs }: ObjectEvent): void {
+    const { uid, name, resourceVersion } = object.metadata
+    const old = this.#objects.get(uid)
+    const isGone = type === 'DELETED'
+    if (isGone) this.#objects.delete(uid)
+    else this.#objects.set(uid, object)
+    this.#listener(type, object)
+    if (isGone ? hasExpired(object, this.#sim.context.clock.now()) : isHeartbeat(old, object)) return
+    const text = `${type.toLowerCase()} ${object.kind} ${object.reason ?? name}`
+    this.#writes.push({ revision: Number(resourceVersion), at: timeMs, text })
+  }
+}
+
+function isHeartbeat(old: Loose, object: Loose): boolean {
+  if (object.kind === 'Lease' && object.metadata.namespace === 'kube-node-lease') return true
+  return Boolean(old) && ['Lease', 'Node'].includes(object.kind) && isDeepStrictEqual(withoutHeartbeat(old), withoutHeartbeat(object))
+}
+
+const hasExpired = ({ kind, metadata }: Loose, now: number): boolean =>
+  kind === 'Event' && now - Date.parse(metadata.creationTimestamp) >= 3_600_000
+
+export type AuditResult = Pick<Audit, 'findings' | 'checked'>
+
+/** Runs the scenario on a new simulated cluster. A run that fails, as when the cluster never settles, is a finding too. */
+export async function audited(
+  options: Omit<SimulateOptions, 'turn'>,
+  scenario: (audit: Audit, sim: ScenarioContext) => Promise<void>,
+): Promise<AuditResult> {
+  setMaxListeners(0)
+  let result: AuditResult = { findings: [], checked: { results: 0, ms: 0 } }
+  const limits = { virtualMs: 6 * 3_600_000, events: 20_000_000 }
+  const { ok, message } = await simulate({ turn: nextTurn, replicas: 1, limits, ...options }, async (sim) => {
+    const audit = new Audit(sim)
+    result = audit
+    await audit.check('the start', 1_000)
+    await scenario(audit, sim)
+  })
+  return { checked: result.checked, findings: [...result.findings, ...(ok ? [] : [message])] }
+}
