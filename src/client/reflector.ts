@@ -32,6 +32,8 @@ const pageItems = 500
 const watchSecondsMin = 300
 /** After this many error responses in a row, the barrier no longer waits for the cache, and reports the next attempt as a timer. */
 const refusalsAwaited = 3
+/** A watch that stays open for this long has worked, even if it had no event. */
+const healthyWatchMs = 1_000
 
 export interface ReflectorSink<T extends ApiObject> {
   /** Called before each list request. */
@@ -117,6 +119,8 @@ class ListWatcher<T extends ApiObject> implements Reflector {
         if (wasInterrupted) continue
         this.#stuck.failed(error)
         this.#refusals = reasonOf(error) === undefined ? 0 : this.#refusals + 1
+        // A restarted server refuses the old position. The outage is then over, so its backoff must not delay the list.
+        if (isExpired(error) && this.#refusals === 1) this.#backoff.reset()
         if (isExpired(error)) this.#relistWanted = true
         else log.debug('watch broken', { resource: resource.resource, position: this.#position, error: messageOf(error) })
         await this.#backOff()
@@ -198,21 +202,26 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     this.#stuck.watchOpened()
     const openedAt = clock.monotonic()
     let seen = 0
-    for await (const { type, object } of events) {
-      if (signal.aborted) return
-      const resourceVersion = object.metadata.resourceVersion ?? this.#position
-      checkReflector(this.#position, resourceVersion)
-      this.#position = resourceVersion
-      this.#completeThrough = (Number(resourceVersion) || 0) - (type === 'BOOKMARK' ? 0 : 1)
-      if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
-      else sink.apply(type, object, resourceVersion)
-      if (++seen > 1) continue
-      this.#forgetFailures()
-      this.#stuck.clear()
+    const hasLasted = (): boolean => clock.monotonic() - openedAt >= healthyWatchMs
+    try {
+      for await (const { type, object } of events) {
+        if (signal.aborted) return
+        const resourceVersion = object.metadata.resourceVersion ?? this.#position
+        checkReflector(this.#position, resourceVersion)
+        this.#position = resourceVersion
+        this.#completeThrough = (Number(resourceVersion) || 0) - (type === 'BOOKMARK' ? 0 : 1)
+        if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
+        else sink.apply(type, object, resourceVersion)
+        if (++seen > 1) continue
+        this.#forgetFailures()
+        this.#stuck.clear()
+      }
+    } finally {
+      if (hasLasted()) this.#backoff.reset()
     }
     if (signal.aborted) return
     // Back off if the server ends watches immediately after accepting them.
-    if (seen === 0 && clock.monotonic() - openedAt < 1000) await this.#backOff()
+    if (seen === 0 && !hasLasted()) await this.#backOff()
     else this.#forgetFailures()
   }
 }

@@ -71,7 +71,7 @@ t.test('an invalid plan is rejected with the path of the error', async (t) => {
     [{ name: 'p', duration: 'soon' }, 'duration is "soon", but must be a duration such as 250ms or 1.5s from 1 to 86400000 ms'],
     [
       { name: 'p', duration: '1s', stpes: [] },
-      'stpes is an unknown field; valid fields: clients, duration, name, observe, observeMs, probes, seed, settle, stableFor, stage, steps, syncVolumes',
+      'stpes is an unknown field; valid fields: clients, contention, duration, name, observe, observeMs, probes, seed, settle, stableFor, stage, steps, syncVolumes',
     ],
     [step({ type: 'explode' }), `steps[0].fault.type is "explode", but must be one of ${faultTypes.join(', ')}`],
     [step({ type: 'kill' }), 'steps[0].fault.actors is missing'],

@@ -29,7 +29,9 @@ export function manifestOf(scope: RoundScope, resource: ResourceType, name: stri
 
 /** Rejects as the client does. */
 export async function send(arena: Arena, scope: RoundScope, input: ApiInput): Promise<ApiOutput> {
-  const { kind, options } = scope
+  const { kind } = scope
+  // Its own signal, because Node warns about many listeners on one.
+  const options = { ...scope.options, signal: AbortSignal.any([scope.options.signal]) }
   const { resource } = kind
   const shown = (...objects: ApiObject[]): ApiOutput => ({ type: 'objects', objects: objects.map((object) => viewOf(scope, object)) })
   if (input.type === 'list')

@@ -64,7 +64,6 @@ export class Round {
 
   constructor(arena: Arena, contest: Contest, id: string, random: Random) {
     this.random = random
-    // Its own signal, because Node warns about many listeners on one.
     const options = { namespace: arena.namespace, signal: AbortSignal.any([arena.signal]), timeoutMs: requestTimeoutMs }
     this.scope = { kind: contest.kind, id, options }
     this.#arena = arena

@@ -1,0 +1,35 @@
+/** How soon a cache of a resource that never changes is watched again after its API server has returned. */
+import t from 'tap'
+import { ApiError } from '../../src/api/meta/status.js'
+import { sleep } from '../../src/base/clock.js'
+import { createReflector } from '../../src/client/reflector.js'
+import { configMaps } from '../../src/client/resources.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { createTimeline } from '../../src/sim/timeline.js'
+
+/** `watch(n, clock)` plays the n-th watch until it throws. Resolves with the pauses before the first 20 watches. */
+async function pausesWith(watch) {
+  const timeline = createTimeline({ seed: 1, turn: nextTurn })
+  const { clock, random } = timeline
+  const pauses = []
+  let endedAt = clock.monotonic()
+  async function* events() {
+    yield await watch(pauses.push(clock.monotonic() - endedAt), clock).finally(() => (endedAt = clock.monotonic()))
+  }
+  const client = { list: async () => ({ items: [], resourceVersion: '1', continue: '' }), watch: async () => events() }
+  const [sink, log] = [{ listing() {}, replace() {} }, { debug() {} }]
+  void createReflector({ client, resource: configMaps, sink, clock, random, log, signal: new AbortController().signal }).run()
+  await timeline.run(() => pauses.length === 20, { virtualMs: 3_600_000 })
+  return pauses
+}
+const broken = () => Promise.reject(new Error('no response'))
+const expired = () => Promise.reject(new ApiError(410, 'Expired', 'too old resource version'))
+
+t.test('separate crashes do not add up', async (t) => {
+  t.ok((await pausesWith((_, clock) => sleep(clock, 5_000).then(broken)))[19] < 100)
+})
+
+t.test('the list after a long outage does not wait, but a server that always refuses is not flooded', async (t) => {
+  const pauses = await pausesWith((n) => (n <= 10 ? broken() : expired()))
+  t.strictSame([pauses[10] > 1_000, pauses[11] < 100, pauses[19] > 1_000], [true, true, true])
+})
