@@ -22,6 +22,7 @@ const benchmarks = [
   'memory',
   'node-cost',
   'api',
+  'writes',
   'why',
   'scheduling',
   'scale',
