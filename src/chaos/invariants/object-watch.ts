@@ -21,7 +21,7 @@ export type ObjectWatchEvent =
   | ({ readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } & ObjectVersion)
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string }
 
-export interface ObjectWatchRequest {
+interface ObjectWatchRequest {
   /** Such as `pods` or `deployments.apps`. */
   readonly resource: string
   /** Absent for all namespaces. */

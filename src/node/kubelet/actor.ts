@@ -27,6 +27,7 @@ import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
 import { PreparedClaims } from './dra/prepared-claims.js'
 import { createEvictionManager, type EvictionManager } from './eviction.js'
+import { whileResizing } from './expansion.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
 import { enforcePodFailures, killContainers } from './injected-faults.js'
@@ -260,18 +261,28 @@ class Kubelet {
     const isSimulated = config.runtime === 'sim'
     const simulatedPeriodMs = config.skipsHeartbeats ? quietPeriodMs : simulatedMs
     const relist = timeRelists(context, () => this.#relist())
-    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, () => this.#housekeeping(relist))
+    const housekeeping = (): Promise<void> => this.#housekeeping(relist)
+    const releasing = asCheck('releasing the volumes from before its restart', () => this.#parts.attachments.hasInherited)
+    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, housekeeping, () => releasing)
     const refresh = async (): Promise<void> => {
       for (const worker of this.#workers()) await worker.refreshVolumes()
     }
     const refreshMs = isSimulated ? simulatedPeriodMs : volumeRefreshMs
     repeat(context, 'volumes', refreshMs, refresh, () => this.#certificateRenewal(context.clock.monotonic() + refreshMs))
+    const resize = async (): Promise<void> => {
+      for (const worker of this.#workers()) await worker.resizeVolumes()
+    }
+    const resizing = isSimulated ? asHeartbeat : whileResizing(this.#parts, () => this.#states().map(({ pod }) => pod))
+    if (!isSimulated) repeat(context, 'resizes', volumeRefreshMs, resize, () => resizing)
     if (csi && dra) {
-      repeat(context, 'plugins', pluginsMs, async () => {
+      const scan = async (): Promise<void> => {
         await this.#plugins?.scan()
         await Promise.all([csi.plugins.synchronize(), dra.plugins.removeStaleSlices()])
-      })
-      repeat(context, 'CSI volumes', volumeRefreshMs, () => csi.refresh())
+      }
+      const wiping = asCheck("removing a driver's ResourceSlices", () => dra.plugins.hasStaleSlices())
+      const refreshCsi = (): Promise<void> => csi.refresh()
+      repeat(context, 'plugins', pluginsMs, scan, () => wiping)
+      repeat(context, 'CSI volumes', volumeRefreshMs, refreshCsi, () => resizing)
     }
     const evict = (): Promise<void> => this.#eviction.synchronize(this.#workers())
     const underPressure = asCheck('evicting pods under node pressure', () => this.#eviction.pressure().length > 0)

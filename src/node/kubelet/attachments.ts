@@ -42,9 +42,13 @@ export class Attachments {
     return [...this.#reported]
   }
 
+  get hasInherited(): boolean {
+    return Boolean(this.#inherited?.length)
+  }
+
   /** Drops the previous kubelet's report once every pod with a sandbox has acquired its volumes again. */
   reconstruct(states: readonly PodState[]): void {
-    if (!this.#inherited?.length || states.some(mayUseUnknownVolumes)) return
+    if (!this.hasInherited || states.some(mayUseUnknownVolumes)) return
     this.#inherited = []
     this.#parts.changed()
   }

@@ -1,9 +1,13 @@
 /** The node's step of a volume resize: it grows the mounted volume, then records the new size in the claim. */
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.js'
+import { claimNames } from '../../api/volumes/claim-users.js'
+import { asCheck, type TimerPurpose } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
-import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
+import { readWhenSettling } from '../../client/poll.js'
+import { persistentVolumeClaims, persistentVolumes, pods as podsResource } from '../../client/resources.js'
+import type { Context } from '../../kernel/context.js'
 import type { KubeletConfig } from './config.js'
 import { bytesOf } from './pod-resources.js'
 import { podReference } from './pod-state.js'
@@ -15,6 +19,25 @@ interface ResizeParts {
 }
 
 const pending = 'FileSystemResizePending'
+
+/** The purpose of the loops that call completeResize(): they have work while a claim of the node's pods asks for more than it has. */
+export function whileResizing(
+  { context, client }: { readonly context: Context; readonly client: Client },
+  pods: () => readonly Pod[],
+): TimerPurpose {
+  let isResizing = false
+  const wantsMore = async (name: string, namespace = ''): Promise<boolean> => {
+    const { spec, status } = (await client.get(persistentVolumeClaims, name, { namespace }).catch(() => undefined)) ?? {}
+    return status?.phase === 'Bound' && bytesOf(spec?.resources?.requests?.['storage']) > bytesOf(status.capacity?.['storage'])
+  }
+  // A new pod can bring a claim that was enlarged earlier.
+  for (const resource of [persistentVolumeClaims, podsResource])
+    readWhenSettling(context, resource, async () => {
+      const claims = pods().flatMap((pod) => claimNames(pod).map((name) => wantsMore(name, pod.metadata.namespace)))
+      isResizing = (await Promise.all(claims)).includes(true)
+    })
+  return asCheck('resizing a volume', () => isResizing)
+}
 
 /**
  * Calls `grow` if a resize is due, and reports its outcome in an event. With the trigger 'resizer', an external resizer must have left the

@@ -171,7 +171,7 @@ export class PodWorker {
     return record.started
   }
 
-  /** Refreshes the volumes that are generated from API objects, and completes resizes of local volumes. */
+  /** Refreshes the volumes that are generated from API objects. */
   async refreshVolumes(): Promise<void> {
     const { state } = this
     const { config, context } = this.#parts
@@ -183,6 +183,12 @@ export class PodWorker {
     await setUpVolumes(this.#parts, state, this.#setup, changing).catch((error: unknown) =>
       context.log.debug('volumes not refreshed', { pod: state.pod.metadata.name, error: messageOf(error) }),
     )
+  }
+
+  /** Completes the resizes of local volumes. */
+  async resizeVolumes(): Promise<void> {
+    const { context } = this.#parts
+    if (this.state.volumes !== 'ready' || this.state.terminal || this.#stopped) return
     for (const [name, { expand }] of this.#setup.volumes)
       await expand?.().catch((error: unknown) => context.log.debug('volume not resized', { volume: name, error: messageOf(error) }))
   }

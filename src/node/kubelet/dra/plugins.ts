@@ -51,4 +51,9 @@ export class DraPlugins {
       this.#seenAt.delete(name)
     }
   }
+
+  /** Whether a driver has gone whose ResourceSlices are still to be removed. */
+  hasStaleSlices(): boolean {
+    return [...this.#seenAt.keys()].some((name) => !this.#plugins.byName().has(name))
+  }
 }
