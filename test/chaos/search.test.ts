@@ -45,6 +45,18 @@ t.test('it passes only after the strong faults', async (t) => {
   t.equal(await summaryOf(() => idle, { allowPartial: true }), 'abcabca inconclusive')
 })
 
+t.test('each contest needs a winner in some try, and each history a complete check', async (t) => {
+  const contention = (rounds, more = {}) => ({
+    contention: { contests: [{ name: 'quotas', rounds, operations: 9 }], resumedEvents: 1, violations: [], doubts: [], ...more },
+  })
+  const passed = (rounds) => result('passed', undefined, contention(rounds))
+  t.equal(await summaryOf((runs) => passed(Number(runs === 'ab'))), 'abcabca passed')
+  t.match((await searchWith(() => passed(0))).reasons.join(), 'contention for quotas')
+  const stuck = result('inconclusive', 'stuck', contention(1, { doubts: ['stuck'] }))
+  t.equal(await summaryOf((runs) => (runs === 'abc' ? stuck : passed(1))), 'abcabca inconclusive')
+  t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, ...contention(1, { violations: [{}] }) }), 'abbb failed')
+})
+
 t.test('a failure must repeat, unless a history proves it', async (t) => {
   t.equal(await summaryOf((runs) => runs.endsWith('b') && failure), 'abb failed')
   t.equal(await summaryOf(() => failure, { runsMax: 1 }), 'aa failed', 'even after the budget')

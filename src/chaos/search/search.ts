@@ -102,7 +102,7 @@ class Search {
     const idleSteps = result.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
     const tried: Try = { title, outcome: outcomeOf(result), reasons: verdict.reasons, plan, idleSteps, lengthMs, ...observed }
     this.#tries.push(tried)
-    if (result.contention && tried.outcome === 'passed') this.#contention.push(result.contention)
+    if (result.contention && verdict.outcome !== 'failed') this.#contention.push(result.contention)
     if (this.#shown?.verdict.outcome !== 'failed' || tried.outcome === 'failed') this.#shown = result
     if (!required || isRetry || tried.outcome !== 'inconclusive') this.#done.add(title)
     if (verdict.outcome === 'failed') return this.#confirm(tried, result)
@@ -165,6 +165,8 @@ class Search {
       ...(this.#stopped ? [unmeasured(this.#stopped)] : []),
       { measured: effective.length, unmet: 'no try passed' },
       ...tries.flatMap(obligationOf),
+      // A watch or a final read that never completes may be a bug, so no other try makes up for it.
+      ...this.#contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
       ...contention.map((one) => ({ ...one, optional: this.#options.allowPartial })),
       ...open
         .filter(({ required }) => required)

@@ -30,13 +30,19 @@ export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: numb
   const replicas = searchesActors(given) === 'no' ? 1 : 3
   const options = ephemeral ? { nodes: 3, replicas, runtime, powerLoss, clientNode: manifests.length > 0, ...given } : given
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
-  const scope = { faults, namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
+  const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
   const target = ephemeral
     ? ephemeralCluster(options, base, signal)
     : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
+  let chosen = faults
   const cluster: PlanCluster = {
     ...target,
-    searchPlans: async (plan, within) => lengthened(await target.searchPlans(plan, within), podTryMsMin),
+    async searchPlans(plan, within) {
+      const plans = await target.searchPlans(plan, { ...within, faults: chosen })
+      // The default is chosen once. A workload that disappears must stop the search, not turn it to the actors.
+      if (chosen.length === 0) chosen = [plans.candidates.some((one) => actsOnActors(one.plan)) ? 'actors' : 'default']
+      return lengthened(plans, podTryMsMin)
+    },
     run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
   }
   try {
