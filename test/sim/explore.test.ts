@@ -82,7 +82,7 @@ const adding = (onCondition: boolean): OwnScenario => {
 
 t.test('exhaustive exploration finds an interleaving that loses an update', { timeout: 300_000 }, async (t) => {
   // This seed passes in time order.
-  const { failed, orders } = await exhaustive(adding(false), { seed: '143', depth: 8, ordersMax: 60 })
+  const { failed, orders } = await exhaustive(adding(false), { seed: '46', depth: 8, ordersMax: 60 })
   t.match(failed?.result.message, /the number is 1/)
   t.ok(orders > 1, `${orders} orders`)
   const sound = await exhaustive(adding(true), { depth: 3 })
