@@ -336,10 +336,37 @@ for (const fate of ['lose-answer', 'time-out'] as const)
     harness.stop()
   })
 
+t.test('a pod keeps its node while its binding may still arrive', async (t) => {
+  let sent = 0
+  const harness = createSchedulerHarness('late', {
+    fate: ({ path }) => (path.includes('/binding') && ++sent === 1 ? 'arrive-late' : 'answer'),
+  })
+  harness.addNode('n1', { cpu: '1' })
+  const scheduler = harness.schedule()
+  harness.addPod('a', { cpu: '1' })
+  await harness.until('the binding is sent', () => sent > 0)
+  await harness.run(200)
+  harness.addPod('b', { cpu: '1' })
+  await harness.run(20_000)
+  t.strictSame(['a', 'b'].map((name) => harness.nodeOf(name) ?? 'unbound').sort(), ['n1', 'unbound'])
+  scheduler.check()
+  harness.stop()
+})
+
+t.test('a binding that stays undecided is given up, and says so', async (t) => {
+  const harness = createSchedulerHarness('undecided', { fate: ({ path }) => (path.includes('/binding') ? 'lose-request' : 'answer') })
+  harness.addNode('n1')
+  harness.schedule()
+  harness.addPod('a')
+  await harness.until('the failure is reported', () => harness.events('FailedScheduling').length > 0, 60_000)
+  t.match(harness.events('FailedScheduling')[0], 'Cannot learn whether pod default/a was bound to n1')
+  harness.stop()
+})
+
 t.test('a failed binding releases the node and is retried with backoff', async (t) => {
   let failures = 0
   const harness = createSchedulerHarness('refused', {
-    fate: ({ path }) => (path.includes('/binding') && ++failures <= 2 ? 'lose-request' : 'answer'),
+    fate: ({ path }) => (path.includes('/binding') && ++failures <= 2 ? 'refuse' : 'answer'),
   })
   harness.addNode('n1', { cpu: '1' })
   const scheduler = harness.schedule()

@@ -42,8 +42,11 @@ interface Change {
   readonly object: ApiObject
 }
 
-/** The outcome of a request. 'refuse': it is not delivered, and the client knows that. 'time-out': it is applied, but gets a 504. */
-export type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse' | 'time-out'
+/**
+ * The outcome of a request. 'refuse': it is not delivered, and the client knows that. 'time-out': it is applied, but gets a 504.
+ * 'arrive-late': the client gives up at once, and the request is delivered 5 s later.
+ */
+export type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse' | 'time-out' | 'arrive-late'
 
 export interface MemoryApiOptions {
   readonly clock: Clock
@@ -248,8 +251,11 @@ export function createMemoryApi({
     }
   }
 
-  async function request(params: ApiRequest, { signal }: { signal?: AbortSignal } = {}): Promise<ApiResponse> {
-    const outcome = fate(params)
+  async function request(params: ApiRequest, { signal }: { signal?: AbortSignal } = {}, outcome = fate(params)): Promise<ApiResponse> {
+    if (outcome === 'arrive-late') {
+      clock.after(5_000, () => request(params, {}, 'answer'))
+      throw new CodedError('DeadlineExceeded', 'Cannot call "apiserver": it did not respond in time')
+    }
     if (outcome === 'refuse') throw new CodedError('ActorNotRunning', 'Cannot call "apiserver": it does not run')
     await sleep(clock, random.between(0, delayMs), signal)
     if (outcome === 'lose-request') throw new CodedError('ActorDown', 'Cannot call "apiserver": it died')

@@ -1,6 +1,9 @@
 /**
  * DefaultBinder creates the pod's Binding (plugins/defaultbinder). The API server rejects it if the pod is already bound, gated or
- * terminating. After an unknown outcome, the plugin reads the pod's node.
+ * terminating.
+ *
+ * After an unknown outcome, the plugin reads the pod. If that is unbound, the request may still be on its way, so the plugin sends it again.
+ * kube-scheduler gives the node to another pod instead, and a late binding then overcommits it.
  */
 
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
@@ -12,56 +15,49 @@ import { pods, resourceType } from '../../client/resources.js'
 import { isConflict, isNotFound, mayHaveApplied } from '../../client/status-error.js'
 import { bindCause } from '../framework/cause.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
-import { failed, type Status, success } from '../framework/status.js'
+import { failed, success } from '../framework/status.js'
 
 const bindings = resourceType<Binding>('v1', 'pods', 'Binding')
-/** The delay between attempts to read a pod whose binding has an unknown outcome. */
+/** The delay between attempts to decide a binding whose outcome is unknown. */
 const retryMs = 500
 const attemptsMax = 20
 
 export const defaultBinder: PluginFactory = (handle) => ({
   name: 'DefaultBinder',
   async bind(state, pod, node) {
-    const binding: Binding = {
-      apiVersion: 'v1',
-      kind: 'Binding',
-      metadata: { name: pod.name, namespace: pod.namespace, uid: pod.uid },
-      target: { kind: 'Node', name: node },
-    }
-    try {
-      await withCause(handle.client, state.read(bindCause) ?? {}).create(bindings, binding, {
-        name: pod.name,
-        namespace: pod.namespace,
-        subresource: 'binding',
-        signal: handle.signal,
-      })
-      return success
-    } catch (error) {
-      if (handle.signal.aborted) throw error
-      // A pod that is on this node must keep its reservations, whichever request bound it.
-      if (mayHaveApplied(error) || isConflict(error)) return await confirmBinding(handle, pod, node, messageOf(error))
-      return failed(messageOf(error))
-    }
+    const { clock, signal } = handle
+    const client = withCause(handle.client, state.read(bindCause) ?? {})
+    const { name, namespace, uid } = pod
+    const binding: Binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name, namespace, uid }, target: { kind: 'Node', name: node } }
+    let mayStillApply = false
+    for (let attempt = 1; ; attempt++)
+      try {
+        await client.create(bindings, binding, { name, namespace, subresource: 'binding', signal })
+        return success
+      } catch (error) {
+        if (signal.aborted) throw error
+        mayStillApply ||= mayHaveApplied(error)
+        if (!mayStillApply && !isConflict(error)) return failed(messageOf(error))
+        const placement = await readPlacement(handle, pod, node)
+        // A pod that is on this node must keep its reservations, whichever request bound it.
+        if (placement === 'here') return success
+        if (placement === 'never' || !mayStillApply) return failed(messageOf(error))
+        // The pod is retried like after any error. If it was bound, the API server rejects the next binding and the watch shows its node.
+        if (attempt === attemptsMax) return failed(`Cannot learn whether pod ${pod.key} was bound to ${node}: ${messageOf(error)}`)
+        await sleep(clock, retryMs, signal)
+      }
   },
 })
 
-/** Reads the pod to find out whether the binding succeeded. */
-async function confirmBinding(
-  { client, clock, signal }: Handle,
-  { uid, name, namespace, key }: PodInfo,
-  node: string,
-  message: string,
-): Promise<Status> {
-  for (let attempt = 1; ; attempt++)
-    try {
-      const now = await client.get(pods, name, { namespace, signal })
-      if (now.metadata.uid === uid && now.spec?.nodeName === node) return success
-      return failed(message)
-    } catch (error) {
-      if (signal.aborted) throw error
-      if (isNotFound(error)) return failed(message)
-      // The pod is retried like after any error. If it was bound, the API server rejects the next binding and the watch shows its node.
-      if (attempt === attemptsMax) return failed(`Cannot learn whether pod ${key} was bound to ${node}: ${messageOf(error)}`)
-      await sleep(clock, retryMs, signal)
-    }
+/** Whether the pod is on the node, can no longer be bound to it, or still can. A read that fails leaves it undecided. */
+async function readPlacement({ client, signal }: Handle, pod: PodInfo, node: string): Promise<'here' | 'never' | 'undecided'> {
+  try {
+    const { metadata, spec } = await client.get(pods, pod.name, { namespace: pod.namespace, signal })
+    if (metadata.uid !== pod.uid) return 'never'
+    if (spec?.nodeName === node) return 'here'
+    return spec?.nodeName || metadata.deletionTimestamp ? 'never' : 'undecided'
+  } catch (error) {
+    if (signal.aborted) throw error
+    return isNotFound(error) ? 'never' : 'undecided'
+  }
 }
