@@ -17,8 +17,9 @@ export interface Timer {
  * - 'removal': a pod that a reset has removed is still on its node.
  * - 'timer': nothing happens until a timer fires.
  * - 'check': the timer of a periodic check that has something to write. Only settled() asks for these, because finding out can take requests.
+ * - 'expiry': the time at which the oldest Event expires. Only settled() asks for it.
  */
-export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer' | 'check'
+export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer' | 'check' | 'expiry'
 
 /** Why a timer is set. It does not affect when the timer fires. */
 export interface TimerPurpose {

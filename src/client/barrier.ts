@@ -33,8 +33,10 @@ export interface PendingTimer extends BusyActor {
 export interface Settled {
   /** Every actor has seen the store up to this version. */
   readonly resourceVersion: string
-  /** The earliest first. Until then, Troupe only writes heartbeats and deletes expired Events. */
+  /** The earliest first. Until then, and until `eventsExpireInMs`, Troupe writes nothing but heartbeats. */
   readonly timers: readonly PendingTimer[]
+  /** No Event expires before this much time has passed. Absent if there are none. It is not in `timers`, because most clusters have Events. */
+  readonly eventsExpireInMs?: number
 }
 
 export interface BarrierParts {
@@ -44,7 +46,7 @@ export interface BarrierParts {
 }
 
 export interface BarrierOptions {
-  /** What to wait for. 'timer' and 'check' are never awaited, but fill the result's `timers`. */
+  /** What to wait for. 'timer', 'check' and 'expiry' are never awaited, but are reported in the result. */
   readonly kinds: readonly TaskKind[]
   /** The revision that the actors must have seen. Default: the store's latest. */
   readonly revision?: number | undefined
@@ -69,9 +71,9 @@ export interface BarrierResult extends Settled, Pick<WriteProgress, 'watchedRevi
 
 export const everyTask: readonly TaskKind[] = ['cache', 'work', 'container', 'removal', 'timer']
 /** What settled() asks for. */
-export const everyTaskAndCheck: readonly TaskKind[] = [...everyTask, 'check']
+export const everyTaskAndCheck: readonly TaskKind[] = [...everyTask, 'check', 'expiry']
 
-const isTimer = (kind: TaskKind): boolean => kind === 'timer' || kind === 'check'
+const isTimer = (kind: TaskKind): boolean => kind === 'timer' || kind === 'check' || kind === 'expiry'
 
 const pollMsMax = 25
 /** A watch that reconnects needs another bookmark. */
@@ -101,6 +103,11 @@ export function barrier(parts: BarrierParts, options: BarrierOptions): Promise<B
   return new Barrier(parts, options).run()
 }
 
+/** The part of a result that settled() returns. */
+export function settledOf({ resourceVersion, timers, eventsExpireInMs }: BarrierResult): Settled {
+  return { resourceVersion, timers, ...(eventsExpireInMs !== undefined && { eventsExpireInMs }) }
+}
+
 /** The actors whose caches do not reach the store's current revision within `patienceMs`. Later writes do not prolong the wait. */
 export function laggingActors(parts: BarrierParts, patienceMs: number): Promise<BusyActor[]> {
   return new Barrier(parts, { kinds: ['cache'], patienceMs }).runOnce()
@@ -121,11 +128,11 @@ const busyIn = (answers: Iterable<Answer>): BusyActor[] =>
   )
 
 /** An actor may have answered long before the last one did. */
-function timersIn(answers: readonly Answer[], now: number): PendingTimer[] {
+function timersIn(answers: readonly Answer[], kinds: readonly TaskKind[], now: number): PendingTimer[] {
   return answers
     .flatMap(({ worker, tasks, at = now }) =>
       tasks
-        .filter(({ kind }) => isTimer(kind))
+        .filter(({ kind }) => kinds.includes(kind))
         .map(({ what, inMs = 0 }) => ({ actor: worker.spec.start.name, what, inMs: Math.max(0, inMs - Math.floor(now - at)) })),
     )
     .sort((a, b) => a.inMs - b.inMs)
@@ -164,8 +171,10 @@ class Barrier {
       ]
       if (news.length === 0 || this.#isOverdue) {
         const busy = [...this.#silent, ...busyIn(answers), ...news]
-        const timers = timersIn(answers, this.#parts.clock.monotonic())
-        return { resourceVersion: String(before.revision), timers, busy, watchedRevision: after.watchedRevision }
+        const now = this.#parts.clock.monotonic()
+        const [expiry] = timersIn(answers, ['expiry'], now)
+        const pending = { timers: timersIn(answers, ['timer', 'check'], now), ...(expiry && { eventsExpireInMs: expiry.inMs }) }
+        return { resourceVersion: String(before.revision), ...pending, busy, watchedRevision: after.watchedRevision }
       }
       onBusy?.(news)
       before = after

@@ -6,7 +6,15 @@ import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { FaultTarget } from '../chaos/fault-target.js'
 import { describeViolation, type Violation } from '../chaos/invariants/violation.js'
-import { type BarrierOptions, type BusyActor, barrier, describeBusy, everyTaskAndCheck, type Settled } from '../client/barrier.js'
+import {
+  type BarrierOptions,
+  type BusyActor,
+  barrier,
+  describeBusy,
+  everyTaskAndCheck,
+  type Settled,
+  settledOf,
+} from '../client/barrier.js'
 import { type Client, createClient } from '../client/client.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import { why } from '../client/why.js'
@@ -190,6 +198,5 @@ async function settled(context: Context, supervisor: Supervisor): Promise<Settle
     late.abort(new CodedError('DeadlineExceeded', message, { details: { busy } }))
   })
   const options: BarrierOptions = { kinds: everyTaskAndCheck, signal: late.signal, onBusy: (latest) => (busy = latest) }
-  const { resourceVersion, timers } = await barrier({ context, clock, supervisor }, options).finally(() => timer.cancel())
-  return { resourceVersion, timers }
+  return settledOf(await barrier({ context, clock, supervisor }, options).finally(() => timer.cancel()))
 }

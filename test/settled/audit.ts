@@ -23,6 +23,7 @@ interface Write {
   readonly revision: number
   readonly at: number
   readonly text: string
+  readonly isEventDeletion: boolean
 }
 
 export class Audit {
@@ -62,11 +63,14 @@ export class Audit {
     }
   }
 
-  #compare(after: string, { resourceVersion, timers: [timer] }: Settled, from: number, quietMs: number): void {
+  #compare(after: string, { resourceVersion, timers: [timer], eventsExpireInMs }: Settled, from: number, quietMs: number): void {
     this.checked.results++
     this.checked.ms += quietMs
-    const dueAt = from + (timer?.inMs ?? Number.POSITIVE_INFINITY) - slackMs
-    const early = this.#writes.splice(0).find(({ revision, at }) => revision > Number(resourceVersion) && Math.max(at, from) < dueAt)
+    const dueAt = ({ isEventDeletion }: Write): number => {
+      const limits = [timer?.inMs, isEventDeletion ? eventsExpireInMs : undefined].filter((ms) => ms !== undefined)
+      return from + Math.min(...limits) - slackMs
+    }
+    const early = this.#writes.splice(0).find((one) => one.revision > Number(resourceVersion) && Math.max(one.at, from) < dueAt(one))
     if (!early) return
     const listed = timer ? `the first timer was in ${timer.inMs} ms (${timer.actor}: ${timer.what})` : 'no timer was listed'
     const writer = this.#writers.get(early.revision) ?? 'apiserver'
@@ -80,9 +84,9 @@ export class Audit {
     if (isGone) this.#objects.delete(uid)
     else this.#objects.set(uid, object)
     this.#listener(type, object)
-    if (isGone ? hasExpired(object, this.#sim.context.clock.now()) : isHeartbeat(old, object)) return
+    if (!isGone && isHeartbeat(old, object)) return
     const text = `${type.toLowerCase()} ${object.kind} ${object.reason ?? name}`
-    this.#writes.push({ revision: Number(resourceVersion), at: timeMs, text })
+    this.#writes.push({ revision: Number(resourceVersion), at: timeMs, text, isEventDeletion: isGone && object.kind === 'Event' })
   }
 }
 
@@ -90,9 +94,6 @@ function isHeartbeat(old: Loose, object: Loose): boolean {
   if (object.kind === 'Lease' && object.metadata.namespace === 'kube-node-lease') return true
   return Boolean(old) && ['Lease', 'Node'].includes(object.kind) && isDeepStrictEqual(withoutHeartbeat(old), withoutHeartbeat(object))
 }
-
-const hasExpired = ({ kind, metadata }: Loose, now: number): boolean =>
-  kind === 'Event' && now - Date.parse(metadata.creationTimestamp) >= 3_600_000
 
 export type AuditResult = Pick<Audit, 'findings' | 'checked'>
 

@@ -4,6 +4,7 @@ import { sleep } from '../../src/base/clock.js'
 import {
   cronJobs,
   endpoints,
+  events,
   jobs,
   nodes,
   podDisruptionBudgets,
@@ -129,6 +130,18 @@ listed('an unavailable APIService', 'apiserver', 5, ({ create }) =>
     spec: { group: 'a.test', version: 'v1', service: { namespace, name: 'absent' }, groupPriorityMinimum: 1, versionPriority: 1 },
   }),
 )
+
+directed('the expiry of Events is reported beside the timers', { nodes: 0 }, async ({ t, hand, audit, client, create }) => {
+  t.equal((await hand.settled()).eventsExpireInMs, undefined)
+  for (const name of ['older', 'newer']) {
+    await create(events, { metadata: { name }, involvedObject: { kind: 'Pod', namespace, name } })
+    await sleep(hand.context.clock, 300_000)
+  }
+  const { timers, eventsExpireInMs } = await hand.settled()
+  t.strictSame([timers, Math.round(eventsExpireInMs / 60_000)], [[], 50])
+  await audit.check('an Event', 3_100_000)
+  t.match(await client.list(events, { namespace }), { items: [{ metadata: { name: 'newer' } }] })
+})
 
 directed('a timer counts from the end of a slow barrier', { nodes: 1 }, async ({ hand, audit, create }) => {
   await create(pods, podOf('p', { command: ['sleep', '5'] }, { restartPolicy: 'Never' }))

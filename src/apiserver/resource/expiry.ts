@@ -6,6 +6,7 @@
 import { parseTime } from '../../api/meta/time.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import type { Task } from '../../kernel/activity.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, Operation } from '../../store/protocol.js'
@@ -28,14 +29,19 @@ export async function expireEvents(options: {
 }): Promise<void> {
   const { context, store, watchCache, lifetimeMs = lifetimeMsDefault } = options
   const { clock, signal, log } = context
+  const stored = (): readonly StoredItem[] => watchCache.resource(events).range('', '\uffff')
+  const periodMs = Math.min(sweepEveryMs, lifetimeMs)
+  let sweepAt = 0
+  const nextExpiry = (): Task[] => {
+    const oldest = stored().reduce((time, item) => Math.min(time, earliestWriteOf(item)), Number.POSITIVE_INFINITY)
+    const inMs = Math.max(0, Math.floor(sweepAt - clock.monotonic()), oldest + lifetimeMs - clock.now())
+    return Number.isFinite(inMs) ? [{ kind: 'expiry', what: 'deleting expired Events', inMs }] : []
+  }
+  context.activity?.declare((_, kinds) => (kinds.includes('expiry') ? nextExpiry() : []), signal)
   while (!signal.aborted) {
-    await sleep(clock, Math.min(sweepEveryMs, lifetimeMs), signal).catch(() => {})
-    const old = signal.aborted
-      ? []
-      : watchCache
-          .resource(events)
-          .range('', '\uffff')
-          .filter((item) => isExpired(item, clock.now() - lifetimeMs))
+    sweepAt = clock.monotonic() + periodMs
+    await sleep(clock, periodMs, signal).catch(() => {})
+    const old = signal.aborted ? [] : stored().filter((item) => isExpired(item, clock.now() - lifetimeMs))
     try {
       for (let i = 0; i < old.length && !signal.aborted; i += batchEvents) await deleteUnchanged(store, old.slice(i, i + batchEvents))
     } catch (error) {
@@ -49,9 +55,15 @@ export async function expireEvents(options: {
 const lastWrites = new WeakMap<StoredItem, number>()
 const creationTime = /"metadata":{[^{}]*?"creationTimestamp":"([^"]*)"/
 
+function earliestWriteOf(item: StoredItem): number {
+  const time = lastWrites.get(item) ?? parseTime(creationTime.exec(item.text)?.[1] ?? '') ?? 0
+  lastWrites.set(item, time)
+  return time
+}
+
 function isExpired(item: StoredItem, before: number): boolean {
-  let time = lastWrites.get(item) ?? parseTime(creationTime.exec(item.text)?.[1] ?? '') ?? 0
-  if (time <= before) time = lastWriteOf(item)
+  if (earliestWriteOf(item) > before) return false
+  const time = lastWriteOf(item)
   lastWrites.set(item, time)
   return time <= before
 }

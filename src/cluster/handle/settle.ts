@@ -1,7 +1,15 @@
 /** The test API's uses of the barrier. */
 import type { TaskKind } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { type BarrierResult, type BusyActor, barrier, describeBusy, everyTaskAndCheck, type Settled } from '../../client/barrier.js'
+import {
+  type BarrierResult,
+  type BusyActor,
+  barrier,
+  describeBusy,
+  everyTaskAndCheck,
+  type Settled,
+  settledOf,
+} from '../../client/barrier.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import type { CallOptions } from './options.js'
@@ -41,13 +49,9 @@ export async function namingBusyActors<T>(call: (onBusy: (busy: readonly BusyAct
 /** cluster.settled(). */
 export function settled({ context, supervisor }: Started, connection: Connection, options: CallOptions = {}): Promise<Settled> {
   return namingBusyActors((onBusy) =>
-    connection.call('wait for the cluster to settle', options, async (signal) => {
-      const { resourceVersion, timers } = await barrier(
-        { context, supervisor, clock: connection.clock },
-        { kinds: everyTaskAndCheck, signal, onBusy },
-      )
-      return { resourceVersion, timers }
-    }),
+    connection.call('wait for the cluster to settle', options, (signal) =>
+      barrier({ context, supervisor, clock: connection.clock }, { kinds: everyTaskAndCheck, signal, onBusy }).then(settledOf),
+    ),
   )
 }
 
