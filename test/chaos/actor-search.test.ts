@@ -1,6 +1,7 @@
 /** The search for faults of Troupe's own actors: its plans, and the command as typed. */
 import t from 'tap'
 import { actorTypes } from '../../src/chaos/search/fault-groups.js'
+import { keepingFaults } from '../../src/cli/commands/chaos-search.js'
 import { startCluster } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
 
@@ -80,6 +81,15 @@ t.test('on a running cluster', { timeout }, async (t) => {
     t.notMatch(JSON.stringify(stepsOf(probed)), /kubelet|proxy-|dns/)
     const { verdict } = await cluster.chaos.run(probed.candidates.find(({ title }) => title === 'pause the whole store').plan).result
     t.match(verdict.reasons.join(), 'needs-the-api')
+  })
+
+  await t.test('a search does not turn to the actors when its workload disappears', async (t) => {
+    const ofSearch = keepingFaults(cluster.chaos, [])
+    t.ok(typesOf(await ofSearch(base, {})).includes('container-kill'))
+    await cluster.client.delete('pod/web')
+    await cluster.settled()
+    t.ok(typesOf(await plans()).includes('kill'))
+    await t.rejects(ofSearch(base, {}), /no running workload/)
   })
 })
 

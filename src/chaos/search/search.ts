@@ -13,7 +13,7 @@ export interface SearchOptions {
   /** Called before each try, because pods move. */
   readonly plansFor: (base: Plan) => Promise<SearchPlans>
   readonly run: (plan: Plan, title: string) => Promise<ChaosResult>
-  /** Whether each run starts from a new installation. */
+  /** Whether no run meets data or damage that an earlier one has left. */
   readonly isFresh: boolean
   readonly isOutOfTime: () => boolean
   readonly allowPartial: boolean

@@ -1,4 +1,4 @@
-/** Where `troupe chaos run` runs a plan: on a running cluster, or on a new one for each run. */
+/** Where `troupe chaos run` runs a plan: on a running cluster, or on a temporary one. */
 import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
@@ -14,7 +14,7 @@ import { send } from '../socket/client.js'
 import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
 
 export interface PlanCluster {
-  /** Whether each run starts from a new installation. */
+  /** Whether no run meets data or damage that an earlier one has left. */
   readonly isFresh: boolean
   generate(base: Plan, namespace: string): Promise<GeneratedPlan>
   searchPlans(base: Plan, scope: SearchScope): Promise<SearchPlans>
@@ -41,7 +41,7 @@ export interface EphemeralOptions extends DeployOptions {
 
 const rolloutMsDefault = 300_000
 
-/** `base` has the clients and probes of all plans that will run. */
+/** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */
 export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: AbortSignal): PlanCluster {
   const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
   let cluster: Cluster | undefined

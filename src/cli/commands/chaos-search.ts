@@ -34,15 +34,10 @@ export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: numb
   const target = ephemeral
     ? ephemeralCluster(options, base, signal)
     : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
-  let chosen = faults
+  const searchPlans = keepingFaults(target, faults)
   const cluster: PlanCluster = {
     ...target,
-    async searchPlans(plan, within) {
-      const plans = await target.searchPlans(plan, { ...within, faults: chosen })
-      // The default is chosen once. A workload that disappears must stop the search, not turn it to the actors.
-      if (chosen.length === 0) chosen = [plans.candidates.some((one) => actsOnActors(one.plan)) ? 'actors' : 'default']
-      return lengthened(plans, podTryMsMin)
-    },
+    searchPlans: async (plan, within) => lengthened(await searchPlans(plan, within), podTryMsMin),
     run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
   }
   try {
@@ -61,6 +56,16 @@ export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: numb
 }
 
 const actsOnActors = ({ steps }: Plan): boolean => steps.some(({ fault }) => actorTypes.includes(fault.type))
+
+/** Without `faults`, the first call chooses the default. A workload that disappears later must stop the search, not turn it to the actors. */
+export function keepingFaults(cluster: Pick<PlanCluster, 'searchPlans'>, faults: readonly string[]): PlanCluster['searchPlans'] {
+  let chosen = faults
+  return async (plan, scope) => {
+    const plans = await cluster.searchPlans(plan, { ...scope, faults: chosen })
+    if (chosen.length === 0) chosen = [plans.candidates.some((one) => actsOnActors(one.plan)) ? 'actors' : 'default']
+    return plans
+  }
+}
 
 function lengthened({ candidates, skipped }: SearchPlans, podTryMsMin: number): SearchPlans {
   const lengthen = (plan: Plan): Plan => (actsOnActors(plan) ? plan : { ...plan, durationMs: Math.max(plan.durationMs, podTryMsMin) })
