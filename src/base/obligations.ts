@@ -26,6 +26,7 @@ export interface Topic {
 export interface Problem extends Topic {
   /** A short name for what went wrong, without times or counts. Two runs that fail in the same way have the same symptom. */
   readonly symptom: string
+  /** A description for people. Its wording can change. */
   readonly message: string
 }
 

@@ -282,7 +282,7 @@ class Run {
     const leftMs = await this.#awaitRecovery(() => workload?.acknowledgedSince(healedAt) !== false)
     await workload?.stop()
     if (this.#cluster.signal?.aborted) return undefined
-    await this.#contention?.finish(leftMs)
+    this.#blame((await this.#contention?.finish(leftMs, failures.length === 0)) ?? [])
     const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
       this.#blame([problemWith({ kind: 'store' }, "cannot read back the workload's writes", messageOf(error))])
       return undefined

@@ -36,14 +36,15 @@ t.test("upstream's histories are legal", { skip: noOracle, timeout }, async (t) 
   const contention = await Contention.start({
     clock,
     random: createRandom(1),
-    connect,
+    routes: [{ name: 'upstream', connect }],
     contests,
     pauseMs: 100,
     signal: new AbortController().signal,
   })
+  t.equal(contention.whyNotStarted, undefined)
   for (const wanted of [2_000, 4_000, 6_000]) await until(`${wanted} requests`, () => requests >= wanted)
-  const result = await contention.finish(60_000)
-  t.strictSame([...result.violations.map(describeViolation), ...result.doubts], [])
+  const result = await contention.finish(60_000, true)
+  t.strictSame([...result.violations.map(describeViolation), ...result.stalls, ...result.doubts], [])
   t.strictSame(
     goalsOf([result]).filter(({ measured }) => measured === 0),
     [],

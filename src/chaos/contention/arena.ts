@@ -13,8 +13,6 @@ export interface Arena {
   readonly pauseMs: number
   /** Whether a fault responds with 409 at random, so that such a response shows only that the request had no effect. */
   readonly hasFalseConflicts?: boolean
-  /** Whether the rounds should make their final reads. */
-  isEnding(): boolean
   /** Cancels all requests. */
   readonly signal: AbortSignal
   /** Called with each stored version of an object that a response shows. */

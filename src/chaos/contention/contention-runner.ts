@@ -1,20 +1,20 @@
 /** Runs the competing clients during a chaos plan, and adds what they find to the run's findings. */
 import { messageOf } from '../../base/errors.js'
-import { outOfScope } from '../../base/obligations.js'
+import { outOfScope, type Problem } from '../../base/obligations.js'
 import type { Random } from '../../base/random.js'
-import type { Client } from '../../client/client.js'
 import { clientOf } from '../fault-target.js'
 import { injectsConflicts, type Plan } from '../plan/plan.js'
 import type { RecoveryContext } from '../recovery.js'
 import { allContests, Contention } from './contention.js'
 import { type ContentionResult, failuresOf, obligationsOfContention } from './result.js'
 import type { Contest } from './round.js'
+import type { Route } from './routes.js'
 
 /** With all contests, this makes a few hundred requests a second. */
 const pauseMs = 150
 /** A simulated run draws this many contests, and leaves the others to other seeds. */
 const simulatedContests = 3
-/** The final reads get at least this long, and the removal of the namespace at most. */
+/** The checks after the recovery get at least this long, and the removal of the namespace at most. */
 const endingMs = 20_000
 const cancelledCleanUpMs = 3_000
 
@@ -36,38 +36,36 @@ export class ContentionRunner {
     const { clock, transport, https } = cluster
     const random = this.#random
     const servers = cluster.actors().filter(({ role }) => role === 'apiserver')
-    const routes = [
-      ...servers.map(
-        ({ name }) =>
-          () =>
-            cluster.transportTo?.(name) ?? transport,
-      ),
-      ...(https ? [() => https] : []),
+    const routes: Route[] = [
+      ...servers.map(({ name }) => ({ name, connect: () => clientOf({ clock, transport: cluster.transportTo?.(name) ?? transport }) })),
+      ...(https ? [{ name: 'the HTTPS port', connect: () => clientOf({ clock, transport: https }) }] : []),
     ]
-    const connect = (): Client => clientOf({ clock, transport: random.pick(routes)() })
-    if (servers.length === 0) return findings.doubt({ kind: 'store' }, 'cannot start the competing clients: the cluster has no API server')
+    const giveUp = (reason: string): void => findings.doubt({ kind: 'store' }, `cannot start the competing clients: ${reason}`)
+    if (servers.length === 0) return giveUp('the cluster has no API server')
     const hasFalseConflicts = injectsConflicts(this.#plan)
     if (hasFalseConflicts) findings.obligations.push(outOfScope('whether a response of 409 was justified: the plan injects such responses'))
     try {
-      this.#contention = await Contention.start({ clock, random, connect, signal, pauseMs, hasFalseConflicts, contests: this.#contests() })
+      this.#contention = await Contention.start({ clock, random, routes, signal, pauseMs, hasFalseConflicts, contests: this.#contests() })
+      if (this.#contention.whyNotStarted && !signal.aborted) giveUp(this.#contention.whyNotStarted)
     } catch (error) {
-      findings.doubt({ kind: 'store' }, `cannot start the competing clients: ${messageOf(error)}`)
+      giveUp(messageOf(error))
     }
   }
 
-  /** Call it when the cluster has recovered. */
-  async finish(leftMs: number): Promise<void> {
-    if (!this.#contention || this.result) return
+  /** Resolves with what no longer works although the cluster has recovered. */
+  async finish(leftMs: number, hasRecovered: boolean): Promise<Problem[]> {
+    if (!this.#contention || this.result) return []
     const { findings, meter } = this.#context
-    this.result = await this.#contention.finish(Math.max(leftMs, endingMs) * meter.slowdown())
+    this.result = await this.#contention.finish(Math.max(leftMs, endingMs) * meter.slowdown(), hasRecovered)
     findings.failures.push(...failuresOf(this.result))
     findings.obligations.push(...obligationsOfContention(this.result).map((one) => ({ ...one, kind: 'store' as const })))
+    return this.result.stalls.map((stall) => ({ ...stall, message: `after the recovery, ${stall.message}` }))
   }
 
   /** Stops the clients however the run has ended, and removes their objects. */
   async close(): Promise<void> {
     const { cluster, findings, signal } = this.#context
-    await this.finish(0)
+    await this.finish(0, false)
     const limitMs = signal.aborted ? cancelledCleanUpMs : endingMs
     const warning = await this.#contention?.cleanUp(cluster.signal?.aborted ? 1 : limitMs)
     if (warning) findings.warnings.push(warning)

@@ -1,86 +1,117 @@
 /**
- * Checks the Kubernetes API under contention, in the manner of etcd's robustness tests. Every contest runs round after round in a
- * namespace of its own run, while two clients watch. It needs only connections to API servers, so it works with any store and in the
- * simulator. See docs/reference/contention.md.
+ * Checks the Kubernetes API under contention, in the manner of etcd's robustness tests. It needs only connections to API servers, so it
+ * works with any store and in the simulator. See docs/reference/contention.md.
+ *
+ * 1. Before the faults, each contest must have a winner, and each route must work. A contest without one is left out.
+ * 2. During the faults, the contests run round after round, while other clients watch.
+ * 3. After the recovery, everything that worked in step 1 must work again.
  */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { type Problem, problemWith } from '../../base/obligations.js'
 import type { Random } from '../../base/random.js'
+import type { Client } from '../../client/client.js'
 import type { Violation } from '../invariants/violation.js'
 import { allocationContests } from './allocation-contests.js'
 import type { Arena } from './arena.js'
 import { configMapData } from './kinds.js'
 import { createNamespace, removeNamespace } from './namespace.js'
-import { nameOf } from './requests.js'
+import { nameOf, requestTimeoutMs } from './requests.js'
 import type { ContentionResult, ContestResult } from './result.js'
-import { type Contest, Round } from './round.js'
+import { type Contest, Round, type RoundOptions } from './round.js'
+import { checkRoutes, type Route } from './routes.js'
 import { Watchers } from './watchers.js'
 import { writeContests } from './write-contests.js'
 
 export const allContests: readonly Contest[] = [...writeContests, ...allocationContests]
 
-export interface ContentionOptions extends Omit<Arena, 'namespace' | 'isEnding' | 'onSeen'> {
+export interface ContentionOptions extends Omit<Arena, 'namespace' | 'connect' | 'onSeen'> {
   readonly random: Random
+  readonly routes: readonly Route[]
   readonly contests: readonly Contest[]
+}
+
+/** A contest and its counts so far. */
+interface Tally {
+  readonly contest: Contest
+  readonly random: Random
+  rounds: number
+  operations: number
+  unknown: number
+  lastError?: string | undefined
 }
 
 /** One bug usually breaks many rounds. */
 const violationsMax = 10
-const pollMs = 20
+/** The rounds in which a contest must have a winner before the faults. */
+const trialRoundsMax = 3
+/** The time limit of all checks before the faults. */
+const trialMs = 60_000
 
 export class Contention {
+  /** Set if the API did not work even before the faults. */
+  whyNotStarted: string | undefined
   readonly #options: ContentionOptions
   readonly #arena: Arena
   readonly #watchers: Watchers
+  readonly #tallies: readonly Tally[]
   readonly #stopped = new AbortController()
   readonly #violations: Violation[] = []
-  readonly #begun = new Set<Contest>()
   readonly #doubts = new Set<string>()
-  readonly #competing: Promise<ContestResult[]>
   readonly #watching: Promise<unknown>
+  /** The contests that had a winner before the faults, each with its rounds during them. */
+  readonly #competing = new Map<Tally, Promise<void>>()
   #isEnding = false
   #rounds = 0
 
-  /** Resolves when the first round of each contest is set up, so that faults meet clients at work. Call finish() and then cleanUp() on the result. */
+  /** Resolves when the clients are at work, or have given up. Either way, call finish() and then cleanUp() on the result. */
   static async start(options: ContentionOptions): Promise<Contention> {
-    const contention = new Contention(options, await createNamespace(options.connect()))
-    while (contention.#begun.size < options.contests.length && !options.signal.aborted) await sleep(options.clock, pollMs)
+    const connect = (): Client => options.random.pick(options.routes).connect()
+    const contention = new Contention(options, connect, await createNamespace(connect()))
+    contention.whyNotStarted = await contention.#withLimit(trialMs, () => contention.#begin())
     return contention
   }
 
-  private constructor(options: ContentionOptions, namespace: string) {
-    const { random, signal } = options
+  private constructor(options: ContentionOptions, connect: () => Client, namespace: string) {
+    const { random, signal, routes, contests } = options
     this.#options = options
     this.#arena = {
       ...options,
       namespace,
+      connect,
       signal: AbortSignal.any([signal, this.#stopped.signal]),
-      isEnding: () => this.#isEnding || signal.aborted,
       onSeen: (scope, { name, uid = '', version, value }) => {
         if (scope.kind === configMapData)
           this.#watchers.changed({ type: 'MODIFIED', namespace, name: nameOf(scope, name), uid, resourceVersion: String(version), value })
       },
     }
+    this.#tallies = contests.map((contest) => ({ contest, random: random.fork(contest.name), rounds: 0, operations: 0, unknown: 0 }))
     this.#watchers = new Watchers(this.#arena, configMapData)
-    this.#watching = Promise.all(['watcher-1', 'watcher-2'].map((name) => this.#watchers.run(name, random.fork(name))))
-    this.#competing = Promise.all(options.contests.map((contest) => this.#compete(contest)))
+    this.#watching = Promise.all([
+      ...['watcher-1', 'watcher-2'].map((name) => this.#watchers.run(name, random.fork(name))),
+      ...routes.map(({ name, connect }) => this.#watchers.runSteadily(`the watcher of ${name}`, connect)),
+    ])
   }
 
-  /** Lets the clients make their final reads, for at most `timeoutMs`, and stops them. */
-  async finish(timeoutMs: number): Promise<ContentionResult> {
-    const { clock, signal } = this.#arena
+  /**
+   * Ends the rounds, and stops the clients. If the cluster has recovered, the contests and then the routes first get `timeoutMs` each to
+   * work again.
+   */
+  async finish(timeoutMs: number, hasRecovered: boolean): Promise<ContentionResult> {
     this.#isEnding = true
-    const timer = clock.after(timeoutMs, () => this.#stopped.abort())
-    const results = await this.#competing
-    while (!this.#watchers.hasCaughtUp && !signal.aborted) await sleep(clock, pollMs)
-    if (!this.#watchers.hasCaughtUp) this.#doubts.add('the watches did not catch up with the competing clients')
-    timer.cancel()
+    const stalls: Problem[] = []
+    if (hasRecovered && !this.#arena.signal.aborted) stalls.push(...(await this.#findStalls(timeoutMs)))
+    else {
+      this.#doubts.add('the competing clients were not checked after the faults')
+      await this.#withLimit(timeoutMs, () => Promise.all(this.#competing.values()))
+    }
     this.#stopped.abort()
     await this.#watching
     return {
-      contests: results,
+      contests: this.#tallies.map(resultOf),
       resumedEvents: this.#watchers.resumedEvents,
       violations: [...this.#violations, ...this.#watchers.violations()].slice(0, violationsMax),
+      stalls,
       doubts: [...this.#doubts],
     }
   }
@@ -93,21 +124,67 @@ export class Contention {
     )
   }
 
-  async #compete(contest: Contest): Promise<ContestResult> {
-    const { clock, namespace, pauseMs, isEnding } = this.#arena
-    const random = this.#options.random.fork(contest.name)
-    const total = { name: contest.name, rounds: 0, operations: 0, unknown: 0 }
-    let lastError: string | undefined
-    while (!isEnding()) {
-      const round = await new Round(this.#arena, contest, `${namespace}-${++this.#rounds}`, random).run(() => this.#begun.add(contest))
-      total.rounds += Number(round.hasWinner)
-      total.operations += round.operations.length
-      total.unknown += round.operations.filter(({ outcome }) => outcome === 'unknown').length
-      lastError = round.lastError ?? lastError
-      if (round.violation && this.#violations.length < violationsMax) this.#violations.push(round.violation)
-      if (round.doubt) this.#doubts.add(round.doubt)
-      if (!round.hasWinner) await sleep(clock, pauseMs)
-    }
-    return { ...total, ...(total.rounds === 0 && lastError && { lastError }) }
+  /** Resolves with the reason if the clients give up. */
+  async #begin(): Promise<string | undefined> {
+    const [problems, hasWon] = await Promise.all([
+      checkRoutes(this.#arena, this.#options.routes, this.#watchers, requestTimeoutMs),
+      Promise.all(this.#tallies.map((tally) => this.#playUntilWon(tally, trialRoundsMax))),
+    ])
+    if (problems[0]) return problems[0].message
+    const playable = this.#tallies.filter((_, i) => hasWon[i])
+    await Promise.all(playable.map((tally) => new Promise<void>((onSetUp) => this.#competing.set(tally, this.#compete(tally, onSetUp)))))
+    return this.#stopped.signal.aborted ? `their first rounds took longer than ${trialMs} ms` : undefined
   }
+
+  async #compete(tally: Tally, onSetUp: () => void): Promise<void> {
+    const isEnding = (): boolean => this.#isEnding || this.#arena.signal.aborted
+    do await this.#play(tally, { isEnding, onSetUp })
+    while (!isEnding())
+  }
+
+  async #findStalls(timeoutMs: number): Promise<Problem[]> {
+    const winAgain = async ([tally, competing]: [Tally, Promise<void>]): Promise<Problem[]> => {
+      await competing
+      if (!this.#arena.signal.aborted) tally.lastError = undefined
+      if (await this.#playUntilWon(tally, Number.POSITIVE_INFINITY)) return []
+      const { name } = tally.contest
+      return [problemWith({ kind: 'store', subject: name }, `no client succeeds in the contention for ${name}`, tally.lastError)]
+    }
+    // A request that a fault has swallowed must time out first.
+    const stalls = await this.#withLimit(requestTimeoutMs + timeoutMs, () => Promise.all([...this.#competing].map(winAgain)))
+    if (this.#arena.signal.aborted) return stalls.flat()
+    return checkRoutes(this.#arena, this.#options.routes, this.#watchers, timeoutMs)
+  }
+
+  /** Plays new rounds, each only until it has a winner. Resolves with whether one had. */
+  async #playUntilWon(tally: Tally, roundsMax: number): Promise<boolean> {
+    const { signal } = this.#arena
+    for (let round = 0; round < roundsMax && !signal.aborted; round++)
+      if (await this.#play(tally, { isEnding: () => signal.aborted, endsWithWinner: true })) return true
+    return false
+  }
+
+  /** Plays one round. Resolves with whether it had a winner and a final read. */
+  async #play(tally: Tally, options: RoundOptions): Promise<boolean> {
+    const { clock, namespace, pauseMs } = this.#arena
+    const round = await new Round(this.#arena, tally.contest, `${namespace}-${++this.#rounds}`, tally.random, options).run()
+    tally.rounds += Number(round.hasWinner)
+    tally.operations += round.operations.length
+    tally.unknown += round.operations.filter(({ outcome }) => outcome === 'unknown').length
+    tally.lastError = round.lastError ?? tally.lastError
+    if (round.violation && this.#violations.length < violationsMax) this.#violations.push(round.violation)
+    if (round.doubt) this.#doubts.add(round.doubt)
+    if (!round.hasWinner) await sleep(clock, pauseMs)
+    return round.hasWinner && round.hasFinalRead
+  }
+
+  /** Stops the clients if the work takes longer than `limitMs`. */
+  async #withLimit<T>(limitMs: number, work: () => Promise<T>): Promise<T> {
+    const timer = this.#arena.clock.after(limitMs, () => this.#stopped.abort())
+    return work().finally(() => timer.cancel())
+  }
+}
+
+function resultOf({ contest, rounds, operations, unknown, lastError }: Tally): ContestResult {
+  return { name: contest.name, rounds, operations, unknown, ...(rounds === 0 && lastError && { lastError }) }
 }

@@ -1,6 +1,6 @@
 /** The temporary namespace in which the clients compete. */
 import { sleep } from '../../base/clock.js'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import { configMaps, namespaces, persistentVolumes, pods, serviceAccounts } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
@@ -11,7 +11,7 @@ import { removeAll } from './requests.js'
 
 const retryMs = 100
 
-/** Resolves with the namespace's name. */
+/** Resolves with the namespace's name. If it rejects, it has tried to delete the namespace again. */
 export async function createNamespace(client: Client): Promise<string> {
   // The pods never run, so a cluster's default Pod Security level need not refuse them.
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
@@ -20,12 +20,16 @@ export async function createNamespace(client: Client): Promise<string> {
     kind: 'Namespace',
     metadata: { generateName: 'troupe-chaos-', labels },
   })
-  await client.create(serviceAccounts, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { name: serviceAccountName, namespace: metadata.name },
-  })
-  return metadata.name
+  const namespace = metadata.name
+  try {
+    await client.create(serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: serviceAccountName, namespace } })
+    return namespace
+  } catch (error) {
+    await client.delete(namespaces, namespace).catch(() => {
+      throw new CodedError('Unavailable', `${messageOf(error)}. Their namespace ${namespace} was left behind`, { cause: error })
+    })
+    throw error
+  }
 }
 
 /** Resolves when the namespace is gone, and its volumes are deleted. Rejects with the last error after `timeoutMs`. */

@@ -23,6 +23,8 @@ export interface ContentionResult {
   readonly resumedEvents: number
   /** The first ten histories and watches that the Kubernetes API does not allow. */
   readonly violations: readonly Violation[]
+  /** The contests, writes and watches that worked before the faults, but not after the recovery. */
+  readonly stalls: readonly Problem[]
   /** What could not be checked to its end. */
   readonly doubts: readonly string[]
 }
@@ -44,7 +46,7 @@ export function violationLines(result: ContentionResult | undefined): string[] {
   return (result?.violations ?? []).slice(0, 1).flatMap((first) => describeViolation(first).split('\n'))
 }
 
-/** The obligations of one run. A fault can keep a contest from having a winner, so only a search needs all of goalsOf(). */
+/** The obligations of one run. A cluster's policy can rule a contest out, which a single run only lists. */
 export function obligationsOfContention(result: ContentionResult): Obligation[] {
   const goals = goalsOf([result]).map((goal) => ({ ...goal, optional: true }))
   return [...result.doubts.map((doubt) => unmeasured(doubt)), summaryOf([result]), ...goals]

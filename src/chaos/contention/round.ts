@@ -31,10 +31,20 @@ export interface Contest {
   begin(round: Round): Promise<() => ApiInput>
 }
 
+export interface RoundOptions {
+  /** Whether the round should make its final read now. */
+  isEnding(): boolean
+  /** Whether it also does so as soon as a client has won. */
+  readonly endsWithWinner?: boolean
+  /** Called when the set-up has succeeded or failed. */
+  readonly onSetUp?: () => void
+}
+
 export interface RoundResult {
   readonly operations: readonly Operation<ApiInput, ApiOutput>[]
   /** Whether a client got what they competed for. */
   readonly hasWinner: boolean
+  readonly hasFinalRead: boolean
   readonly violation?: Violation
   /** Why the history could not be checked to its end. */
   readonly doubt?: string
@@ -55,6 +65,7 @@ export class Round {
   readonly scope: RoundScope
   readonly #arena: Arena
   readonly #contest: Contest
+  readonly #options: RoundOptions
   readonly #recorder: HistoryRecorder<ApiInput, ApiOutput, never, never>
   readonly #latest = new Map<string, ObjectView>()
   /** The writes that are in flight, or whose outcome is unknown. */
@@ -62,10 +73,11 @@ export class Round {
   #hasWritten = false
   #lastError: string | undefined
 
-  constructor(arena: Arena, contest: Contest, id: string, random: Random) {
+  constructor(arena: Arena, contest: Contest, id: string, random: Random, options: RoundOptions) {
     this.random = random
-    const options = { namespace: arena.namespace, signal: AbortSignal.any([arena.signal]), timeoutMs: requestTimeoutMs }
-    this.scope = { kind: contest.kind, id, options }
+    const ofRequests = { namespace: arena.namespace, signal: AbortSignal.any([arena.signal]), timeoutMs: requestTimeoutMs }
+    this.scope = { kind: contest.kind, id, options: ofRequests }
+    this.#options = options
     this.#arena = arena
     this.#contest = contest
     this.#recorder = createHistoryRecorder(() => arena.clock.monotonic())
@@ -88,17 +100,15 @@ export class Round {
 
   /** Waits for a controller during the set-up. */
   async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
-    const { clock, isEnding } = this.#arena
+    const { clock } = this.#arena
+    const { isEnding } = this.#options
     for (const end = clock.monotonic() + setUpMsMax; !(await isDone()); await sleep(clock, retryMs))
       if (isEnding() || clock.monotonic() >= end) throw new CodedError('Unavailable', `gave up waiting until ${what}`)
   }
 
-  /** `onSetUp` is called when the set-up has succeeded or failed. */
-  async run(onSetUp?: () => void): Promise<RoundResult> {
-    const draw = await this.#contest.begin(this).catch((error: unknown) => {
-      this.#lastError = messageOf(error)
-    })
-    onSetUp?.()
+  async run(): Promise<RoundResult> {
+    const draw = await this.#contest.begin(this).catch((error: unknown) => this.#noteError(error))
+    this.#options.onSetUp?.()
     if (draw) await this.#compete(draw)
     const result = this.#check(await this.#readFinalState())
     const { kind, alsoCreates } = this.#contest
@@ -109,14 +119,15 @@ export class Round {
   }
 
   async #compete(draw: () => ApiInput): Promise<void> {
-    const { clock, pauseMs, isEnding } = this.#arena
+    const { clock, pauseMs } = this.#arena
+    const { isEnding, endsWithWinner } = this.#options
     const pending: Promise<void>[] = []
     for (let burst = 0; burst < burstsMax && !isEnding(); burst++) {
       const common = draw()
       for (const client of clients) pending.push(this.#contend(client, this.random.chance(0.5) ? common : draw()))
       await sleep(clock, this.random.between(1, 2 * pauseMs))
       if (this.#undecided.size >= undecidedMax) await Promise.all(pending)
-      if (this.#undecided.size >= undecidedMax) break
+      if (this.#undecided.size >= undecidedMax || (endsWithWinner && this.#hasWinner)) break
     }
     await Promise.all(pending)
   }
@@ -144,7 +155,7 @@ export class Round {
     } catch (error) {
       const reason = reasonOf(error)
       const isModelled = reason === 'NotFound' || ((reason === 'AlreadyExists' || reason === 'Conflict') && !this.#arena.hasFalseConflicts)
-      if (!isModelled) this.#lastError = messageOf(error)
+      if (!isModelled) this.#noteError(error)
       if (!isRead(input) && !(error instanceof ApiError && (error.status.code ?? 500) < 500)) return false
       this.#undecided.delete(operation)
       if (isModelled) operation.ok({ type: 'refused', reason })
@@ -152,6 +163,15 @@ export class Round {
       else operation.failed()
       return false
     }
+  }
+
+  /** A cancelled request says nothing about the cluster. */
+  #noteError(error: unknown): void {
+    if (!this.#arena.signal.aborted) this.#lastError = messageOf(error)
+  }
+
+  get #hasWinner(): boolean {
+    return this.#contest.rules?.isValueAssigned ? [...this.#latest.values()].some(({ value }) => value !== '') : this.#hasWritten
   }
 
   #remember(view: ObjectView): void {
@@ -166,8 +186,7 @@ export class Round {
     const { name, kind, rules } = this.#contest
     const model = apiModel(rules)
     const { operations } = this.#recorder.history()
-    const hasWinner = rules?.isValueAssigned ? [...this.#latest.values()].some(({ value }) => value !== '') : this.#hasWritten
-    const result = { operations, hasWinner, lastError: this.#lastError }
+    const result = { operations, hasWinner: this.#hasWinner, hasFinalRead, lastError: this.#lastError }
     const found = checkLinearizable(model, operations, { stepsMax: 200_000 })
     if (found.verdict === 'unknown') return { ...result, doubt: `the check of a history of ${name} gave up after ${found.steps} steps` }
     if (found.verdict === 'ok')

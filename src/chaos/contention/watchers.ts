@@ -1,9 +1,10 @@
 /**
- * Clients that list in pages and then watch. They often disconnect, and resume on any API server from the last version that they saw. The
- * events since one list are checked as one watch, so a gap or a duplicate between two connections is found.
+ * Clients that list in pages and then watch. They resume from the last version that they saw. The events since one list are checked as one
+ * watch, so a gap or a duplicate between two connections is found.
  */
 import { sleep } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
+import type { Client } from '../../client/client.js'
 import type { ApiObject } from '../../client/resources.js'
 import { isExpired } from '../../client/status-error.js'
 import type { WatchBatch } from '../history.js'
@@ -19,7 +20,15 @@ import type { Arena } from './arena.js'
 import type { ContestedKind } from './kinds.js'
 import { listPages, requestTimeoutMs } from './requests.js'
 
-const connectionsPerList = 8
+interface Watcher {
+  readonly name: string
+  connect(): Client
+  /** Draws the pause before the next connection, and how long that lasts. Without `forMs`, it lasts until the server ends it. */
+  nextConnection(): { readonly afterMs: number; readonly forMs?: number }
+}
+
+/** A watcher lists again after this many connections or events. */
+const perList = { connections: 8, events: 10_000 }
 /** The newest changes and watches that are kept. Older watches are checked first, so that a long run needs no more memory. */
 const keptMax = { changes: 20_000, watches: 8 }
 
@@ -32,23 +41,21 @@ export class Watchers {
   readonly #open = new Set<ObjectWatch>()
   readonly #changes: ObjectChange[] = []
   readonly #violations: Violation[] = []
-  /** The version up to which each watcher knows the objects. */
-  readonly #positions = new Map<string, number>()
-  #newest = 0
+  /** The version of each watcher's last event. A list or a bookmark does not count, because it does not show that events arrive. */
+  readonly #lastEvents = new Map<string, number>()
 
   constructor(arena: Arena, kind: ContestedKind) {
     this.#arena = arena
     this.#kind = kind
   }
 
-  /** Whether every watcher has got as far as the newest known change. */
-  get hasCaughtUp(): boolean {
-    return [...this.#positions.values()].every((position) => position >= this.#newest)
+  /** The watchers that have had no event with this version or a later one. */
+  silentSince(version: number): string[] {
+    return [...this.#lastEvents].filter(([, last]) => last < version).map(([name]) => name)
   }
 
   /** Records a change that every watch which passes its version must deliver. */
   changed(change: ObjectChange): void {
-    this.#newest = Math.max(this.#newest, Number(change.resourceVersion))
     if (this.#changes.push(change) > 2 * keptMax.changes) this.#changes.splice(0, keptMax.changes)
   }
 
@@ -61,33 +68,46 @@ export class Watchers {
     return [...this.#violations, ...this.#check([...this.#watches, ...this.#open])]
   }
 
-  /** Runs one watcher until the arena's signal aborts. */
-  async run(client: string, random: Random): Promise<void> {
-    const { clock, signal, pauseMs } = this.#arena
-    this.#positions.set(client, 0)
-    // A list fails while the API server is down, and a watch expires when the server has restarted.
-    while (!signal.aborted) await this.#listAndWatch(client, random).catch(() => sleep(clock, pauseMs))
+  /** Runs a watcher that often disconnects, and resumes on any API server. */
+  run(name: string, random: Random): Promise<void> {
+    const { connect, pauseMs } = this.#arena
+    const nextConnection = () => ({ afterMs: random.between(1, pauseMs), forMs: random.between(pauseMs, 6 * pauseMs) })
+    return this.#run({ name, connect, nextConnection })
   }
 
-  async #listAndWatch(client: string, random: Random): Promise<void> {
-    const { clock, namespace, signal, pauseMs } = this.#arena
+  /** Runs a watcher that stays connected, as an informer does. Only such a one notices that a fault has silenced its connection. */
+  runSteadily(name: string, connect: () => Client): Promise<void> {
+    return this.#run({ name, connect, nextConnection: () => ({ afterMs: this.#arena.pauseMs }) })
+  }
+
+  /** Resolves when the arena's signal aborts. */
+  async #run(watcher: Watcher): Promise<void> {
+    const { clock, signal, pauseMs } = this.#arena
+    this.#lastEvents.set(watcher.name, 0)
+    // A list fails while the API server is down, and a watch expires when the server has restarted.
+    while (!signal.aborted) await this.#listAndWatch(watcher).catch(() => sleep(clock, pauseMs))
+  }
+
+  async #listAndWatch(watcher: Watcher): Promise<void> {
+    const { clock, namespace, signal } = this.#arena
     const { resource } = this.#kind
     const { items, resourceVersion } = await listPages(this.#arena, resource, { namespace, signal, timeoutMs: requestTimeoutMs, limit: 4 })
-    this.#positions.set(client, Number(resourceVersion))
     const list = { resourceVersion, items: items.map((item) => this.versionOf(item)) }
     const batches: WatchBatch<ObjectWatchEvent>[] = []
-    const watch = { client, request: { resource: resource.resource, namespace, list }, opened: clock.monotonic(), batches }
+    const watch = { client: watcher.name, request: { resource: resource.resource, namespace, list }, opened: clock.monotonic(), batches }
     this.#open.add(watch)
     try {
-      for (let connection = 0; connection < connectionsPerList; connection++) {
-        await sleep(clock, random.between(1, pauseMs), signal)
-        for await (const event of this.#connect(this.#positions.get(client) ?? 0, random.between(pauseMs, 6 * pauseMs))) {
+      for (let connection = 0; connection < perList.connections; connection++) {
+        const { afterMs, forMs } = watcher.nextConnection()
+        await sleep(clock, afterMs, signal)
+        for await (const event of this.#connect(watcher, batches.at(-1)?.revision ?? Number(resourceVersion), forMs)) {
           const revision = Number(event.resourceVersion)
           batches.push({ instant: clock.monotonic(), revision, events: [event] })
-          this.#positions.set(client, revision)
           if (event.type === 'BOOKMARK') continue
+          this.#lastEvents.set(watcher.name, revision)
           this.changed(event)
           if (connection > 0) this.resumedEvents++
+          if (batches.length >= perList.events) return
         }
       }
     } finally {
@@ -97,10 +117,10 @@ export class Watchers {
   }
 
   /** The events of one connection. Throws only if the version has expired. */
-  async *#connect(after: number, forMs: number): AsyncGenerator<ObjectWatchEvent> {
-    const { clock, namespace, connect } = this.#arena
+  async *#connect({ connect }: Watcher, after: number, forMs: number | undefined): AsyncGenerator<ObjectWatchEvent> {
+    const { clock, namespace } = this.#arena
     const disconnect = new AbortController()
-    const timer = clock.after(forMs, () => disconnect.abort())
+    const timer = forMs === undefined ? undefined : clock.after(forMs, () => disconnect.abort())
     const signal = AbortSignal.any([this.#arena.signal, disconnect.signal])
     try {
       const options = { namespace, signal, resourceVersion: String(after), allowWatchBookmarks: true }
@@ -109,7 +129,7 @@ export class Watchers {
     } catch (error) {
       if (isExpired(error)) throw error
     } finally {
-      timer.cancel()
+      timer?.cancel()
     }
   }
 

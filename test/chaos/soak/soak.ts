@@ -80,7 +80,7 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
     {
       name: 'Reads and writes are linearizable',
       scope: `${result.contention.contests.reduce((sum, { operations }) => sum + operations, 0)} operations of competing clients`,
-      found: [...result.contention.violations.map(describeViolation), ...result.contention.doubts],
+      found: [...result.contention.violations.map(describeViolation), ...result.contention.stalls, ...result.contention.doubts],
     },
     ...(await watchers.stop()),
     ...(roller ? [{ name: 'Every rollout arrives', scope: `${roller.rollouts} rollouts by kubectl`, found: roller.surprises }] : []),

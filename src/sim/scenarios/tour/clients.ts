@@ -31,7 +31,6 @@ export function startClients({ client, context }: ScenarioContext, hasFalseConfl
     connect: () => client,
     pauseMs: 100,
     hasFalseConflicts,
-    isEnding: () => signal.aborted,
     signal,
   }
   const watchers = new Watchers({ ...arena, pauseMs: 1_000 }, podNode)
@@ -39,7 +38,7 @@ export function startClients({ client, context }: ScenarioContext, hasFalseConfl
   const rounds: RoundResult[] = []
   const running = [counters, createsAndDeletes, createsAndDeletes].map(async (contest, i) => {
     const id = `round-${i + 1}`
-    rounds.push(await new Round(arena, contest, id, context.random.fork(id)).run())
+    rounds.push(await new Round(arena, contest, id, context.random.fork(id), { isEnding: () => signal.aborted }).run())
   })
   return {
     written: Promise.all(running),

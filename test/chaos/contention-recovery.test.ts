@@ -1,0 +1,93 @@
+/** Errors and silence are legal in a history, so a plan with `contention` must notice by other means that they do not end. */
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { runPlan } from '../../src/chaos/nemesis.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { namespaces } from '../../src/client/resources.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { simulate } from '../../src/sim/simulation.js'
+import type { Loose } from '../support/resource-harness.js'
+
+setMaxListeners(0)
+t.setTimeout(300_000)
+
+const steps = [{ at: 0, fault: { type: 'kill', actors: 'scheduler' } }]
+const plan = parsePlan({ name: 'p', duration: '1s', settle: '5s', contention: true, steps })
+const status = (code, reason) => ({
+  status: code,
+  headers: { 'content-type': 'application/json' },
+  body: new TextEncoder().encode(JSON.stringify({ kind: 'Status', status: 'Failure', code, reason, message: 'planted' })),
+})
+
+/**
+ * Runs the plan with a bug between the clients and the API servers. `respond` may replace a response, and `drops` may withhold a chunk of a
+ * watch. Both learn whether the fault has struck.
+ */
+async function runWith(t, { respond = () => undefined, drops = () => false }) {
+  let outcome: Loose
+  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 0, replicas: 1, apiServers: 2 }, async (sim) => {
+    let hasStruck = false
+    const transportTo = (server) => {
+      const real = sim.faultTarget.transportTo(server)
+      async function* filtered(chunks, isOlder) {
+        for await (const chunk of chunks) if (!drops({ hasStruck, isOlder })) yield chunk
+      }
+      return {
+        request: async (request, options) => respond({ ...request, server, hasStruck }) ?? real.request(request, options),
+        async open(request, options) {
+          const isOlder = !hasStruck
+          const response = await real.open(request, options)
+          return { ...response, chunks: filtered(response.chunks, isOlder) }
+        },
+      }
+    }
+    const onEvent = ({ type }) => (hasStruck ||= type === 'injected')
+    const result = await runPlan({ ...sim.faultTarget, transportTo }, plan, { workload: false, onEvent })
+    await sim.settled()
+    t.notMatch(JSON.stringify(await sim.client.list(namespaces)), 'troupe-chaos', 'the namespace is gone')
+    outcome = { ...result, text: `${result.outcome}: ${result.verdict.reasons.join('; ')}`, hasStruck }
+  })
+  t.equal(message, '')
+  return outcome
+}
+
+/** The writes of the contests, whose objects are named and labelled after their round. */
+const isContested = ({ method, path, body }) =>
+  method !== 'GET' && method !== 'DELETE' && /troupe-chaos-\w+-\d/.test(path + new TextDecoder().decode(body))
+const isMarker = ({ path }) => path.includes('/marker-')
+
+t.test('without a bug, the run passes', async (t) => t.equal((await runWith(t, {})).text, 'passed: '))
+
+t.test('watches that fall silent fail the run, although lists work', async (t) => {
+  const { text } = await runWith(t, { drops: ({ hasStruck }) => hasStruck })
+  t.match(text, /^failed: after the recovery, a watch gets no events: watcher-1/)
+})
+
+t.test('so does the silence of only those that were open during the fault', async (t) => {
+  const { text } = await runWith(t, { drops: ({ hasStruck, isOlder }) => hasStruck && isOlder })
+  t.match(text, /^failed: .*a watch gets no events: the watcher of apiserver/)
+})
+
+for (const [code, reason] of [
+  [500, 'InternalError'],
+  [403, 'Forbidden'],
+])
+  t.test(`a contest that gets only ${code} after the fault fails the run`, async (t) => {
+    const { text } = await runWith(t, { respond: (one) => (one.hasStruck && isContested(one) ? status(code, reason) : undefined) })
+    t.match(text, /^failed: after the recovery, no client succeeds in the contention for [\w -]+: planted/)
+  })
+
+t.test('so does one API server of two that accepts no more writes', async (t) => {
+  const isBroken = ({ hasStruck, server, method }) => hasStruck && server === 'apiserver-2' && method === 'PATCH'
+  const { text } = await runWith(t, { respond: (one) => (isBroken(one) ? status(500, 'InternalError') : undefined) })
+  t.equal(text, 'failed: after the recovery, writes fail on a route to the API: apiserver-2: planted')
+})
+
+t.test('what is refused before the fault too is not blamed on it, and does not pass', async (t) => {
+  const forbidding = (isForbidden) => runWith(t, { respond: (one) => (isForbidden(one) ? status(403, 'Forbidden') : undefined) })
+  const contests = await forbidding(isContested)
+  t.equal(contests.text, 'inconclusive: no write of the competing clients succeeded')
+  t.match(contests.notChecked.join(), 'no client succeeded (planted)')
+  for (const isForbidden of [isMarker, ({ path }) => path.endsWith('/serviceaccounts')])
+    t.match(await forbidding(isForbidden), { text: /^inconclusive: cannot start the competing clients: .*planted/, hasStruck: false })
+})
