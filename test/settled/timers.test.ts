@@ -14,6 +14,7 @@ import {
   resourceType,
   services,
 } from '../../src/client/resources.js'
+import { componentSettings } from '../../src/cluster/config/settings.js'
 import type { SimulateOptions } from '../../src/sim/simulation.js'
 import { podOf } from '../support/simulated-cluster.js'
 import { type Case, directed } from './directed.js'
@@ -51,6 +52,20 @@ listed('a changed status of a Node', 'kubelet-node-1', 15, ({ client }) =>
 
 listed('the first liveness probe', 'kubelet-node-1', 45, ({ create }) =>
   create(pods, podOf('p', { livenessProbe: { exec: { command: ['false'] } } })),
+)
+
+directed(
+  'an eviction under node pressure',
+  {
+    nodes: 1,
+    components: componentSettings({ kubelet: { 'eviction-hard': 'memory.available<100Ti' } }, { simulated: true, controllers: [] }),
+  },
+  async ({ t, audit, create, get }) => {
+    await audit.check('the pressure', 30_000)
+    await create(pods, podOf('p', {}, { nodeName: 'node-1', tolerations: [{ operator: 'Exists' }] }))
+    await audit.check('a pod under pressure', 30_000)
+    t.equal((await get(pods, 'p')).status.reason, 'Evicted')
+  },
 )
 
 const readManifests = async () => [{ file: 'p.yaml', hash: 'abc', pod: podOf('p') }]
