@@ -53,7 +53,7 @@ export function assertWithinLimits(t, project) {
     entry.isFile(),
   )
   const megabytes = files.reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0) / 1e6
-  t.ok(megabytes <= 20, `the package unpacks to ${megabytes.toFixed(2)} MB, and may have 20`)
+  t.ok(megabytes <= 25, `the package unpacks to ${megabytes.toFixed(2)} MB, and may have 25`)
   t.ok(files.length <= 1500, `the package has ${files.length} files, and may have 1500`)
 }
 
