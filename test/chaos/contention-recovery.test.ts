@@ -73,8 +73,11 @@ for (const [code, reason] of [
   [403, 'Forbidden'],
 ])
   t.test(`a contest that gets only ${code} after the fault fails the run`, async (t) => {
-    const { text } = await runWith(t, { respond: (one) => (one.hasStruck && isContested(one) ? status(code, reason) : undefined) })
+    const { text, notChecked } = await runWith(t, {
+      respond: (one) => (one.hasStruck && isContested(one) ? status(code, reason) : undefined),
+    })
     t.match(text, /^failed: after the recovery, no client succeeds in the contention for [\w -]+: planted/)
+    t.match(notChecked.join(), 'the watches were not checked', 'the contests used up the time')
   })
 
 t.test('so does one API server of two that accepts no more writes', async (t) => {

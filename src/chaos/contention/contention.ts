@@ -152,8 +152,9 @@ export class Contention {
     }
     // A request that a fault has swallowed must time out first.
     const stalls = await this.#withLimit(requestTimeoutMs + timeoutMs, () => Promise.all([...this.#competing].map(winAgain)))
-    if (this.#arena.signal.aborted) return stalls.flat()
-    return checkRoutes(this.#arena, this.#options.routes, this.#watchers, timeoutMs)
+    if (!this.#arena.signal.aborted) return checkRoutes(this.#arena, this.#options.routes, this.#watchers, timeoutMs)
+    this.#doubts.add('the watches were not checked after the faults')
+    return stalls.flat()
   }
 
   /** Plays new rounds, each only until it has a winner. Resolves with whether one had. */
