@@ -18,9 +18,13 @@ for (const runtime of ['oci,process,sim', 'process', 'sim'])
     )
   })
 
-/** A line of dots stands for any lines, and a number for any number. */
+/** A line of dots stands for any lines, a number for any number, and a pod's generated name for any other. */
 function patternOf(shown) {
-  const line = (text) => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replace(/\d+(\\\.\d+)*/g, '[\\d.]+')
+  const line = (text) =>
+    text
+      .replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')
+      .replace(/(?<=Pod web)-\w+-\w+/, '-\\w+-\\w+')
+      .replace(/\d+(\\\.\d+)*/g, '[\\d.]+')
   return new RegExp(`^${shown.replace(/(.*)\n/g, (_, text) => (text === '...' ? '(.*\n)+' : `${line(text)}\n`))}$`)
 }
 
