@@ -18,13 +18,9 @@ for (const runtime of ['oci,process,sim', 'process', 'sim'])
     )
   })
 
-/** A line of dots stands for any lines, a number for any number, and a pod's generated name for any other. */
+/** A line of dots stands for any lines, and a number for any number. */
 function patternOf(shown) {
-  const line = (text) =>
-    text
-      .replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')
-      .replace(/(?<=Pod web)-\w+-\w+/, '-\\w+-\\w+')
-      .replace(/\d+(\\\.\d+)*/g, '[\\d.]+')
+  const line = (text) => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replace(/\d+(\\\.\d+)*/g, '[\\d.]+')
   return new RegExp(`^${shown.replace(/(.*)\n/g, (_, text) => (text === '...' ? '(.*\n)+' : `${line(text)}\n`))}$`)
 }
 
