@@ -353,6 +353,24 @@ t.test('a pod keeps its node while its binding may still arrive', async (t) => {
   harness.stop()
 })
 
+t.test('a conflict with an earlier binding to the same node is no failure, although the first read fails', async (t) => {
+  let reads = 0
+  const harness = createSchedulerHarness('conflict', {
+    fate({ method, path }) {
+      const pod = harness.pod('a')
+      if (path.includes('/binding') && !pod.spec.nodeName) harness.api.put('pods', { ...pod, spec: { ...pod.spec, nodeName: 'n1' } })
+      return method === 'GET' && path.endsWith('/pods/a') && ++reads === 1 ? 'refuse' : 'answer'
+    },
+  })
+  harness.addNode('n1')
+  harness.schedule()
+  harness.addPod('a')
+  await harness.run(5000)
+  t.equal(reads, 2)
+  t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
+  harness.stop()
+})
+
 t.test('a binding that stays undecided is given up, and says so', async (t) => {
   const harness = createSchedulerHarness('undecided', { fate: ({ path }) => (path.includes('/binding') ? 'lose-request' : 'answer') })
   harness.addNode('n1')

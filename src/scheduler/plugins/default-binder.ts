@@ -37,11 +37,11 @@ export const defaultBinder: PluginFactory = (handle) => ({
       } catch (error) {
         if (signal.aborted) throw error
         mayStillApply ||= mayHaveApplied(error)
-        if (!mayStillApply && !isConflict(error)) return failed(messageOf(error))
+        if (attempt === 1 && !mayStillApply && !isConflict(error)) return failed(messageOf(error))
         const placement = await readPlacement(handle, pod, node)
         // A pod that is on this node must keep its reservations, whichever request bound it.
         if (placement === 'here') return success
-        if (placement === 'never' || !mayStillApply) return failed(messageOf(error))
+        if (placement === 'never' || (placement === 'unbound' && !mayStillApply)) return failed(messageOf(error))
         // The pod is retried like after any error. If it was bound, the API server rejects the next binding and the watch shows its node.
         if (attempt === attemptsMax) return failed(`Cannot learn whether pod ${pod.key} was bound to ${node}: ${messageOf(error)}`)
         await sleep(clock, retryMs, signal)
@@ -49,15 +49,15 @@ export const defaultBinder: PluginFactory = (handle) => ({
   },
 })
 
-/** Whether the pod is on the node, can no longer be bound to it, or still can. A read that fails leaves it undecided. */
-async function readPlacement({ client, signal }: Handle, pod: PodInfo, node: string): Promise<'here' | 'never' | 'undecided'> {
+/** Whether the pod is on the node, can no longer be bound to it, or still can. It is 'unknown' if the read fails. */
+async function readPlacement({ client, signal }: Handle, pod: PodInfo, node: string): Promise<'here' | 'never' | 'unbound' | 'unknown'> {
   try {
     const { metadata, spec } = await client.get(pods, pod.name, { namespace: pod.namespace, signal })
     if (metadata.uid !== pod.uid) return 'never'
     if (spec?.nodeName === node) return 'here'
-    return spec?.nodeName || metadata.deletionTimestamp ? 'never' : 'undecided'
+    return spec?.nodeName || metadata.deletionTimestamp ? 'never' : 'unbound'
   } catch (error) {
     if (signal.aborted) throw error
-    return isNotFound(error) ? 'never' : 'undecided'
+    return isNotFound(error) ? 'never' : 'unknown'
   }
 }
