@@ -1,5 +1,5 @@
 /** The application's figures in a chaos result, as plain JSON. */
-import type { PodIncident } from './invariants/pod-log.js'
+import type { PodIncident } from '../checks/invariants/pod-log.js'
 import type { Interval, Sample } from './outages.js'
 import type { WriteCounts } from './write-counts.js'
 

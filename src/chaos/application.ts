@@ -1,8 +1,9 @@
 /** What the user's application did in a run, under each fault and without faults, from clients, probes and the status of pods. */
+
+import type { PodIncident, WorkloadLog } from '../checks/invariants/pod-log.js'
+import { percentile } from '../checks/report/parts.js'
 import { type ApplicationFigures, type ApplicationResult, clientSource, probeSource, type Source } from './application-result.js'
-import type { PodIncident, WorkloadLog } from './invariants/pod-log.js'
 import { type Interval, merge, outagesOf, type Sample } from './outages.js'
-import { percentile } from './report/parts.js'
 import type { ChaosResult } from './result.js'
 import { countWrites, type WriteCounts } from './write-counts.js'
 

@@ -1,11 +1,11 @@
 /** The obligations of a run's built-in checks and probes. Steps and clients report their own. */
 import { type Obligation, outOfScope, type Topic } from '../base/obligations.js'
+import { formatDuration } from '../checks/duration.js'
+import { kubernetesInvariants } from '../checks/invariants/kubernetes/catalog.js'
+import { count, some } from '../checks/report/parts.js'
 import { faultCatalog } from './catalog.js'
-import { kubernetesInvariants } from './invariants/kubernetes/catalog.js'
 import type { MonitorSummary } from './live-checks.js'
-import { formatDuration } from './plan/duration.js'
 import type { Probe } from './plan/plan.js'
-import { count, some } from './report/parts.js'
 import type { ChaosResult, ProbeResult } from './result.js'
 
 type Observed = Omit<ChaosResult, 'verdict'>

@@ -1,11 +1,12 @@
 /** Finds the pods and Services that probes and clients name, and refuses those that a cluster cannot run. */
 import type { Pod, Service } from '../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
+import { show } from '../checks/report/parts.js'
 import { services } from '../client/resources.js'
 import { isNotFound } from '../client/status-error.js'
 import { clientOf, type FaultTarget, type PodAccess, type ProgramOptions, type ServiceRequest } from './fault-target.js'
 import type { Plan, ServiceRef } from './plan/plan.js'
-import { refusePlan, show } from './plan/plan-reader.js'
+import { refusePlan } from './plan/plan-reader.js'
 import type { PodRef } from './plan/references.js'
 import { matchingPods } from './pods/selector.js'
 

@@ -1,5 +1,5 @@
 /** Finds the outages in the operations of a client or the checks of a probe. */
-import { percentile } from './report/parts.js'
+import { percentile } from '../checks/report/parts.js'
 
 export interface Sample {
   /** When it began. */

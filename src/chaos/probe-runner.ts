@@ -2,10 +2,10 @@
 
 import { sleep } from '../base/clock.js'
 import { type Problem, problemWith, type Topic } from '../base/obligations.js'
+import { formatDuration } from '../checks/duration.js'
 import type { FaultTarget } from './fault-target.js'
 import type { Findings } from './findings.js'
 import { Deadline, type LoadMeter } from './load.js'
-import { formatDuration } from './plan/duration.js'
 import type { Probe, ProbePhase } from './plan/plan.js'
 import { type FaultPhase, ProbeTime } from './probe-time.js'
 import { type CheckResult, isInconclusive, runCheck } from './probes.js'

@@ -1,7 +1,7 @@
 /** Adds up for how long a probe failed while faults were injected. Times leave out the stalls of this process. */
 
+import { formatDuration } from '../checks/duration.js'
 import type { LoadMeter } from './load.js'
-import { formatDuration } from './plan/duration.js'
 import type { Probe } from './plan/plan.js'
 import { type CheckResult, isInconclusive } from './probes.js'
 

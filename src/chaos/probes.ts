@@ -1,9 +1,9 @@
 /** Runs a single check of a probe. */
 import { codeOf, messageOf } from '../base/errors.js'
+import { isSame } from '../checks/invariants/kubernetes/same.js'
 import { matchesActor } from '../kernel/faults.js'
 import { type FaultTarget, type ProgramOptions, userAgent } from './fault-target.js'
 import { callService, runInPod, unavailable } from './in-cluster.js'
-import { isSame } from './invariants/kubernetes/same.js'
 import type { LoadMeter } from './load.js'
 import type { Check, Probe } from './plan/plan.js'
 

@@ -1,9 +1,9 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Explanation } from '../api/causes/explanation.js'
 import type { Outcome, Statement } from '../base/obligations.js'
+import type { HistoryResult } from '../checks/histories/check-history.js'
 import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
-import type { HistoryResult } from './clients/check-history.js'
 import type { ContentionResult } from './contention/result.js'
 import type { Plan, ProbePhase } from './plan/plan.js'
 import type { ExecutionMode } from './vocabulary.js'

@@ -1,11 +1,11 @@
 /** Records a step's injections, hits and time in force, and reports where they fall short of the plan. */
 import { type Obligation, outOfScope } from '../base/obligations.js'
+import { formatDuration } from '../checks/duration.js'
+import { some } from '../checks/report/parts.js'
 import { faultCatalog } from './catalog.js'
 import { stopsNode } from './faults/nodes.js'
 import type { Injection } from './injection.js'
-import { formatDuration } from './plan/duration.js'
 import type { Step } from './plan/plan.js'
-import { some } from './report/parts.js'
 import { describeHits } from './report/steps.js'
 import type { StepResult } from './result.js'
 

@@ -37,7 +37,7 @@ export { formatExplanation } from '../api/causes/format.js'
 export type { KubeObject } from '../api/meta/object.js'
 export { sleep } from '../base/clock.js'
 export { CodedError } from '../base/errors.js'
-export type { Invariant } from '../chaos/invariants/invariant.js'
+export type { Invariant } from '../checks/invariants/invariant.js'
 export type { Client } from '../client/client.js'
 export {
   configMaps,

@@ -1,8 +1,8 @@
 /** Explains the objects that are wrong at the end of a run. It must be asked before the next run resets the cluster. */
 import type { Explanation } from '../api/causes/explanation.js'
 import { explainSuspects, latestWrite, type Suspect } from '../chaos/causes.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
-import type { Violation } from '../chaos/invariants/violation.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import type { Violation } from '../checks/invariants/violation.js'
 import type { StoredEvent } from './observer.js'
 import type { Testbed } from './testbed.js'
 import type { Difference } from './types.js'

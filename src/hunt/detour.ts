@@ -1,6 +1,6 @@
 /** Some faults take the operator through other states than the runs without faults. This describes that way, for exceptions.ts. */
 import type { KubeObject } from '../api/meta/object.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { exceptions } from './exceptions.js'
 import { editedPaths, targetsOf } from './faults/changes.js'

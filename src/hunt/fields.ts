@@ -2,9 +2,9 @@
 
 import type { KubeObject } from '../api/meta/object.js'
 import { isRecord } from '../base/records.js'
-import { groupKindOf } from '../chaos/invariants/cluster-state.js'
-import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-values.js'
-import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
+import { groupKindOf } from '../checks/invariants/cluster-state.js'
+import { withoutGenerated } from '../checks/invariants/kubernetes/generated-values.js'
+import { defaultMask } from '../checks/invariants/kubernetes/same-end-state.js'
 import { matchesGlob } from '../kernel/faults.js'
 import { digestOf } from './digest.js'
 import { exceptions, generations } from './exceptions.js'

@@ -1,9 +1,9 @@
 /** Checks the Kubernetes invariants against the store events of a run. */
 import type { KubeObject } from '../api/meta/object.js'
-import type { Invariant } from '../chaos/invariants/invariant.js'
-import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalog.js'
-import { createMonitor } from '../chaos/invariants/monitor.js'
-import type { Violation } from '../chaos/invariants/violation.js'
+import type { Invariant } from '../checks/invariants/invariant.js'
+import { kubernetesInvariants } from '../checks/invariants/kubernetes/catalog.js'
+import { createMonitor } from '../checks/invariants/monitor.js'
+import type { Violation } from '../checks/invariants/violation.js'
 import type { StoredEvent } from './observer.js'
 import type { Settings } from './options.js'
 

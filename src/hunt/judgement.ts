@@ -1,5 +1,5 @@
 /** Compares a run's state with the oracle's, and uses the run's history to rank and order the differences. */
-import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isDeletion, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
 import type { StoredEvent } from './observer.js'

@@ -1,7 +1,7 @@
 /** Derives from a recording what its last state does not show: the objects that were deleted, and those that came and went. */
 
 import type { KubeObject } from '../api/meta/object.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
 import { exceptions } from './exceptions.js'
 import { eventsOf, type Recording, type Write } from './recording.js'
 

@@ -3,9 +3,9 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { podInfoOf } from '../api/scheduling/pod-info.js'
 import type { Pod } from '../api/types/core-v1.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
-import { ofKind } from '../chaos/invariants/kinds.js'
-import { isActive } from '../chaos/invariants/kubernetes/pods.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import { ofKind } from '../checks/invariants/kinds.js'
+import { isActive } from '../checks/invariants/kubernetes/pods.js'
 import { operatorNode } from './operator/pod-template.js'
 
 /** Few steps, because each one repeats the learning. A workload often grows from three members to five. */

@@ -1,14 +1,14 @@
 /** Follows every object through one watch of the store, which the API faults do not affect. */
 import type { KubeObject } from '../api/meta/object.js'
 import { type Clock, sleep } from '../base/clock.js'
-import type { ObjectEvent } from '../chaos/invariants/observed.js'
-import { registryEvents, registryWatch } from '../chaos/invariants/registry-events.js'
+import type { ObjectEvent } from '../checks/invariants/observed.js'
+import { registryEvents, registryWatch } from '../checks/invariants/registry-events.js'
+import type { SecretValues } from '../checks/secrets.js'
 import type { Started } from '../cluster/lifecycle.js'
 import { replicaNames } from '../cluster/topology/topology.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { FieldReader, Fields } from './fields.js'
 import type { ClientRequest } from './requests.js'
-import type { SecretValues } from './secrets.js'
 
 export interface StoredEvent extends ObjectEvent {
   readonly key: string

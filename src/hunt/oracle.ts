@@ -2,7 +2,7 @@
 
 import { order as builtInDiscovery } from '../api/generated/disabled.js'
 import type { KubeObject } from '../api/meta/object.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type Detour, leftoversOf } from './detour.js'
 import { exceptions, excuseFor } from './exceptions.js'

@@ -1,7 +1,7 @@
 /** State outside the API: the `reset` command clears it, and the result of the `check` command is compared like an object. */
 import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
-import { formatDuration } from '../chaos/plan/duration.js'
+import { formatDuration } from '../checks/duration.js'
 import type { Testbed } from './testbed.js'
 import type { Difference } from './types.js'
 

@@ -1,6 +1,6 @@
 /** An operator that sleeps, or waits for a connection, looks idle. This measures such pauses, and waits until a paused pass has ended. */
 import { sleep } from '../base/clock.js'
-import { formatDuration } from '../chaos/plan/duration.js'
+import { formatDuration } from '../checks/duration.js'
 import { editedPaths } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
 import { eventsOf, type Recording, type Write } from './recording.js'

@@ -2,7 +2,7 @@
 
 import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
-import { junitSuite, type TestCase } from '../chaos/report/junit-suite.js'
+import { junitSuite, type TestCase } from '../checks/report/junit-suite.js'
 import { findingLines, scopeLines, summary } from './report-text.js'
 import { failsHunt } from './search/findings.js'
 import type { PointResult, ReportedResult } from './types.js'

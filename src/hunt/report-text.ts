@@ -3,7 +3,7 @@
 import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
-import { formatDuration } from '../chaos/plan/duration.js'
+import { formatDuration } from '../checks/duration.js'
 import { harmTitles } from './harm.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
 import { failsHunt } from './search/findings.js'

@@ -3,8 +3,8 @@
  * faults. A fault can get the pods past it, and then the runs without faults are no measure of what is right.
  */
 import type { KubeObject } from '../api/meta/object.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
-import { ofKind } from '../chaos/invariants/kinds.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import { ofKind } from '../checks/invariants/kinds.js'
 import { exceptions } from './exceptions.js'
 import { rootsOf, type Symptom } from './symptoms.js'
 

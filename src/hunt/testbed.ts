@@ -2,8 +2,8 @@
 
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
-import { describeObject } from '../chaos/invariants/cluster-state.js'
-import { formatDuration } from '../chaos/plan/duration.js'
+import { formatDuration } from '../checks/duration.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Checkpoint } from '../cluster/handle/types.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { Cluster } from '../cluster/types.js'

@@ -1,7 +1,7 @@
 /** Runs a workload command against an endpoint of its own, so that each of its writes counts as one change. */
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
-import { formatDuration } from '../chaos/plan/duration.js'
+import { formatDuration } from '../checks/duration.js'
 import { classify } from './requests.js'
 import type { Testbed } from './testbed.js'
 

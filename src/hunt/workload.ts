@@ -2,8 +2,8 @@
 
 import { CodedError } from '../base/errors.js'
 import { isRecord } from '../base/records.js'
-import { isSame } from '../chaos/invariants/kubernetes/same.js'
-import { parseDuration } from '../chaos/plan/duration.js'
+import { parseDuration } from '../checks/duration.js'
+import { isSame } from '../checks/invariants/kubernetes/same.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource, NamespaceOptions } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'

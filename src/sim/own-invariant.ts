@@ -1,6 +1,6 @@
 /** Measures whether a user's invariant was evaluated. */
 import type { Obligation } from '../base/obligations.js'
-import type { Finding, Invariant } from '../chaos/invariants/invariant.js'
+import type { Finding, Invariant } from '../checks/invariants/invariant.js'
 
 export interface CountedInvariant extends Invariant {
   /** Call it at the end of the run. */

@@ -5,7 +5,7 @@ import { defined } from '../base/assert.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { FaultTarget } from '../chaos/fault-target.js'
-import { describeViolation, type Violation } from '../chaos/invariants/violation.js'
+import { describeViolation, type Violation } from '../checks/invariants/violation.js'
 import {
   type BarrierOptions,
   type BusyActor,

@@ -91,12 +91,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: { definitions: ['catalog', 'framework/'], metrics: ['metrics/actor', 'metrics/definition', 'framework/definition'] },
   },
 
-  // Tracing and fault injection.
+  // Tracing, what the bug finders share, and fault injection.
   trace: { may: ['base', 'kernel'] },
-  chaos: {
-    may: [...apiClient, 'apiserver:protocol', 'store:protocol'],
+  checks: {
+    may: ['base', 'api', 'store:protocol'],
     parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'] },
   },
+  chaos: { may: [...apiClient, 'checks', 'apiserver:protocol', 'store:protocol'] },
 
   // The two ways to run the components: on threads, and in the simulator.
   cluster: {
@@ -140,6 +141,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...apiClient,
       ...[
         'pki',
+        'checks',
         'chaos',
         'trace',
         'cluster:topology',
@@ -158,14 +160,13 @@ export const layers: Readonly<Record<string, Layer>> = {
       scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'scenarios/scenario', 'scenarios/catalog'],
       tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
       manifests: ['manifests/check', 'manifests/types', 'manifests/finding-id', 'manifests/report/'],
-      variety: ['directed/variety'],
     },
   },
 
   // Tools built on those.
-  'user-actors': { may: ['base', 'kernel', 'chaos:linearizability', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
+  'user-actors': { may: ['base', 'kernel', 'checks:linearizability', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
   study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
-  playground: { may: [...apiClient, 'chaos', 'trace', 'sim'] },
+  playground: { may: [...apiClient, 'checks', 'chaos', 'trace', 'sim'] },
   jobs: {
     may: [
       'base',
@@ -183,6 +184,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'base',
       'kernel',
       'api',
+      'checks',
       'chaos',
       'cluster',
       'store:protocol',
@@ -190,7 +192,6 @@ export const layers: Readonly<Record<string, Layer>> = {
       'apiserver:router',
       'node:zone',
       'stand-ins',
-      'sim:variety',
       'client:files',
     ],
   },
@@ -207,6 +208,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'base',
       'api',
       'client',
+      'checks',
       'chaos',
       'kernel:threads',
       'cluster:entries',
@@ -218,7 +220,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
   },
   'entry/actors.ts': { may: ['base', 'kernel', 'trace', 'sim', 'user-actors'] },
-  'entry/hunt.ts': { may: ['base', 'kernel', 'api', 'chaos', 'cluster', 'hunt', 'client:files'] },
+  'entry/hunt.ts': { may: ['base', 'kernel', 'api', 'checks', 'chaos', 'cluster', 'hunt', 'client:files'] },
   'entry/dashboard.ts': { may: ['base', 'kernel', 'cluster', 'dashboard'] },
   'entry/join.ts': { may: ['base', 'kernel', 'api:status', 'cluster', 'join'] },
   'index.ts': { may: ['base', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
@@ -233,6 +235,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'flags',
         'client',
         'images',
+        'checks',
         'chaos',
         'trace',
         'study',
@@ -266,7 +269,7 @@ export const layers: Readonly<Record<string, Layer>> = {
 }
 
 /** Layers that import nothing from Node and only the packages listed below, so that they are deterministic for a given seed. */
-export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'chaos']
+export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'checks', 'chaos']
 
 /** Where Node may be used: the real implementations of ports, the threads themselves, and programs that run on the caller's thread. */
 export const outside = '(/drivers/|^src/(kernel/thread|jobs|join|entry|cli)/)'

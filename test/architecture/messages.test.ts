@@ -15,7 +15,7 @@ const unchecked = /(^|\/)drivers\/|^(api|apiserver|etcd)\//
 /** The other files that match text, by who defines that text. */
 const foreign: Readonly<Record<string, readonly string[]>> = {
   Kubernetes: [
-    'chaos/invariants/fault-aftermath.ts',
+    'checks/invariants/fault-aftermath.ts',
     'cluster/handle/apply.ts',
     'controllers/certificatesigningrequest-signing/controller.ts',
     'hunt/explore/health.ts',

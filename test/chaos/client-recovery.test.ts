@@ -1,10 +1,10 @@
 /** A client must recover and read its data back, and the reports show what it saw. In virtual time. */
 import t from 'tap'
-import { checkHistory } from '../../src/chaos/clients/check-history.js'
-import { HistoryReader } from '../../src/chaos/clients/history-reader.js'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
 import { reportText } from '../../src/chaos/report/text.js'
+import { checkHistory } from '../../src/checks/histories/check-history.js'
+import { HistoryReader } from '../../src/checks/histories/history-reader.js'
 import { scriptedStage } from './scripted-stage.js'
 
 /** [read, write, the value of write number n, the next state] */

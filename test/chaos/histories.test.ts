@@ -1,11 +1,11 @@
 /** Histories as clients print them: the reader, the models and the reports. */
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { HistoryReader } from '../../src/chaos/clients/history-reader.js'
-import { checkLinearizable } from '../../src/chaos/invariants/linearizable.js'
-import { registerModel } from '../../src/chaos/invariants/models/register.js'
-import { anomalyLines } from '../../src/chaos/report/history.js'
 import { reportHistoryHtml } from '../../src/chaos/report/html.js'
+import { HistoryReader } from '../../src/checks/histories/history-reader.js'
+import { checkLinearizable } from '../../src/checks/invariants/linearizable.js'
+import { registerModel } from '../../src/checks/invariants/models/register.js'
+import { anomalyLines } from '../../src/checks/report/history.js'
 import { noReference, reference } from '../api/reference.js'
 import { check, generate, op, read, workloads } from './history-support.js'
 

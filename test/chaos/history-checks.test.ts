@@ -1,7 +1,7 @@
 /** The models' own checks, against a search without shortcuts, and the export of transactions. HISTORY_SEEDS sets the number of seeds. */
 import t from 'tap'
-import { historyFiles } from '../../src/chaos/clients/elle.js'
-import { checkLinearizable } from '../../src/chaos/invariants/linearizable.js'
+import { historyFiles } from '../../src/checks/histories/elle.js'
+import { checkLinearizable } from '../../src/checks/invariants/linearizable.js'
 import { check, copyOf, generate, op, read, specifications, workloads } from './history-support.js'
 
 t.setTimeout(300_000)

@@ -1,7 +1,7 @@
 /** Writes, generates and checks client histories. */
 import { createRandom } from '../../src/base/random.js'
-import { checkHistory } from '../../src/chaos/clients/check-history.js'
-import { HistoryReader } from '../../src/chaos/clients/history-reader.js'
+import { checkHistory } from '../../src/checks/histories/check-history.js'
+import { HistoryReader } from '../../src/checks/histories/history-reader.js'
 
 export function read(model, events) {
   const reader = new HistoryReader(model)

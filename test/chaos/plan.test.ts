@@ -3,11 +3,11 @@ import t from 'tap'
 import { codeOf, messageOf } from '../../src/base/errors.js'
 import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
 import { checkPlan } from '../../src/chaos/plan/check-plan.js'
-import { formatDuration, parseDuration } from '../../src/chaos/plan/duration.js'
 import { parsePlan, parsePlanText } from '../../src/chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../src/chaos/plan/plan.js'
 import { randomPlan, safeKinds, shrinkPlan } from '../../src/chaos/plan/random-plan.js'
 import type { TargetActor } from '../../src/chaos/vocabulary.js'
+import { formatDuration, parseDuration } from '../../src/checks/duration.js'
 
 const actors: TargetActor[] = [
   ...['store-1', 'store-2', 'store-3'].map((name) => ({ name, role: 'store-replica', running: true })),

@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { troupeVersion } from '../../src/base/version.js'
-import { compareEndStates } from '../../src/chaos/invariants/kubernetes/same-end-state.js'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
 import { reportText } from '../../src/chaos/report/text.js'
+import { compareEndStates } from '../../src/checks/invariants/kubernetes/same-end-state.js'
 import { startCluster, until } from '../support/cluster.js'
 import { pod, runAround, workload } from './support.js'
 

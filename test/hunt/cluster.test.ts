@@ -1,9 +1,9 @@
 /** The cluster of a hunt: simulated pods skip their waits, and a reset restores a running workload. */
 import t from 'tap'
+import { SecretValues } from '../../src/checks/secrets.js'
 import { createCluster, createHuntCluster, internals } from '../../src/cluster/cluster.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { Observer } from '../../src/hunt/observer.js'
-import { SecretValues } from '../../src/hunt/secrets.js'
 
 const options = { nodes: 1, runtime: 'sim', replicas: 1 }
 const hour = 3_600

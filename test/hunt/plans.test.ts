@@ -1,10 +1,11 @@
 /** Random plans, shards, shortened workloads, drift edits and masking, without a cluster. */
 import t from 'tap'
+import { SecretValues } from '../../src/checks/secrets.js'
 import { editablePaths, editPatch } from '../../src/hunt/faults/drift-edits.js'
 import { Hurry } from '../../src/hunt/hurry.js'
+import { maskEvidence } from '../../src/hunt/mask-evidence.js'
 import { isInShard, withoutChanges } from '../../src/hunt/search/plans.js'
 import { planOfAll, randomPlans } from '../../src/hunt/search/random.js'
-import { SecretValues } from '../../src/hunt/secrets.js'
 
 const candidates = ['restart', 'stale-view', 'missed-event', 'unready-pods'].flatMap((fault) =>
   [1, 2, 3].map((change) => ({ description: `${fault} ${change}`, point: { fault, change } })),
@@ -101,7 +102,7 @@ t.test('the values of Secrets are masked wherever they appear', async (t) => {
     timeline: [{ subject: 'pa"ss$&word', message: 'pa"ss$&word' }],
     output: ['second line', 'visible 123'],
   }
-  t.same(secrets.maskEvidence({ differences, ...texts }), {
+  t.same(maskEvidence(secrets, { differences, ...texts }), {
     differences: [
       {
         object: 'Secret default/a',

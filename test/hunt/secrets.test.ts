@@ -1,6 +1,7 @@
 /** Masking where a Secret holds a word that is also in names. */
 import t from 'tap'
-import { SecretValues } from '../../src/hunt/secrets.js'
+import { SecretValues } from '../../src/checks/secrets.js'
+import { maskEvidence } from '../../src/hunt/mask-evidence.js'
 
 const secrets = new SecretValues()
 const values = {
@@ -61,4 +62,4 @@ const evidence = (secret) => ({
   ],
   output: [secret],
 })
-t.same(secrets.maskEvidence(evidence('postgres')), evidence('<secret>'))
+t.same(maskEvidence(secrets, evidence('postgres')), evidence('<secret>'))

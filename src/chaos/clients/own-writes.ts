@@ -4,14 +4,14 @@
  */
 import type { CauseStep } from '../../api/causes/explanation.js'
 import { outOfScope, unmeasured } from '../../base/obligations.js'
+import { defaultBounds } from '../../checks/invariants/invariant.js'
+import { hotLoop } from '../../checks/invariants/kubernetes/hot-loop.js'
+import type { Violation } from '../../checks/invariants/violation.js'
 import type { Source } from '../application-result.js'
 import { explainSuspects, latestWrite } from '../causes.js'
 import type { FaultTarget } from '../fault-target.js'
 import type { Findings } from '../findings.js'
 import { findPod } from '../in-cluster.js'
-import { defaultBounds } from '../invariants/invariant.js'
-import { hotLoop } from '../invariants/kubernetes/hot-loop.js'
-import type { Violation } from '../invariants/violation.js'
 import type { ClusterMonitor } from '../live-checks.js'
 import type { PlanClient } from '../plan/plan.js'
 

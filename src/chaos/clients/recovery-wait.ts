@@ -1,7 +1,7 @@
 /** Decides how long a client keeps running after the cluster has recovered: while it fails, or may yet show what evidence.ts needs. */
-import type { HistoryReader } from './history-reader.js'
-import { isRead } from './signatures.js'
-import { exposedKeys, lastFailures, type Stream, streamsOf, succeededAfter } from './streams.js'
+import type { HistoryReader } from '../../checks/histories/history-reader.js'
+import { isRead } from '../../checks/histories/signatures.js'
+import { exposedKeys, lastFailures, type Stream, streamsOf, succeededAfter } from '../../checks/histories/streams.js'
 
 /** A stream has been given up once it is silent for this many times the longest pause of any stream. */
 const pauses = 3

@@ -1,6 +1,7 @@
 /** Contests for what the cluster hands out only once. */
+
+import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
 import { persistentVolumes, podDisruptionBudgets, pods, resourceQuotas } from '../../client/resources.js'
-import type { ApiInput } from '../invariants/models/api-operations.js'
 import { workloadLabel } from '../vocabulary.js'
 import { type ContestedKind, claimVolume, clusterAddress, leaseHolder, nodePort, podNode, revisionNumber } from './kinds.js'
 import { manifestOf, nameOf } from './requests.js'

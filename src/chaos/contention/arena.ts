@@ -1,7 +1,7 @@
 /** What the competing clients share in a run, and in one round. */
 import type { Clock } from '../../base/clock.js'
+import type { ObjectView } from '../../checks/invariants/models/api-operations.js'
 import type { Client } from '../../client/client.js'
-import type { ObjectView } from '../invariants/models/api-operations.js'
 import type { ContestedKind } from './kinds.js'
 
 export interface Arena {

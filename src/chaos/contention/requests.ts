@@ -1,9 +1,9 @@
 /** Sends an operation of the API model as a Kubernetes request, and reduces the response to what the model predicts. */
 
 import { sleep } from '../../base/clock.js'
+import type { ApiInput, ApiOutput, ObjectView } from '../../checks/invariants/models/api-operations.js'
 import type { Client, ListOptions, ListResult } from '../../client/client.js'
 import type { ApiObject, ResourceType } from '../../client/resources.js'
-import type { ApiInput, ApiOutput, ObjectView } from '../invariants/models/api-operations.js'
 import { workloadLabel } from '../vocabulary.js'
 import type { Arena, RoundScope } from './arena.js'
 

@@ -1,7 +1,7 @@
 /** What the competing clients did and found, and what a pass needs from them. */
 import { type Obligation, type Problem, unmeasured } from '../../base/obligations.js'
-import { describeViolation, type Violation } from '../invariants/violation.js'
-import { count } from '../report/parts.js'
+import { describeViolation, type Violation } from '../../checks/invariants/violation.js'
+import { count } from '../../checks/report/parts.js'
 
 export interface ContestResult {
   /** What the clients competed for, such as 'counters' or 'node ports'. */

@@ -4,18 +4,18 @@
  */
 import { sleep } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
-import type { Client } from '../../client/client.js'
-import type { ApiObject } from '../../client/resources.js'
-import { isExpired } from '../../client/status-error.js'
-import type { WatchBatch } from '../history.js'
+import type { WatchBatch } from '../../checks/history.js'
 import {
   checkObjectWatches,
   type ObjectChange,
   type ObjectVersion,
   type ObjectWatch,
   type ObjectWatchEvent,
-} from '../invariants/object-watch.js'
-import type { Violation } from '../invariants/violation.js'
+} from '../../checks/invariants/object-watch.js'
+import type { Violation } from '../../checks/invariants/violation.js'
+import type { Client } from '../../client/client.js'
+import type { ApiObject } from '../../client/resources.js'
+import { isExpired } from '../../client/status-error.js'
 import type { Arena } from './arena.js'
 import type { ContestedKind } from './kinds.js'
 import { listPages, requestTimeoutMs } from './requests.js'

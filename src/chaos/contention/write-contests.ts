@@ -1,5 +1,5 @@
 /** Contests about the rules of writes that hold for every kind. Names and values come from very small sets, so that they collide. */
-import type { ApiInput } from '../invariants/models/api-operations.js'
+import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
 import { configMapData, templateArguments } from './kinds.js'
 import type { Contest } from './round.js'
 

@@ -1,6 +1,7 @@
 /** A Chaos Mesh experiment that selects actors, as the nearest actor faults. docs/reference/chaos-mesh.md has the table. */
-import { parseDuration } from '../plan/duration.js'
-import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { parseDuration } from '../../checks/duration.js'
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { percent } from '../pods/parse-effects.js'
 import { parseSample, type Sample } from '../pods/selector.js'
 

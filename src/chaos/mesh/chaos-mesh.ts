@@ -3,8 +3,9 @@
  * converts single experiments.
  */
 
+import { show } from '../../checks/report/parts.js'
 import type { Step } from '../plan/plan.js'
-import { PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { intervalOf, parseCron, roundStarts, type StepSchedule } from '../plan/schedule.js'
 import { withoutEmptyFields } from './empty-fields.js'
 import { experimentSteps, repeated, type Slot, type Timed, withWarnings } from './experiment.js'

@@ -1,5 +1,5 @@
 /** Chaos Mesh reads null, an empty string and an empty list as an absent field. Templates often produce them. */
-import { show } from '../plan/plan-reader.js'
+import { show } from '../../checks/report/parts.js'
 
 /** Their keys are the user's, and an empty string is a value. */
 const maps = /^((label|annotation|field|node)Selectors|pods|queries|(request_|response_)?headers)$/

@@ -1,8 +1,10 @@
 /** A Chaos Mesh experiment as a pod fault. Every field is used, refused or listed by unusedFields(). */
+
+import { show } from '../../checks/report/parts.js'
 import type { Fault } from '../catalog.js'
 import { netemFields } from '../faults/pods.js'
 import { parseFault } from '../plan/parse-fault.js'
-import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { parseSample } from '../pods/selector.js'
 
 export function podFaultOf(kind: string, spec: PlanReader, namespace: string): Fault {

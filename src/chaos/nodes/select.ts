@@ -1,10 +1,11 @@
 /** Selects nodes by name and zone. */
 import type { Random } from '../../base/random.js'
+import { show } from '../../checks/report/parts.js'
 import { nodes } from '../../client/resources.js'
 import { matchesGlob } from '../../kernel/faults.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { NodeTarget } from '../faults/nodes.js'
-import { refusePlan, show } from '../plan/plan-reader.js'
+import { refusePlan } from '../plan/plan-reader.js'
 import { nodeNames } from '../pods/inject.js'
 import { sample } from '../pods/selector.js'
 

@@ -1,12 +1,12 @@
 /** Applies manifests in a plan, as an upgrade does. */
 import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { isSame } from '../../checks/invariants/kubernetes/same.js'
 import { inApplyOrder } from '../../client/apply-order.js'
 import { discover } from '../../client/discovery.js'
 import { type ApiObject, type ResourceType, serviceAccounts } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { OperationOf } from '../faults/operations.js'
-import { describeObject } from '../invariants/cluster-state.js'
-import { isSame } from '../invariants/kubernetes/same.js'
 import { OperationFailure, type OperationRun } from './operation-run.js'
 import { awaitRollout, workloadTypes } from './rollout.js'
 

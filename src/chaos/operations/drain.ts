@@ -2,13 +2,13 @@
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Pod } from '../../api/types/core-v1.js'
+import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
+import { some } from '../../checks/report/parts.js'
 import type { CallOptions } from '../../client/client.js'
 import { keyOf, nodes, pathOf, pods } from '../../client/resources.js'
 import { userAgent } from '../fault-target.js'
 import { holdMsDefault, type OperationOf } from '../faults/operations.js'
-import { isTerminal } from '../invariants/kubernetes/pods.js'
 import { selectNodes } from '../nodes/select.js'
-import { some } from '../report/parts.js'
 import type { OperationRun } from './operation-run.js'
 
 type Drain = OperationOf<'drain'>

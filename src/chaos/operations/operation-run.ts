@@ -4,10 +4,10 @@ import { eitherSignal } from '../../base/abort.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
+import { formatDuration } from '../../checks/duration.js'
 import type { Client } from '../../client/client.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import { Deadline, type LoadMeter } from '../load.js'
-import { formatDuration } from '../plan/duration.js'
 
 /** The operation was refused or did not end, which fails the run. Any other error makes the run inconclusive. */
 export class OperationFailure extends Error {

@@ -1,6 +1,7 @@
 /** Parses the parameters of operations that name workloads and objects. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { show } from '../../checks/report/parts.js'
+import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 
 const manifestsMax = 1_000
 const shortNames = { deployment: 'deploy', statefulset: 'sts', daemonset: 'ds' }

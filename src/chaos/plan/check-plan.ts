@@ -3,13 +3,14 @@
  * classifies the plan as safe or unsafe.
  */
 
+import { show } from '../../checks/report/parts.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault, faultCatalog, withinOf } from '../catalog.js'
 import { refuseRoles } from '../faults/pods.js'
 import { nodeNames } from '../pods/inject.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import type { Plan } from './plan.js'
-import { refusePlan, show } from './plan-reader.js'
+import { refusePlan } from './plan-reader.js'
 
 export interface PlanSafety {
   /** 'unsafe' if any fault is outside the system's guarantees, so that data may be lost. The verdict repeats it. */

@@ -1,11 +1,11 @@
 /** Describes faults and steps in words, for progress lines and reports. */
 import { isRecord } from '../../base/records.js'
+import { formatDuration } from '../../checks/duration.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { some } from '../../checks/report/parts.js'
 import { type Fault, type FaultType, faultCatalog } from '../catalog.js'
 import type { NodeTarget } from '../faults/nodes.js'
-import { describeObject } from '../invariants/cluster-state.js'
 import type { PodSelector, PodTarget, Sample } from '../pods/selector.js'
-import { some } from '../report/parts.js'
-import { formatDuration } from './duration.js'
 import type { Step } from './plan.js'
 
 /** What precedes the targets. A fault without an entry is introduced by its type. */

@@ -1,10 +1,12 @@
 /** Parses one fault against the catalog, and fills in its defaults. */
+
+import { show } from '../../checks/report/parts.js'
 import { type Fault, type FaultType, faultCatalog, faultTypes, isFaultType } from '../catalog.js'
 import { errorCodes, type RequestSelector } from '../faults/api.js'
 import { checkCombination } from '../faults/pods.js'
 import { parseSample } from '../pods/selector.js'
 import { canonicalActor, type Parameter, type Pick } from '../vocabulary.js'
-import { PlanReader, refusePlan, show } from './plan-reader.js'
+import { PlanReader, refusePlan } from './plan-reader.js'
 
 /** A fault of a plan, or of one injection. Throws code 'InvalidPlan'. */
 export function parseFault(value: unknown, path = 'fault'): Fault {

@@ -1,7 +1,8 @@
 /** Parses the parts of a plan that run in the cluster: probes of Services and pods, and clients. */
-import { modelNames } from '../clients/signatures.js'
+import { modelNames } from '../../checks/histories/signatures.js'
+import { show } from '../../checks/report/parts.js'
 import type { Check, PlanClient, ServiceRef } from './plan.js'
-import { PlanReader, refusePlan, show } from './plan-reader.js'
+import { PlanReader, refusePlan } from './plan-reader.js'
 import { parseName, parsePodRef } from './references.js'
 
 function parseServiceRef(reader: PlanReader): ServiceRef {

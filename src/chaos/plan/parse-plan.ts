@@ -5,6 +5,7 @@
 import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { show } from '../../checks/report/parts.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isOperation } from '../faults/operations.js'
 import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
@@ -12,7 +13,7 @@ import { parsePodNames, parseSample } from '../pods/selector.js'
 import { parseFault, parseRequests } from './parse-fault.js'
 import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
 import type { Check, Plan, Probe, Step, Trigger } from './plan.js'
-import { PlanReader, refusePlan, show } from './plan-reader.js'
+import { PlanReader, refusePlan } from './plan-reader.js'
 import { parseStepSchedule } from './schedule.js'
 
 const dayMs = 86_400_000

@@ -5,7 +5,8 @@
 import { CodedError, codeOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { anything, list, number, oneOf, parse, type Schema, string, strings, trueOrFalse, where } from '../../base/schema.js'
-import { parseDuration } from './duration.js'
+import { parseDuration } from '../../checks/duration.js'
+import { show } from '../../checks/report/parts.js'
 
 /** Throws code 'InvalidPlan', with `details.path`. */
 export function refusePlan(path: string, problem: string): never {
@@ -169,11 +170,6 @@ export class PlanReader {
     const problem = this.#fields[name] === null ? 'has no value, and does not apply here' : 'is an unknown field'
     refusePlan(this.at(name), `${problem}; valid fields: ${[...this.#asked].sort().join(', ')}`)
   }
-}
-
-export function show(value: unknown): string {
-  const text = JSON.stringify(value) ?? String(value)
-  return text.length > 60 ? `${text.slice(0, 57)}...` : text
 }
 
 function bounded(expected: string, bounds: Bounds, test: (value: number) => boolean = () => true): Schema<number> {

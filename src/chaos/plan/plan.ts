@@ -4,8 +4,8 @@
  * nemesis.ts runs it.
  */
 
+import type { ModelName } from '../../checks/histories/signatures.js'
 import type { Fault } from '../catalog.js'
-import type { ModelName } from '../clients/signatures.js'
 import type { RequestSelector } from '../faults/api.js'
 import type { PodNames, Sample } from '../pods/selector.js'
 import type { ExecutionMode } from '../vocabulary.js'

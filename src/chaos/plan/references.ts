@@ -1,5 +1,7 @@
 /** Parses the references of a plan to namespaces, named objects and pods. */
-import { type PlanReader, refusePlan, show } from './plan-reader.js'
+
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from './plan-reader.js'
 
 /** A pod by its name, or any running pod with these labels. */
 export interface PodRef {

@@ -1,5 +1,6 @@
 /** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
 import type { Random } from '../../base/random.js'
+import { show } from '../../checks/report/parts.js'
 import { keyOf, namespaces, pods } from '../../client/resources.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import { actorGlobs, type Fault } from '../catalog.js'
@@ -12,7 +13,7 @@ import { nodeNames } from '../pods/inject.js'
 import { matchingPods, type PodNames, sample } from '../pods/selector.js'
 import type { TargetActor } from '../vocabulary.js'
 import type { Plan, Step } from './plan.js'
-import { refusePlan, show } from './plan-reader.js'
+import { refusePlan } from './plan-reader.js'
 
 /** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
 export async function resolvePlan(cluster: FaultTarget, plan: Plan): Promise<Plan> {

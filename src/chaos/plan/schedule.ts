@@ -1,8 +1,9 @@
 /** Steps that repeat on a cron schedule. */
 import { parseSchedule } from '../../api/meta/cron.js'
 import { scheduleError } from '../../api/validation/batch/cron-schedule.js'
-import { parseDuration } from './duration.js'
-import { type PlanReader, refusePlan, show } from './plan-reader.js'
+import { parseDuration } from '../../checks/duration.js'
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from './plan-reader.js'
 
 export interface StepSchedule {
   /** Five fields in UTC, or six with the seconds first, a name such as @hourly, or @every and a duration. */

@@ -2,11 +2,11 @@
 
 import type { LabelSelector } from '../../api/meta/object.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
+import { hasRunningContainer } from '../../checks/invariants/kubernetes/pods.js'
 import { keyOf } from '../../client/resources.js'
 import type { Fault } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import { podsOf } from '../in-cluster.js'
-import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
 import { type Rollout, workloadTypes } from '../operations/rollout.js'
 import { checkPodFault } from '../pods/check.js'
 import { matchingPods, type PodSelector } from '../pods/selector.js'

@@ -3,11 +3,11 @@ import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { silentLogger } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
+import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { createReflector, type ReflectorSink } from '../../client/reflector.js'
 import { pods } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
-import { isTerminal } from '../invariants/kubernetes/pods.js'
 
 export type Departure = 'was deleted' | 'terminated' | 'changed its address' | 'no longer runs the container'
 

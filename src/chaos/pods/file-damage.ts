@@ -1,7 +1,8 @@
 /** The settings of faults that damage a file, and the claim of a pod that they act on. */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ClaimMounts, FileEffect } from '../../base/pod-effects.js'
-import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { isValidGlob, pathLengthMax } from './io-time.js'
 
 export type FileFault = { readonly volume?: string; readonly path?: string } & (

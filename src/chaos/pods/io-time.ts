@@ -1,7 +1,8 @@
 /** The settings of I/O and clock faults in pods, and the effect that each asks of the runtime. */
 import { regexOf } from '../../api/regex.js'
 import { type ClockSkew, type ContainerEffect, type IoFilter, type IoMethod, ioMethods, pathPattern } from '../../base/container-effects.js'
-import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 
 export type IoTimeFault = { readonly containerNames?: readonly string[] } & (
   | ({ readonly type: 'pod-io-error'; readonly errno: number } & IoFilter)

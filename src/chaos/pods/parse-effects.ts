@@ -1,7 +1,8 @@
 /** Strict parsers for the nested settings of pod faults. Each accepts its own output, because plans travel as JSON. */
 import { parseCidr } from '../../api/validation/ip.js'
 import type { HttpEffect, Stressors } from '../../base/pod-effects.js'
-import { type PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { show } from '../../checks/report/parts.js'
+import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
 
 const token = /^[\w!#$%&'*+.^`|~-]+$/
 const positive = { min: 1, max: 2 ** 32 - 1 }

@@ -1,10 +1,10 @@
 /** Finds the pods that have a role now, by running a selector's role command in each. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { formatDuration } from '../../checks/duration.js'
 import { keyOf } from '../../client/resources.js'
 import type { FaultTarget, ProgramOptions } from '../fault-target.js'
 import { accessOf, containerOf, runsContainer } from '../in-cluster.js'
-import { formatDuration } from '../plan/duration.js'
 import { type PodRole, whyNoContainer } from './selector.js'
 
 interface Context {

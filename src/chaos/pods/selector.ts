@@ -2,10 +2,11 @@
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { Random } from '../../base/random.js'
+import { show } from '../../checks/report/parts.js'
 import type { Client } from '../../client/client.js'
 import { nodes, pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { PlanReader, refusePlan, show } from '../plan/plan-reader.js'
+import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 
 type Labels = Readonly<Record<string, string>>
 /** Pod names by namespace. */

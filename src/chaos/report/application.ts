@@ -1,10 +1,11 @@
 /** The first part of every report: what the application did under each fault, and without faults. */
+
+import { formatDuration } from '../../checks/duration.js'
+import { alignedLines, cards, count, some, table, text } from '../../checks/report/parts.js'
 import type { ApplicationFigures, ApplicationResult, OperationFigures } from '../application-result.js'
-import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { type Band, dotPlot } from './charts.js'
 import { dataFacts } from './loss.js'
-import { alignedLines, cards, count, some, table, text } from './parts.js'
 
 /** With more steps, the first table has one row for all of them. */
 const stepsShown = 8

@@ -1,12 +1,12 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
 
+import { formatDuration } from '../../checks/duration.js'
+import { text } from '../../checks/report/parts.js'
 import type { ApplicationResult } from '../application-result.js'
 import { probeSource } from '../application-result.js'
 import { describeFault } from '../plan/describe-fault.js'
-import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult, Write } from '../workload.js'
-import { text } from './parts.js'
 import { describeHits } from './steps.js'
 
 /** In the order of their rows. 'down' is an actor's outage. */

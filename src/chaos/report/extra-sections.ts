@@ -1,7 +1,7 @@
 /** Optional report sections: commands that ran during the plan, extra checks, and memory over time. */
-import { formatDuration } from '../plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
+import { percentile, table, text } from '../../checks/report/parts.js'
 import { type Band, curves, dotPlot } from './charts.js'
-import { percentile, table, text } from './parts.js'
 
 /** One run of a command, such as kubectl. */
 export interface CommandRun {

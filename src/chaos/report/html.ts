@@ -3,20 +3,20 @@
  * figures. The page is a pure function of the result, and has no scripts or external resources.
  */
 import { producerOf } from '../../base/version.js'
+import { formatDuration } from '../../checks/duration.js'
+import type { HistoryResult } from '../../checks/histories/check-history.js'
+import type { HistoryReader } from '../../checks/histories/history-reader.js'
+import { historySection } from '../../checks/report/history.js'
+import { listSection, page, reasonList } from '../../checks/report/page.js'
+import { cards, percentile, rowsShown, table, text, without } from '../../checks/report/parts.js'
 import { causeLines } from '../causes.js'
-import type { HistoryResult } from '../clients/check-history.js'
-import type { HistoryReader } from '../clients/history-reader.js'
 import { violationLines } from '../contention/result.js'
-import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult } from '../workload.js'
 import { applicationCharts, applicationSection } from './application.js'
 import { bandsOf, latencyPlot, rateChart, timelineChart } from './charts.js'
 import { checksSection, commandsSection, memorySection, type ReportMore } from './extra-sections.js'
-import { historySection } from './history.js'
 import { dataFacts, lossCharts, lossLines, savedLossChart } from './loss.js'
-import { listSection, page, reasonList } from './page.js'
-import { cards, percentile, rowsShown, table, text, without } from './parts.js'
 import { stepTable } from './steps.js'
 
 export function reportHtml(result: ChaosResult, { checks = [], commands = [], memory = [] }: ReportMore = {}): string {

@@ -1,9 +1,10 @@
 /** A run as JUnit XML: a test case for the verdict, and one for each step, probe and client. An inconclusive run is an error, not a failure. */
 import { producerOf } from '../../base/version.js'
+import { escapeXml } from '../../checks/report/junit-suite.js'
+import { without } from '../../checks/report/parts.js'
 import { violationLines } from '../contention/result.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
-import { without } from './parts.js'
 import { stepLines } from './steps.js'
 
 interface TestCase {
@@ -11,10 +12,6 @@ interface TestCase {
   readonly reasons: readonly string[]
   readonly hasRun: boolean
 }
-
-/** XML 1.0 cannot represent most control characters, even as references. */
-export const escapeXml = (text: string): string =>
-  text.replace(/[^\t\n\r -\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '\ufffd').replace(/[<>&"]/g, (one) => `&#${one.charCodeAt(0)};`)
 
 export function reportJunit(result: ChaosResult): string {
   const { plan, verdict, startedAt, lengthMs, steps, probes, statements } = result

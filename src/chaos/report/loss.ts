@@ -1,13 +1,14 @@
 /** What went wrong with the clients' data. The reports lead with it, because every request of such a run may have succeeded. */
-import type { HistoryResult, Loss } from '../clients/check-history.js'
-import type { HistoryReader } from '../clients/history-reader.js'
-import { isRead } from '../clients/signatures.js'
-import { isOk } from '../clients/streams.js'
-import { formatDuration } from '../plan/duration.js'
+
+import { formatDuration } from '../../checks/duration.js'
+import type { HistoryResult, Loss } from '../../checks/histories/check-history.js'
+import type { HistoryReader } from '../../checks/histories/history-reader.js'
+import { isRead } from '../../checks/histories/signatures.js'
+import { isOk } from '../../checks/histories/streams.js'
+import { count, text } from '../../checks/report/parts.js'
 import type { ChaosResult } from '../result.js'
 import { countWrites, type WriteCounts } from '../write-counts.js'
 import { type Band, stackedBars, timelineChart } from './charts.js'
-import { count, text } from './parts.js'
 
 const shareOf = ({ lost, acknowledged, atLeast }: Omit<Loss, 'lines'>): string => `${atLeast ? 'at least ' : ''}${lost} of ${acknowledged}`
 

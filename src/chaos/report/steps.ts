@@ -1,9 +1,10 @@
 /** What each step of a plan really did. */
+
+import { formatDuration } from '../../checks/duration.js'
+import { count, rowsShown, table } from '../../checks/report/parts.js'
 import { type Fault, faultCatalog } from '../catalog.js'
 import { describeFault } from '../plan/describe-fault.js'
-import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult, StepResult } from '../result.js'
-import { count, rowsShown, table } from './parts.js'
 
 /** Such as `12 × packet dropped`. */
 export const describeHits = (type: Fault['type'], hits: number): string => `${hits} × ${faultCatalog[type].hit}`

@@ -1,13 +1,13 @@
 /** A run's summary for a terminal. */
 import { producerOf } from '../../base/version.js'
+import { formatDuration } from '../../checks/duration.js'
+import { anomalyLines, describeCounts } from '../../checks/report/history.js'
+import { formatSections, without } from '../../checks/report/parts.js'
 import { causeLines } from '../causes.js'
 import { violationLines } from '../contention/result.js'
-import { formatDuration } from '../plan/duration.js'
 import type { ChaosResult } from '../result.js'
 import { applicationLines } from './application.js'
-import { anomalyLines, describeCounts } from './history.js'
 import { lossLines } from './loss.js'
-import { without } from './parts.js'
 import { stepLines } from './steps.js'
 
 export function reportText(result: ChaosResult, htmlPath: string | undefined): string {
@@ -50,12 +50,6 @@ export function reportText(result: ChaosResult, htmlPath: string | undefined): s
     Report: htmlPath ? [htmlPath] : [],
   }
   return formatSections(sections)
-}
-
-export function formatSections(sections: Readonly<Record<string, readonly string[] | undefined>>): string {
-  return Object.entries(sections)
-    .flatMap(([title, lines = []]) => lines.map((line, i) => (i === 0 ? title : '').padEnd(12) + line))
-    .join('\n')
 }
 
 const linesShown = 10

@@ -4,13 +4,14 @@
  */
 
 import { planGroup, rightsAnnotation } from '../../api/chaos-rights.js'
+import { show } from '../../checks/report/parts.js'
 import type { ApiObject } from '../../client/resources.js'
 import { faultCatalog } from '../catalog.js'
 import { inClusterUses } from '../in-cluster.js'
 import { planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
-import { refusePlan, show } from '../plan/plan-reader.js'
+import { refusePlan } from '../plan/plan-reader.js'
 import type { ChaosEvent, ChaosResult } from '../result.js'
 
 export interface ChaosObject extends ApiObject {

@@ -1,8 +1,8 @@
 /** Remembers which chaos objects were healed by hand. The record is kept outside the API, which a fault may have made unreachable. */
 
 import { meshGroup, planGroup } from '../../api/chaos-rights.js'
+import { registryEvents } from '../../checks/invariants/registry-events.js'
 import type { ApiObject } from '../../client/resources.js'
-import { registryEvents } from '../invariants/registry-events.js'
 import type { StoreReader } from '../live-checks.js'
 import { isPaused } from './experiment.js'
 

@@ -1,7 +1,7 @@
 /** The cluster as a chaos object sees it. Unless an administrator wrote the object, its verdict covers only the namespaces that it selects. */
 import { rightsAnnotation } from '../../api/chaos-rights.js'
+import type { Violation } from '../../checks/invariants/violation.js'
 import type { FaultTarget } from '../fault-target.js'
-import type { Violation } from '../invariants/violation.js'
 import type { ClusterMonitor } from '../live-checks.js'
 import { refusePlan } from '../plan/plan-reader.js'
 import { type ChaosObject, isRestricted, type ObjectPlan } from './experiment.js'

@@ -3,11 +3,11 @@
  * that this file does not list needs a cluster administrator.
  */
 import type { RequiredRight, ResourceRight } from '../../api/chaos-rights.js'
+import { show } from '../../checks/report/parts.js'
 import type { Fault, FaultType } from '../catalog.js'
 import { isOperation, type Operation } from '../faults/operations.js'
 import { selectorsOf } from '../faults/pods.js'
 import type { Check } from '../plan/plan.js'
-import { show } from '../plan/plan-reader.js'
 import type { PodRef } from '../plan/references.js'
 import { isFileFault } from '../pods/file-damage.js'
 import type { PodSelector } from '../pods/selector.js'

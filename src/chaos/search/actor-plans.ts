@@ -1,8 +1,8 @@
 /** Turns the faults of Troupe's own components into plans of a few seconds, alone and in pairs, with the competing clients at work. */
 import { CodedError } from '../../base/errors.js'
+import { alternate } from '../../base/lists.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
-import { alternate } from '../clients/lists.js'
 import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
 import type { TargetActor } from '../vocabulary.js'

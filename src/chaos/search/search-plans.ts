@@ -1,8 +1,8 @@
 /** Turns the disruptions that a cluster offers into plans, in the order in which a search tries them. */
 import { CodedError } from '../../base/errors.js'
+import { alternate, grouped } from '../../base/lists.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
-import { alternate, grouped } from '../clients/lists.js'
 import type { FaultTarget } from '../fault-target.js'
 import { inClusterUses } from '../in-cluster.js'
 import { parseFault } from '../plan/parse-fault.js'

@@ -1,11 +1,11 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
 import { messageOf } from '../../base/errors.js'
 import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { formatDuration } from '../../checks/duration.js'
+import { count } from '../../checks/report/parts.js'
 import { type ContentionResult, goalsOf, summaryOf } from '../contention/result.js'
 import { problemOf, symptomsOf } from '../live-shrink.js'
-import { formatDuration } from '../plan/duration.js'
 import type { Plan } from '../plan/plan.js'
-import { count } from '../report/parts.js'
 import type { ChaosResult } from '../result.js'
 import type { Candidate, SearchPlans } from './candidate.js'
 

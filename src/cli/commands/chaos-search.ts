@@ -1,12 +1,11 @@
 /** `troupe chaos run --random --budget`: tries plans until one fails, and reports what it covered. */
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
-import { without } from '../../chaos/report/parts.js'
-import { formatSections } from '../../chaos/report/text.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
 import { type SearchResult, search } from '../../chaos/search/search.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
+import { formatSections, without } from '../../checks/report/parts.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'

@@ -1,6 +1,6 @@
 /** Subcommands of `troupe chaos`. */
 import { type Command, Option } from 'commander'
-import { modelNames } from '../../chaos/clients/signatures.js'
+import { modelNames } from '../../checks/histories/signatures.js'
 import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
 
 export function addChaos(program: Command, run: Run): void {

@@ -1,6 +1,6 @@
 /** What depends on the application in the pods, which API objects do not show. */
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
-import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { isSame } from '../../checks/invariants/kubernetes/same.js'
 import { ofKind } from './pods.js'
 import type { Snapshot } from './trial.js'
 

@@ -1,6 +1,6 @@
 /** The two comparisons of --explore: whether a change had an effect, and whether the path to a spec left a trace. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type FieldReader, orderKey } from '../fields.js'
 import { Oracle, type State } from '../oracle.js'

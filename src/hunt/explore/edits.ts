@@ -1,7 +1,7 @@
 /** Changes to a JSON object, as plain data. */
 
 import { isRecord } from '../../base/records.js'
-import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import { isSame } from '../../checks/invariants/kubernetes/same.js'
 
 export type Path = readonly (string | number)[]
 

@@ -1,7 +1,7 @@
 /** Reads from the cluster whether the operator accepted a version of the sample. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { isRecord } from '../../base/records.js'
-import { maskGenerated } from '../../chaos/invariants/kubernetes/generated-values.js'
+import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { wordsOf } from './field.js'
 import type { Snapshot } from './trial.js'

@@ -1,6 +1,6 @@
 /** Reads a sample object. */
 import { CodedError } from '../../base/errors.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import type { Files } from '../ports.js'

@@ -1,7 +1,7 @@
 /** Generates values for a field from its schema, its name and the sample's value. The API server has the last word on their validity. */
 
 import { isRecord } from '../../base/records.js'
-import { isSame } from '../../chaos/invariants/kubernetes/same.js'
+import { isSame } from '../../checks/invariants/kubernetes/same.js'
 import { distinct } from './edits.js'
 import { childOf, childrenOf, effectiveValue, type Field, isCount, isNamed, isScalar, wordsOf } from './field.js'
 import { matchesPattern, stringsMatching } from './pattern.js'

@@ -1,7 +1,7 @@
 /** Another client deletes or edits an object that the operator created and owns. The operator must put it back. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { matchesGlob } from '../../kernel/faults.js'
 import { type Recording, survivorsOf } from '../recording.js'
 import { stableId } from '../requests.js'

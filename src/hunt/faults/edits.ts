@@ -1,7 +1,7 @@
 /** What a store event changed in its object, apart from times and values that differ in every run. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
-import { maskGenerated } from '../../chaos/invariants/kubernetes/generated-values.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
 import { createFieldReader } from '../fields.js'
 import type { StoredEvent } from '../observer.js'
 import type { Learned } from './fault.js'

@@ -1,5 +1,5 @@
 /** The watch of one resource stalls just before a write, while the other watches run. Then it delivers everything in order. */
-import { count } from '../../chaos/report/parts.js'
+import { count } from '../../checks/report/parts.js'
 import { isOfResource } from '../observer.js'
 import { eventsOf, type Recording, survivorsOf, type Write } from '../recording.js'
 import type { ClientRequest } from '../requests.js'

@@ -1,6 +1,6 @@
 /** Leadership passes to a standby before a change: the leader is killed, or it is paused and resumes without its lock. */
 import { sleep } from '../../base/clock.js'
-import { formatDuration } from '../../chaos/plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
 import type { Replica } from '../operator.js'
 import type { RunningProcess } from '../ports.js'
 import { untilIdle } from '../testbed.js'

@@ -1,5 +1,5 @@
 /** Leaves out the points that another point stands for, and those that do not reach the operator's own code. */
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { createFieldReader } from '../fields.js'
 import { isOfResource } from '../observer.js'
 import { type Recording, survivorsOf, type Write } from '../recording.js'

@@ -1,7 +1,7 @@
 /** The response to a write arrives only after Kubernetes has reacted to the write, while the operator's watches go on. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { sleep } from '../../base/clock.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Write } from '../recording.js'
 import type { SlowPoint } from '../types.js'
 import type { Fault, Injector, RunControl } from './fault.js'

@@ -2,7 +2,7 @@
 
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
-import { formatDuration } from '../../chaos/plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Operator } from '../operator.js'
 import type { Settings } from '../options.js'

@@ -1,7 +1,7 @@
 /** The first runs without faults. Made on several jobs at once, they also show whether the operator works that way. */
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { orderKey } from '../fields.js'
 import { Oracle } from '../oracle.js'

@@ -5,6 +5,7 @@ import { endsAtRefusal } from '../explore/refused-changes.js'
 import type { Sample } from '../explore/sample.js'
 import { candidatesOf } from '../faults/catalog.js'
 import type { Candidate } from '../faults/fault.js'
+import { maskEvidence } from '../mask-evidence.js'
 import type { Testbed } from '../testbed.js'
 import type { HuntFault, PointKind } from '../types.js'
 import type { Workload } from '../workload.js'
@@ -86,7 +87,7 @@ export class Job {
       return {
         ...tested,
         notes: (tested.notes ?? []).map((note) => secrets.mask(note)),
-        ...(tested.evidence && { evidence: secrets.maskEvidence(tested.evidence) }),
+        ...(tested.evidence && { evidence: maskEvidence(secrets, tested.evidence) }),
       }
     } catch (error) {
       if (!isObstacle(error)) throw error

@@ -2,7 +2,7 @@
  * Learns how long an operator's timer, such as RequeueAfter, takes to repair a wrong state. It is measured at real repairs: a reconcile
  * that reads only its caches is invisible in a run without faults, and so is the delay before a retry.
  */
-import { formatDuration } from '../../chaos/plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
 import { hasDefaultPatience, type Settings } from '../options.js'
 
 /** Covers the usual periods of 30 and 60 seconds, with jitter. */

@@ -1,6 +1,7 @@
 /** Spreads the points over the jobs, and then the findings to shrink. It can report its result at any time. */
 import type { Clock } from '../../base/clock.js'
 import { withSampleChanges } from '../explore/sample-result.js'
+import { maskEvidence } from '../mask-evidence.js'
 import type { Settings } from '../options.js'
 import { keyOf, type Symptom } from '../symptoms.js'
 import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
@@ -262,7 +263,7 @@ export class Search {
       try {
         const shrunk = await shrinkFinding(runner, plan, [finding.id, ...(finding.aliases ?? [])], () => this.#isOver())
         const { fault, description } = titleOf(shrunk?.plan ?? plan)
-        const evidence = shrunk && runner.testbed.observer.secrets.maskEvidence(shrunk.evidence)
+        const evidence = shrunk && maskEvidence(runner.testbed.observer.secrets, shrunk.evidence)
         this.#ledger.found.update(index, { ...evidence, fault, description, plan: shrunk?.plan ?? plan, isShrunk: !this.#isOver() })
       } catch (error) {
         if (!isObstacle(error)) throw error

@@ -17,7 +17,7 @@
  */
 
 import { decide } from '../../base/obligations.js'
-import { formatDuration } from '../../chaos/plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
 import { exceptions } from '../exceptions.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'

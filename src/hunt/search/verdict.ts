@@ -1,7 +1,7 @@
 /** The obligations of a hunt, from which its verdict follows. */
 
 import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
-import { formatDuration } from '../../chaos/plan/duration.js'
+import { formatDuration } from '../../checks/duration.js'
 import { effectName } from '../faults/catalog.js'
 import { invariantsOf } from '../invariants.js'
 import { namedFaults, type Settings } from '../options.js'

@@ -1,7 +1,7 @@
 /** Records what a rehearsal did and found. */
 import type { Explanation } from '../../api/causes/explanation.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { findingId } from './finding-id.js'

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Container, PodSpec, PodTemplateSpec } from '../../api/types/core-v1.js'
 import { getOwn, isRecord } from '../../base/records.js'
-import { groupKindOf } from '../../chaos/invariants/cluster-state.js'
+import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import type { FieldPath, ManifestObject } from './types.js'
 
 const inSpec = ['spec', 'template']

@@ -3,10 +3,10 @@ import { findCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
-import { type ClusterState, describeObject, uidOf } from '../../chaos/invariants/cluster-state.js'
-import { isReady, isTerminal } from '../../chaos/invariants/kubernetes/pods.js'
-import { restartsOf } from '../../chaos/invariants/pod-health.js'
 import { zoneLabel } from '../../chaos/nodes/select.js'
+import { type ClusterState, describeObject, uidOf } from '../../checks/invariants/cluster-state.js'
+import { isReady, isTerminal } from '../../checks/invariants/kubernetes/pods.js'
+import { restartsOf } from '../../checks/invariants/pod-health.js'
 import type { NodeState, PodState, PodTimeline } from './types.js'
 
 export interface TrackedPod {

@@ -1,9 +1,9 @@
 /** Builds the result of a check of manifests from its runs, and decides its outcome. */
 import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatPath } from '../../base/schema.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
 import { zoneLabel } from '../../chaos/nodes/select.js'
-import { count, some } from '../../chaos/report/parts.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { count, some } from '../../checks/report/parts.js'
 import { findingId } from './finding-id.js'
 import type { Prepared } from './input/prepare.js'
 import { isWorkload } from './objects.js'

@@ -1,7 +1,7 @@
 /** The scenario behind `troupe sim --manifests`. It goes on after a finding, and reports them all through `onRehearsal`. */
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
-import { describeObject } from '../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { nodes } from '../../client/resources.js'
 import { kubeletLabelsOf } from '../../cluster/config/node-config.js'
 import type { SimNode } from '../nodes.js'

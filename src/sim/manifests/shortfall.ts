@@ -2,9 +2,9 @@
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Job } from '../../api/types/batch-v1.js'
-import { type ClusterState, uidOf } from '../../chaos/invariants/cluster-state.js'
-import { ofKind } from '../../chaos/invariants/kinds.js'
-import { unconverged } from '../../chaos/invariants/kubernetes/convergence.js'
+import { type ClusterState, uidOf } from '../../checks/invariants/cluster-state.js'
+import { ofKind } from '../../checks/invariants/kinds.js'
+import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
 import { isBatch, isKind, replicasOf } from './objects.js'
 import type { TrackedPod } from './pod-tracker.js'
 

@@ -1,7 +1,7 @@
 /** The names of a rehearsal's steps, as `KIND` or `KIND:TARGET`. The installation always runs, and is not among them. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
-import { some } from '../../chaos/report/parts.js'
+import { some } from '../../checks/report/parts.js'
 import { isKind } from './objects.js'
 import type { NodeModel } from './rehearsal-spec.js'
 

@@ -1,8 +1,8 @@
 /** Tells apart heartbeats, progress and cycles among the changes that a cluster makes after its workload and faults have ended. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { describeObject, groupKindOf, uidOf } from '../../chaos/invariants/cluster-state.js'
-import { type EndStateMask, maskObject } from '../../chaos/invariants/kubernetes/same-end-state.js'
-import type { ObjectEvent } from '../../chaos/invariants/observed.js'
+import { describeObject, groupKindOf, uidOf } from '../../checks/invariants/cluster-state.js'
+import { type EndStateMask, maskObject } from '../../checks/invariants/kubernetes/same-end-state.js'
+import type { ObjectEvent } from '../../checks/invariants/observed.js'
 import { ScheduledWork } from './scheduled-work.js'
 
 /** Heartbeats, and kinds that only mirror pods. */

@@ -2,8 +2,8 @@
  * Watches every object change directly in the store, as one stream in revision order. Invariants are checked on this stream, because no API
  * server fault can hide a change from it.
  */
-import type { ObjectEvent } from '../../chaos/invariants/observed.js'
-import { registryEvents, registryWatch } from '../../chaos/invariants/registry-events.js'
+import type { ObjectEvent } from '../../checks/invariants/observed.js'
+import { registryEvents, registryWatch } from '../../checks/invariants/registry-events.js'
 import { createStoreClient } from '../../store/client.js'
 import type { ScenarioContext } from '../scenario-context.js'
 

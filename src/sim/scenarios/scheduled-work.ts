@@ -1,7 +1,7 @@
 /** A CronJob works for ever by design. What it makes neither keeps a run going nor belongs to the final state. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
-import { groupKindOf, uidOf } from '../../chaos/invariants/cluster-state.js'
+import { groupKindOf, uidOf } from '../../checks/invariants/cluster-state.js'
 
 /** The kinds whose status counts pods, and so follows a CronJob's. */
 const countingKinds = new Set(['batch/CronJob', 'ResourceQuota', 'policy/PodDisruptionBudget'])

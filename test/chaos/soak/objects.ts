@@ -1,19 +1,19 @@
 /** Two HTTPS clients that watch several kinds and record their history, for the watch guarantees and the cluster invariants. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KubeObject } from '../../../src/api/meta/object.js'
-import type { WatchBatch } from '../../../src/chaos/history.js'
-import { createMonitor, inOrder } from '../../../src/chaos/invariants/monitor.js'
+import type { Check } from '../../../src/chaos/report/extra-sections.js'
+import type { ChaosEvent } from '../../../src/chaos/result.js'
+import type { WatchBatch } from '../../../src/checks/history.js'
+import { createMonitor, inOrder } from '../../../src/checks/invariants/monitor.js'
 import {
   checkObjectWatches,
   type ObjectChange,
   type ObjectVersion,
   type ObjectWatch,
   type ObjectWatchEvent,
-} from '../../../src/chaos/invariants/object-watch.js'
-import type { Observed } from '../../../src/chaos/invariants/observed.js'
-import { describeViolation } from '../../../src/chaos/invariants/violation.js'
-import type { Check } from '../../../src/chaos/report/extra-sections.js'
-import type { ChaosEvent } from '../../../src/chaos/result.js'
+} from '../../../src/checks/invariants/object-watch.js'
+import type { Observed } from '../../../src/checks/invariants/observed.js'
+import { describeViolation } from '../../../src/checks/invariants/violation.js'
 import { type Client, createClient } from '../../../src/client/client.js'
 import { type ApiObject, type ResourceType, resourceType } from '../../../src/client/resources.js'
 import { isExpired, reasonOf } from '../../../src/client/status-error.js'

@@ -3,9 +3,9 @@
  * kubectl rolls out a Deployment, and all checkers verify the result.
  */
 
-import { describeViolation } from '../../../src/chaos/invariants/violation.js'
 import type { Check, CommandRun, MemorySeries } from '../../../src/chaos/report/extra-sections.js'
 import type { ChaosResult } from '../../../src/chaos/result.js'
+import { describeViolation } from '../../../src/checks/invariants/violation.js'
 import { createHttpTransport } from '../../../src/client/drivers/http.js'
 import { type Cluster, createCluster } from '../../../src/index.js'
 import { noKubectl } from '../../support/kubectl.js'

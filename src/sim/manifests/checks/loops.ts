@@ -1,7 +1,7 @@
 /** Reports what would go on for ever, and ends it, so that the other workloads can still be checked. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
-import { some } from '../../../chaos/report/parts.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
+import { some } from '../../../checks/report/parts.js'
 import { podSpecOf, podSpecPath, replicasOf } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal, Watcher } from '../rehearsal.js'

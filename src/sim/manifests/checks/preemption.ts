@@ -1,6 +1,6 @@
 /** Reports the pods that the scheduler preempted. A cascade is one finding, about the workload that began it. */
-import { grouped } from '../../../chaos/clients/lists.js'
-import { some } from '../../../chaos/report/parts.js'
+import { grouped } from '../../../base/lists.js'
+import { some } from '../../../checks/report/parts.js'
 import { podSpecPath } from '../objects.js'
 import { nodeOf, type TrackedPod, wasPreempted } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'

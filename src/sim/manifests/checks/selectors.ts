@@ -2,7 +2,7 @@
 import { findCondition } from '../../../api/meta/conditions.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { Service } from '../../../api/types/core-v1.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { containersIn, podMetadataOf, podSpecOf, scales } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
 import type { Autoscaler, Rehearsal } from '../rehearsal.js'

@@ -1,7 +1,7 @@
 /** Reports workloads that a cluster at rest has not converged. The blockers of `troupe why` decide the field and the remedy. */
 import type { Blocker, Explanation } from '../../../api/causes/explanation.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject, uidOf } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject, uidOf } from '../../../checks/invariants/cluster-state.js'
 import type { Problem } from '../ledger.js'
 import { isBatch, podSpecOf, podSpecPath, replicasOf } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'

@@ -1,7 +1,7 @@
 /** Turns the input into objects that can be applied to a new cluster. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { isRecord } from '../../../base/records.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { annotationOf, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, valueAt } from '../objects.js'
 import type { Manifest } from '../types.js'
 import type { Assumptions } from './assumptions.js'

@@ -1,7 +1,7 @@
 /** Builds the spec of a rehearsal from the user's manifests. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { CodedError } from '../../../base/errors.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import {
   annotationOf,
   containersIn,

@@ -1,7 +1,7 @@
 /** Stops a node, and then a zone, for long enough that their pods are replaced. */
-import { grouped } from '../../../chaos/clients/lists.js'
+import { grouped } from '../../../base/lists.js'
 import { inject } from '../../../chaos/injection.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { AvailabilityWatch, detectionMs } from '../checks/availability.js'
 import { type Group, groupsOf, isServing } from '../checks/groups.js'
 import { isKind, replicasOf } from '../objects.js'

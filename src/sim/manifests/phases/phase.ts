@@ -1,7 +1,7 @@
 /** What all phases of a rehearsal share. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { WorkloadRef } from '../../../chaos/faults/operations.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { checkPreemptions } from '../checks/preemption.js'
 import { reportAllStuck } from '../checks/stuck.js'
 import type { TrackedPod } from '../pod-tracker.js'

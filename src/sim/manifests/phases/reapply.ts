@@ -1,6 +1,6 @@
 /** Applies the workloads again, as every release and every GitOps sync does. That should change nothing. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { numberAt, replicasOf } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { workloadStep } from '../steps.js'

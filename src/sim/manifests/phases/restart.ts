@@ -1,7 +1,7 @@
 /** Rolls each workload. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
 import { whyNoRollout } from '../../../chaos/operations/rollout.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { AvailabilityWatch } from '../checks/availability.js'
 import { checkSkew, mustSpread, skewOf } from '../checks/skew.js'
 import { reportStuck } from '../checks/stuck.js'

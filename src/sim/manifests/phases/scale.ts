@@ -1,6 +1,6 @@
 /** Scales each workload up and back. What goes wrong at a size that the manifests do not ask for is only a note. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { checkSkew, mustSpread, skewOf } from '../checks/skew.js'
 import { diagnose } from '../checks/stuck.js'
 import { numberAt, podSpecOf, replicasOf } from '../objects.js'

@@ -1,6 +1,6 @@
 /** Has the API server validate the objects that do not affect pods, and their upgrade. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../chaos/invariants/cluster-state.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../lean.js'
 import { identityOf, isHook, isKind, valueAt } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'

@@ -1,5 +1,5 @@
 /** Draws the pods on each node over virtual time, as inline SVG with a caption that lists what is left out. */
-import { count, some, text } from '../../../chaos/report/parts.js'
+import { count, some, text } from '../../../checks/report/parts.js'
 import type { PodTimeline, StoryLine } from '../types.js'
 import { type Excerpt, excerptOf, type Focus, type NodeRow } from './excerpt.js'
 import { type Drawing, drawnStates, podBars, podCounts } from './pod-shapes.js'

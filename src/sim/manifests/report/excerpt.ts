@@ -1,5 +1,5 @@
 /** Selects the part of a run that one chart shows. */
-import { count } from '../../../chaos/report/parts.js'
+import { count } from '../../../checks/report/parts.js'
 import type { ManifestFinding, NodeState, PodState, PodTimeline } from '../types.js'
 
 interface Period<State = PodState> {

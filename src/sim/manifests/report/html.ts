@@ -1,8 +1,8 @@
 /** Renders a check of manifests as one HTML page. The page is a pure function of the result, and has no scripts or external resources. */
 import { formatExplanation } from '../../../api/causes/format.js'
 import { producerOf } from '../../../base/version.js'
-import { listSection, page } from '../../../chaos/report/page.js'
-import { count, some, table, text } from '../../../chaos/report/parts.js'
+import { listSection, page } from '../../../checks/report/page.js'
+import { count, some, table, text } from '../../../checks/report/parts.js'
 import type { ManifestFinding, ManifestResult, StoryLine } from '../types.js'
 import { podChart } from './chart.js'
 import { manifestStyle } from './style.js'

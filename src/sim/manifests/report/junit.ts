@@ -1,7 +1,7 @@
 /** A check of manifests as JUnit XML: a test case for the verdict, and one for each finding. An inconclusive check is an error. */
 import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { producerOf } from '../../../base/version.js'
-import { junitSuite, type TestCase } from '../../../chaos/report/junit-suite.js'
+import { junitSuite, type TestCase } from '../../../checks/report/junit-suite.js'
 import type { ManifestFinding, ManifestResult } from '../types.js'
 import { acceptedLine, findingLines, isOpen, type ManifestReportOptions, scopeLines, summary } from './text.js'
 

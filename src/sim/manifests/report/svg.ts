@@ -1,5 +1,5 @@
 /** The shapes of the chart. Each function escapes the text that it is given. */
-import { text } from '../../../chaos/report/parts.js'
+import { text } from '../../../checks/report/parts.js'
 
 /** The width of the plot, which starts at x = 0. */
 export const plotWidth = 720

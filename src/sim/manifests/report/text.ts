@@ -3,7 +3,7 @@ import type { Explanation } from '../../../api/causes/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../../api/causes/format.js'
 import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { producerOf } from '../../../base/version.js'
-import { count } from '../../../chaos/report/parts.js'
+import { count } from '../../../checks/report/parts.js'
 import type { ManifestFinding, ManifestResult, SourceLocation, StoryLine } from '../types.js'
 
 export interface ManifestReportOptions {

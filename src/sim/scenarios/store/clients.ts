@@ -1,7 +1,7 @@
 /** The clients of the store scenario. They read, write and watch a few keys in every supported way, and record the history. */
 import { sleep } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'
-import { recordStore, type StoreRecorder } from '../../../chaos/invariants/recorded-store.js'
+import { recordStore, type StoreRecorder } from '../../../checks/invariants/recorded-store.js'
 import { createStoreClient } from '../../../store/client.js'
 import type { Operation, RangeParams, TxnParams } from '../../../store/protocol.js'
 import type { ScenarioContext } from '../../scenario-context.js'

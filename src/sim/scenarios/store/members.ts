@@ -1,7 +1,7 @@
 /** Tracks the store's Raft members, and checks Raft's invariants on each member's memory and disk state after every round. */
 import { CodedError } from '../../../base/errors.js'
-import { createRaftMonitor } from '../../../chaos/invariants/raft.js'
-import { describeViolation, type Violation } from '../../../chaos/invariants/violation.js'
+import { createRaftMonitor } from '../../../checks/invariants/raft.js'
+import { describeViolation, type Violation } from '../../../checks/invariants/violation.js'
 import type { RaftView } from '../../raft-probe.js'
 import type { ScenarioContext } from '../../scenario-context.js'
 

@@ -2,8 +2,8 @@
  * Checks a watch while it runs, so that a trace shows a violation at the time it happens. Only the guarantees that need no knowledge of the
  * writes are checked here: order, duplicates and progress. The final check of the whole history (store.ts) finds the same violations again.
  */
-import { recorded, type StoreWatchRequest } from '../../../chaos/invariants/store-history.js'
-import { checkWatches, type StoreWatch } from '../../../chaos/invariants/watch-guarantees.js'
+import { recorded, type StoreWatchRequest } from '../../../checks/invariants/store-history.js'
+import { checkWatches, type StoreWatch } from '../../../checks/invariants/watch-guarantees.js'
 import type { WatchItem } from '../../../store/protocol.js'
 import type { ScenarioContext } from '../../scenario-context.js'
 

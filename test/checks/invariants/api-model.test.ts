@@ -1,0 +1,59 @@
+/** Each history is legal up to its last response, which has a right and a wrong form. */
+import t from 'tap'
+import { checkLinearizable } from '../../../src/checks/invariants/linearizable.js'
+import { apiModel } from '../../../src/checks/invariants/models/api.js'
+
+const view = (value, version, more = {}) => ({ name: 'a', uid: 'u', version, value, finalizers: [], isDeleting: false, ...more })
+const objects = (...all) => ({ type: 'objects', objects: all })
+const is = (value, version, more?) => objects(view(value, version, more))
+const refused = (reason) => ({ type: 'refused', reason })
+const done = { type: 'done' }
+const on = (type, more = {}) => ({ type, name: 'a', ...more })
+const create = (name, value, version, more = {}) => [on('create', { name, value, ...more }), is(value, version, { name, ...more })]
+const created = create('a', 'x', 1)
+const held = { finalizers: ['f'] }
+const [swap, append, get, list] = [on('update', { value: 'y', ifVersion: 1 }), on('append', { value: 'y' }), on('get'), { type: 'list' }]
+const apply = (manager, value) => on('apply', { manager, value, force: false })
+const b = { name: 'b' }
+
+/** `before` has pairs of request and response. A request without a response has an unknown outcome. */
+function check(title, before, last, right, wrong, rules = {}) {
+  const verdictOf = (response) => {
+    const operations = [...before, [last, response]].map(([input, output], call) => ({
+      client: 'c',
+      input,
+      call,
+      ...(output ? { outcome: 'ok', output, return: call + 0.5 } : { outcome: 'unknown' }),
+    }))
+    return checkLinearizable(apiModel(rules), operations).verdict
+  }
+  t.strictSame([verdictOf(right), verdictOf(wrong)], ['ok', 'illegal'], title)
+}
+
+check('two equal updates of one version', [created, [swap, is('y', 2)]], swap, refused('Conflict'), is('y', 2))
+check('a conflict without another writer', [created], swap, is('y', 2), refused('Conflict'))
+check('a write without a new version', [created], swap, is('y', 5), is('y', 1))
+check('an update that changes nothing', [created], on('update', { value: 'x' }), is('x', 1), is('x', 2))
+check('two equal creates', [created], created[0], refused('AlreadyExists'), is('x', 1))
+check('two deletes', [created, [on('delete'), done]], on('delete'), refused('NotFound'), done)
+check('a delete of another uid', [created], on('delete', { ifUid: 'v' }), refused('Conflict'), done)
+check('two equal patches', [created, [append, is('xy', 2)]], append, is('xyy', 3), is('xy', 2))
+check('an unknown patch applies at most once', [created, [append]], get, is('xy', 2), is('xyy', 3))
+check('an unknown write may apply late', [created, [swap], [get, is('x', 1)]], get, is('y', 2), is('y', 1))
+check('an unknown write has one version', [created, [swap], [get, is('y', 2)]], get, is('y', 2), is('y', 3))
+const terminating = is('x', 2, { ...held, isDeleting: true })
+check('a finalizer delays a removal', [create('a', 'x', 1, held), [on('delete'), done]], get, terminating, refused('NotFound'))
+const shared = [
+  [apply('m', 'x'), is('x', 1)],
+  [apply('n', 'x'), is('x', 2)],
+]
+check('two managers share a value', shared, apply('m', 'y'), refused('Conflict'), is('y', 3))
+const bind = on('bind', { value: 'node' })
+check('two bindings to one node', [create('a', '', 1), [bind, done]], bind, refused('Conflict'), done)
+const two = [create('a', '', 1), create('b', '', 2)]
+check('a budget', [...two, [on('evict'), done]], on('evict', b), refused('TooManyRequests'), done, { availableMin: 1 })
+check('a quota', [created], on('create', { ...b, value: 'y' }), refused('Forbidden'), is('y', 2, b), { countMax: 1 })
+check('a node port', [created], on('create', { ...b, value: 'x' }), refused('Invalid'), is('x', 2, b), { hasUniqueValues: true })
+const volumes = { isValueAssigned: true, hasOtherWriters: true }
+check('a volume', [...two, [get, is('v', 3)]], on('get', b), is('', 4, b), is('v', 4, b), volumes)
+check('a list that lacks an object', two, list, objects(view('', 1), view('', 2, b)), is('', 1))
