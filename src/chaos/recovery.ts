@@ -10,6 +10,7 @@ import { some } from '../checks/report/parts.js'
 import { type BusyActor, describeBusy } from '../client/barrier.js'
 import type { Source } from './application-result.js'
 import type { Fault } from './catalog.js'
+import { faultCatalog } from './catalog.js'
 import { explainSuspects, latestWrite } from './causes.js'
 import { excuseOwnWrites } from './clients/own-writes.js'
 import type { FaultTarget } from './fault-target.js'
@@ -42,7 +43,6 @@ const catchUpMs = 3_000
 const writeMsMin = 1_000
 /** How long a kubelet may take to report a kill, on an idle machine. */
 const killReportMs = 2_000
-export const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop', 'power-loss']
 
 function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
   const [label, subject] = [kind === 'invariant' ? 'invariant violated' : 'not converged', violation.invariant]
@@ -229,7 +229,7 @@ export class RecoveryCheck {
     this.#injected.delete(id)
     const kind = injected && ('selector' in injected.fault ? 'Pod' : 'nodes' in injected.fault && 'Node')
     if (!kind || !this.#monitor) return
-    const kills = containerKillers.includes(injected.fault.type)
+    const kills = faultCatalog[injected.fault.type].kills === 'containers'
     for (const name of injected.actors) this.#monitor.disturb(`${kind} ${name}`, kills)
     if (kills && injected.actors.length > 0) this.#killReported = new Deadline(this.#context.meter, killReportMs)
   }

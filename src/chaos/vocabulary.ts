@@ -42,7 +42,27 @@ export interface Parameter {
   readonly choices?: readonly string[]
 }
 
-export interface FaultKind {
+/** What the search, the checks and the chaos objects need to know about a fault type. */
+export interface FaultTraits {
+  /** The group of `--faults` in which a search draws it. The group `default` includes `operations`. */
+  readonly group: 'default' | 'operations' | 'file-damage' | 'actors' | 'none'
+  /** What it ends on the pods or nodes that it selects: their containers, which then restart, or the whole pods. */
+  readonly kills: 'containers' | 'pods' | 'nothing'
+  /**
+   * Who may use it in a chaos object. With a list, a user who has rights on its targets may set those parameters, and any other parameter
+   * needs a cluster administrator.
+   */
+  readonly rights: 'administrator' | readonly string[]
+  /** What precedes its targets in a description. Default: its type. */
+  readonly verb?: string
+  /** Whether it needs the oci runtime, and with 'pod-network' also a pod that does not use its node's network. */
+  readonly needs?: 'oci' | 'pod-network'
+}
+
+/** The traits of a fault of Troupe's own components. */
+export const ofComponents = (group: 'actors' | 'none'): FaultTraits => ({ group, kills: 'nothing', rights: 'administrator' })
+
+export interface FaultKind extends FaultTraits {
   readonly layer: FaultLayer | 'node' | 'operation'
   readonly about: string
   /** What one hit is, such as 'packet dropped'. A step without hits has tested nothing. */

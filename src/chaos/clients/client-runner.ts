@@ -19,7 +19,7 @@ import { Deadline } from '../load.js'
 import type { Signs } from '../observation.js'
 import type { PlanClient } from '../plan/plan.js'
 import { lastLineOf } from '../probes.js'
-import { containerKillers, type RecoveryContext } from '../recovery.js'
+import type { RecoveryContext } from '../recovery.js'
 import type { ChaosEvent, ClientResult } from '../result.js'
 import { RecoveryWait } from './recovery-wait.js'
 
@@ -65,7 +65,7 @@ export class ClientRunner {
       const { id, step, fault, actors } = event
       this.#history.mark({ f: 'start', value: step, id })
       if (faultCatalog[fault.type].lasts || isOperation(fault)) this.#lasting.add(id)
-      const kills = fault.type === 'pod-kill' || fault.type === 'drain' || containerKillers.includes(fault.type)
+      const kills = faultCatalog[fault.type].kills !== 'nothing'
       if (kills && actors.some((target) => this.#hosts.includes(target))) this.#killedBy ??= step
     }
     if (event.type === 'healed' && this.#lasting.delete(event.id)) this.#history.mark({ f: 'stop', value: event.step, id: event.id })

@@ -1,6 +1,6 @@
 /** Actor faults. The FaultTarget performs kills, and the actor's own message loop applies the other faults. */
 import type { FaultSpec } from '../../kernel/faults.js'
-import { actorsParameter, bothModes, type FaultCommand, type FaultKind, type Pick, pickParameter } from '../vocabulary.js'
+import { actorsParameter, bothModes, type FaultCommand, type FaultKind, ofComponents, type Pick, pickParameter } from '../vocabulary.js'
 
 interface OnActors {
   /** Globs of names or roles. */
@@ -20,6 +20,7 @@ export type ActorFault = OnActors &
 
 const target = { actors: actorsParameter, pick: pickParameter }
 const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultKind => ({
+  ...ofComponents('none'),
   layer: 'actor',
   about,
   hit,
@@ -31,7 +32,7 @@ const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultK
 })
 
 export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
-  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed'),
+  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed', { group: 'actors' }),
   'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', 'running actor killed', {
     parameters: {
       ...target,
@@ -43,13 +44,14 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
     "Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.",
     'running actor blocked',
     {
+      group: 'actors',
       parameters: {
         ...target,
         forMs: { type: 'duration', about: 'Time after which the actor recovers by itself (default: never)', min: 1 },
       },
     },
   ),
-  pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { lasts: true }),
+  pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { group: 'actors', lasts: true }),
   slow: kind('Slows the handling of every message.', 'message delayed', {
     lasts: true,
     parameters: {

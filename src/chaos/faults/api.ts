@@ -5,6 +5,7 @@ import {
   type FaultCommand,
   type FaultKind,
   type FaultSafety,
+  ofComponents,
   type Parameter,
   probabilityParameter,
   type TargetActor,
@@ -51,6 +52,7 @@ const scope: Parameter = {
   default: 'allowed',
 }
 const kind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}, within: FaultSafety = 'safe'): FaultKind => ({
+  ...ofComponents('none'),
   layer: 'api',
   about,
   hit,

@@ -1,5 +1,5 @@
 /** Clock faults, which change the time that an actor reads. */
-import { actorsParameter, bothModes, type FaultCommand, type FaultKind, type Pick, pickParameter } from '../vocabulary.js'
+import { actorsParameter, bothModes, type FaultCommand, type FaultKind, ofComponents, type Pick, pickParameter } from '../vocabulary.js'
 
 interface OnActors {
   readonly actors: readonly string[]
@@ -16,6 +16,7 @@ export type ClockFault = OnActors &
 const target = { actors: actorsParameter, pick: pickParameter }
 const yearMs = 365 * 86_400_000
 const kind = (about: string, hit: string, parameters: FaultKind['parameters'], lasts = true): FaultKind => ({
+  ...ofComponents('none'),
   layer: 'clock',
   about,
   hit,

@@ -5,6 +5,7 @@ import {
   type FaultCommand,
   type FaultKind,
   type FaultSafety,
+  ofComponents,
   type Pick,
   pickParameter,
   probabilityParameter,
@@ -33,6 +34,7 @@ export type DiskFault = OnReplicas &
 const target = { actors: { ...actorsParameter, about: 'Store replicas, by name or role' }, pick: pickParameter }
 const some = { probability: { ...probabilityParameter, about: 'Probability that an append is affected', default: 1 } }
 const kind = (about: string, hit: string, within: FaultSafety, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+  ...ofComponents('none'),
   layer: 'disk',
   about,
   hit,

@@ -8,6 +8,7 @@ import {
   bothModes,
   type FaultCommand,
   type FaultKind,
+  ofComponents,
   type Parameter,
   probabilityParameter,
   type TargetActor,
@@ -37,6 +38,7 @@ const way = {
 }
 const ms = (about: string, more: Partial<Parameter> = {}): Parameter => ({ type: 'duration', about, ...more })
 const kind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
+  ...ofComponents('actors'),
   layer: 'message',
   about,
   hit,

@@ -25,7 +25,9 @@ export const nodeParameters: FaultKind['parameters'] = {
   ...sampleParameters,
 }
 
-const common: Omit<FaultKind, 'about' | 'hit'> = {
+const common: Omit<FaultKind, 'about' | 'hit' | 'kills'> = {
+  group: 'default',
+  rights: 'administrator',
   layer: 'node',
   stages: bothModes,
   within: 'safe',
@@ -38,6 +40,8 @@ export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
     ...common,
     about:
       'Stops the node, which ends its containers and actors and empties its memory. Unsynced data is kept. It starts again when healed.',
+    verb: 'stop',
+    kills: 'containers',
     hit: 'running node stopped',
     notChecked: 'loss of unsynced data: node-stop keeps everything written to disk, synced or not. Use power-loss to test that',
   },
@@ -45,6 +49,8 @@ export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
     ...common,
     about:
       'Like node-stop, but the claims of a StorageClass with the parameter `powerLoss: "true"` also lose their unsynced data. Needs the oci runtime as root.',
+    verb: 'cut the power of',
+    kills: 'containers',
     hit: 'volume of a powerLoss StorageClass cut',
     stages: ['threads'],
     notChecked: 'loss of unsynced data on other volumes: power-loss acts only on claims of a StorageClass with powerLoss: "true"',
@@ -52,6 +58,8 @@ export const nodeFaults: Readonly<Record<NodeFault['type'], FaultKind>> = {
   'node-partition': {
     ...common,
     about: 'Cuts the node off from the API servers. Its containers keep running. An idle node sends a message only every 10 seconds.',
+    verb: 'disconnect the API server from',
+    kills: 'nothing',
     hit: 'message blocked',
   },
 }

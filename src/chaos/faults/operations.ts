@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import { parseManifests, parseWorkload } from '../operations/parse.js'
 import { type PodRef, parseNamespace, parsePodRef } from '../plan/references.js'
-import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
+import { bothModes, type FaultKind, type FaultTraits, type Parameter } from '../vocabulary.js'
 import { type NodeTarget, nodeParameters } from './nodes.js'
 
 export interface WorkloadRef {
@@ -37,7 +37,7 @@ const workload: Parameter = {
   parse: parseWorkload,
 }
 
-const kind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
+const kind = (about: string, hit: string, parameters: FaultKind['parameters']): Omit<FaultKind, keyof FaultTraits> => ({
   layer: 'operation',
   about,
   hit,
@@ -51,37 +51,63 @@ const kind = (about: string, hit: string, parameters: FaultKind['parameters']): 
 })
 
 export const operations: Readonly<Record<Operation['type'], FaultKind>> = {
-  apply: kind('Applies objects on the server side, and waits for the workloads among them to roll out.', 'object created or changed', {
-    manifests: {
-      type: 'list',
-      about: 'Up to 1,000 objects. In a plan file, it can be the path of a file, folder or kustomization, relative to the plan',
-      required: true,
-      parse: parseManifests,
-    },
-    namespace,
-  }),
-  'rolling-restart': kind('Replaces the pods as `kubectl rollout restart` does, and waits for the rollout.', 'pod replaced', {
-    workload,
-    namespace,
-  }),
-  scale: kind('Scales a Deployment or StatefulSet, and waits for its pods.', 'pod added or removed', {
-    workload,
-    namespace,
-    replicas: { type: 'integer', about: 'The new number of pods', required: true, min: 0, max: 10_000 },
-    restore: { type: 'boolean', about: 'Scale back to the earlier number afterwards' },
-  }),
-  drain: kind('Drains one node after another as `kubectl drain --ignore-daemonsets` does, and uncordons each again.', 'pod evicted', {
-    ...nodeParameters,
-    hold: { type: 'duration', about: 'Time for which an empty node stays cordoned', default: holdMsDefault, min: 0, max: dayMs },
-    force: { type: 'boolean', about: 'Also evict pods that have no controller' },
-    deleteEmptyDirData: { type: 'boolean', about: 'Also evict pods that have an emptyDir volume' },
-  }),
+  apply: {
+    ...kind('Applies objects on the server side, and waits for the workloads among them to roll out.', 'object created or changed', {
+      manifests: {
+        type: 'list',
+        about: 'Up to 1,000 objects. In a plan file, it can be the path of a file, folder or kustomization, relative to the plan',
+        required: true,
+        parse: parseManifests,
+      },
+      namespace,
+    }),
+    group: 'none',
+    kills: 'nothing',
+    // Admission would have to see the object's writer, who could otherwise grant themselves a role.
+    rights: 'administrator',
+  },
+  'rolling-restart': {
+    ...kind('Replaces the pods as `kubectl rollout restart` does, and waits for the rollout.', 'pod replaced', {
+      workload,
+      namespace,
+    }),
+    verb: 'restart the pods of',
+    group: 'operations',
+    kills: 'nothing',
+    rights: ['workload', 'namespace'],
+  },
+  scale: {
+    ...kind('Scales a Deployment or StatefulSet, and waits for its pods.', 'pod added or removed', {
+      workload,
+      namespace,
+      replicas: { type: 'integer', about: 'The new number of pods', required: true, min: 0, max: 10_000 },
+      restore: { type: 'boolean', about: 'Scale back to the earlier number afterwards' },
+    }),
+    group: 'operations',
+    kills: 'nothing',
+    rights: ['workload', 'namespace', 'replicas', 'restore'],
+  },
+  drain: {
+    ...kind('Drains one node after another as `kubectl drain --ignore-daemonsets` does, and uncordons each again.', 'pod evicted', {
+      ...nodeParameters,
+      hold: { type: 'duration', about: 'Time for which an empty node stays cordoned', default: holdMsDefault, min: 0, max: dayMs },
+      force: { type: 'boolean', about: 'Also evict pods that have no controller' },
+      deleteEmptyDirData: { type: 'boolean', about: 'Also evict pods that have an emptyDir volume' },
+    }),
+    group: 'operations',
+    kills: 'pods',
+    rights: 'administrator',
+  },
   command: {
     ...kind('Runs a program without a shell. It must exit with 0.', 'command completed', {
       command: { type: 'list', about: 'The program and its arguments', required: true },
       pod: { type: 'object', about: 'The pod to run it in, as for a client (default: the host)', parse: parsePodRef },
     }),
     stages: ['threads'],
+    verb: 'run',
+    group: 'none',
+    kills: 'nothing',
+    rights: ['command', 'pod'],
   },
 }
 

@@ -2,7 +2,7 @@
 import { clockNames, ioMethods } from '../../base/container-effects.js'
 import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
 import { type PlanReader, refusePlan } from '../plan/plan-reader.js'
-import { type FileFault, fileFaultTypes, parseClaimGlob } from '../pods/file-damage.js'
+import { type FileFault, parseClaimGlob } from '../pods/file-damage.js'
 import { type IoTimeFault, parseAbsolutePath, parseMethods, parsePathGlob, parseTimeOffset } from '../pods/io-time.js'
 import {
   parseBandwidth,
@@ -17,7 +17,7 @@ import {
 } from '../pods/parse-effects.js'
 import { modes, type PodSelector, type PodTarget, parseSample, parseSelector } from '../pods/selector.js'
 import { aroundOf, membersMin, type SplitFault, splitShapes } from '../pods/split.js'
-import { bothModes, type FaultKind, type Parameter } from '../vocabulary.js'
+import { bothModes, type FaultKind, type FaultTraits, type Parameter } from '../vocabulary.js'
 
 export interface Peers {
   readonly direction: 'to' | 'from' | 'both'
@@ -41,17 +41,8 @@ export type PodFault = PodTarget &
     | ({ readonly type: 'pod-http' } & HttpEffect)
   )
 
-export const networkFaultTypes: readonly string[] = ['pod-partition', 'pod-split', 'pod-traffic', 'pod-dns', 'pod-http']
-export const ociFaultTypes = [
-  ...networkFaultTypes,
-  ...fileFaultTypes,
-  'pod-pause',
-  'pod-stress',
-  'pod-io-error',
-  'pod-io-latency',
-  'pod-disk-full',
-  'pod-clock-skew',
-]
+const peerFields = ['direction', 'target', 'externalTargets']
+const ioFields = ['containerNames', 'volumePath', 'path', 'methods', 'percent']
 export const netemFields = ['delay', 'loss', 'duplicate', 'corrupt', 'rate'] as const
 
 const object = (about: string, parse: (reader: PlanReader, name: string) => unknown): Parameter => ({
@@ -89,7 +80,7 @@ const ioFilter: FaultKind['parameters'] = {
   containerNames,
 }
 
-const podKind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+const podKind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}): Omit<FaultKind, keyof FaultTraits> => ({
   layer: 'pod',
   about,
   hit,
@@ -104,12 +95,12 @@ const podKind = (about: string, hit: string, parameters: FaultKind['parameters']
 })
 
 /** A fault that the ptrace tracer of the oci runtime applies. */
-const tracerKind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
+const tracerKind = (about: string, hit: string, parameters: FaultKind['parameters']): Omit<FaultKind, keyof FaultTraits> => ({
   ...podKind(`${about} Needs the oci runtime on x86-64.`, hit, parameters),
   experimental: true,
 })
 
-const fileKind = (about: string, parameters: FaultKind['parameters']): FaultKind => ({
+const fileKind = (about: string, parameters: FaultKind['parameters']): Omit<FaultKind, keyof FaultTraits> => ({
   ...podKind(`${about} The damage is permanent. Needs the oci runtime.`, 'file damaged', {
     volume: { type: 'text', about: "The name of the pod's volume, which must be a claim (default: its first claim)" },
     path: {
@@ -130,22 +121,48 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
     }),
     stages: bothModes,
     lasts: false,
+    verb: 'delete',
+    group: 'default',
+    kills: 'pods',
+    rights: ['gracePeriod'],
   },
   'container-kill': {
     ...podKind('Kills containers. The restart policy applies.', 'container killed', {
       containerNames: required({ type: 'list', about: 'Containers to kill' }),
     }),
     lasts: false,
+    verb: 'kill containers of',
+    group: 'default',
+    kills: 'containers',
+    rights: ['containerNames'],
   },
-  'pod-failure': podKind("Kills the pod's containers and keeps them from starting.", 'container killed or kept from starting'),
-  'pod-pause': podKind("Pauses a container's processes with SIGSTOP. Needs the oci runtime.", 'container paused', {
-    containerNames: { type: 'list', about: 'Containers to pause (default: all)' },
-  }),
-  'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', 'packet dropped', peers),
-  'pod-split': podKind(
-    'Partitions the selected pods into two sides, which clients can still reach. Needs the oci runtime.',
-    'packet dropped',
-    {
+  'pod-failure': {
+    ...podKind("Kills the pod's containers and keeps them from starting.", 'container killed or kept from starting'),
+    verb: 'keep down',
+    group: 'default',
+    kills: 'containers',
+    rights: [],
+  },
+  'pod-pause': {
+    ...podKind("Pauses a container's processes with SIGSTOP. Needs the oci runtime.", 'container paused', {
+      containerNames: { type: 'list', about: 'Containers to pause (default: all)' },
+    }),
+    verb: 'pause',
+    group: 'default',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['containerNames'],
+  },
+  'pod-partition': {
+    ...podKind('Drops all packets between pods. Needs the oci runtime.', 'packet dropped', peers),
+    verb: 'drop the packets of',
+    group: 'default',
+    kills: 'nothing',
+    needs: 'pod-network',
+    rights: peerFields,
+  },
+  'pod-split': {
+    ...podKind('Partitions the selected pods into two sides, which clients can still reach. Needs the oci runtime.', 'packet dropped', {
       shape: {
         type: 'choice',
         about: 'One pod against its peers, a majority and a minority, or two halves with one pod that reaches both',
@@ -156,60 +173,122 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
         'A pod selector for the member that is isolated, in the minority, or the bridge (default: a random one)',
         parseSelector,
       ),
-    },
-  ),
-  'pod-traffic': podKind(
-    "Degrades a pod's outgoing traffic. Needs the oci runtime. Uses netem, or a packet relay if the kernel lacks it.",
-    'packet affected',
-    {
-      ...peers,
-      delay: object('latency, jitter, correlation, reorder', parseDelay),
-      loss: object('loss and correlation, in percent', parseProbability),
-      duplicate: object('duplicate and correlation, in percent', parseProbability),
-      corrupt: object('corrupt and correlation, in percent', parseProbability),
-      rate: object('rate, such as 1mbps', parseRate),
-      bandwidth: object('A token bucket: rate, limit, buffer, peakrate, minburst', parseBandwidth),
-    },
-  ),
-  'pod-stress': podKind(
-    "Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.",
-    'worker that used CPU or memory',
-    {
+    }),
+    verb: 'partition',
+    group: 'default',
+    kills: 'nothing',
+    needs: 'pod-network',
+    rights: ['shape', 'around'],
+  },
+  'pod-traffic': {
+    ...podKind(
+      "Degrades a pod's outgoing traffic. Needs the oci runtime. Uses netem, or a packet relay if the kernel lacks it.",
+      'packet affected',
+      {
+        ...peers,
+        delay: object('latency, jitter, correlation, reorder', parseDelay),
+        loss: object('loss and correlation, in percent', parseProbability),
+        duplicate: object('duplicate and correlation, in percent', parseProbability),
+        corrupt: object('corrupt and correlation, in percent', parseProbability),
+        rate: object('rate, such as 1mbps', parseRate),
+        bandwidth: object('A token bucket: rate, limit, buffer, peakrate, minburst', parseBandwidth),
+      },
+    ),
+    verb: 'degrade the traffic of',
+    group: 'default',
+    kills: 'nothing',
+    needs: 'pod-network',
+    rights: [...peerFields, 'delay', 'loss', 'duplicate', 'corrupt', 'rate', 'bandwidth'],
+  },
+  'pod-stress': {
+    ...podKind("Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.", 'worker that used CPU or memory', {
       stressors: required(object('cpu (workers, load) and memory (workers, size, oomScoreAdj)', parseStressors)),
       containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
-    },
-  ),
-  'pod-io-error': tracerKind("Fails a container's file operations in a directory.", 'call failed', {
-    ...ioFilter,
-    errno: { type: 'integer', about: 'Linux error number; 5 is EIO', default: 5, min: 1, max: 133 },
-  }),
-  'pod-io-latency': tracerKind("Delays a container's file operations in a directory.", 'call delayed', {
-    ...ioFilter,
-    delay: required({ type: 'duration', about: 'Delay added to each call', min: 1, max: 3_600_000 }),
-  }),
-  'pod-disk-full': tracerKind("Fails a container's writes and new files in a directory with ENOSPC.", 'call that met the full disk', {
-    volumePath,
-    containerNames,
-  }),
-  'pod-file-truncate': fileKind("Cuts off the end of a file in a pod's claim.", {
-    bytes: { type: 'integer', about: 'Bytes to remove; a shorter file becomes empty', default: 64, min: 1 },
-  }),
-  'pod-file-bitflip': fileKind("Flips random bits of a file in a pod's claim.", {
-    bits: { type: 'integer', about: 'Number of bits to flip', default: 1, min: 1, max: 4_096 },
-  }),
-  'pod-clock-skew': tracerKind('Shifts the clocks of a container.', 'read of a shifted clock', {
-    timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
-    clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
-    containerNames,
-  }),
-  'pod-dns': podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", 'query falsified', {
-    action: required({ type: 'choice', about: 'Respond with SERVFAIL, or with a random address', choices: ['error', 'random'] }),
-    patterns: { type: 'list', about: 'Domain names, with `?` and a final `*` as wildcards (default: all)', parse: parsePatterns },
-  }),
-  'pod-http': podKind(
-    "Aborts, delays or changes a pod's incoming and outgoing HTTP/1 exchanges. Needs the oci runtime.",
-    'exchange affected',
-    {
+    }),
+    verb: 'stress',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['containerNames', 'stressors'],
+  },
+  'pod-io-error': {
+    ...tracerKind("Fails a container's file operations in a directory.", 'call failed', {
+      ...ioFilter,
+      errno: { type: 'integer', about: 'Linux error number; 5 is EIO', default: 5, min: 1, max: 133 },
+    }),
+    verb: 'fail the file operations of',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: [...ioFields, 'errno'],
+  },
+  'pod-io-latency': {
+    ...tracerKind("Delays a container's file operations in a directory.", 'call delayed', {
+      ...ioFilter,
+      delay: required({ type: 'duration', about: 'Delay added to each call', min: 1, max: 3_600_000 }),
+    }),
+    verb: 'delay the file operations of',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: [...ioFields, 'delay'],
+  },
+  'pod-disk-full': {
+    ...tracerKind("Fails a container's writes and new files in a directory with ENOSPC.", 'call that met the full disk', {
+      volumePath,
+      containerNames,
+    }),
+    verb: 'fill the disk of',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['containerNames', 'volumePath'],
+  },
+  'pod-file-truncate': {
+    ...fileKind("Cuts off the end of a file in a pod's claim.", {
+      bytes: { type: 'integer', about: 'Bytes to remove; a shorter file becomes empty', default: 64, min: 1 },
+    }),
+    verb: 'truncate a file of',
+    group: 'file-damage',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['volume', 'path', 'bytes'],
+  },
+  'pod-file-bitflip': {
+    ...fileKind("Flips random bits of a file in a pod's claim.", {
+      bits: { type: 'integer', about: 'Number of bits to flip', default: 1, min: 1, max: 4_096 },
+    }),
+    verb: 'flip bits in a file of',
+    group: 'file-damage',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['volume', 'path', 'bits'],
+  },
+  'pod-clock-skew': {
+    ...tracerKind('Shifts the clocks of a container.', 'read of a shifted clock', {
+      timeOffset: required({ type: 'duration', about: 'Offset, which may be negative; at most 100 years', parse: parseTimeOffset }),
+      clockIds: { type: 'choices', about: 'Clocks to shift', choices: clockNames, default: ['CLOCK_REALTIME'] },
+      containerNames,
+    }),
+    verb: 'shift the clock of',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'oci',
+    rights: ['containerNames', 'timeOffset', 'clockIds'],
+  },
+  'pod-dns': {
+    ...podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", 'query falsified', {
+      action: required({ type: 'choice', about: 'Respond with SERVFAIL, or with a random address', choices: ['error', 'random'] }),
+      patterns: { type: 'list', about: 'Domain names, with `?` and a final `*` as wildcards (default: all)', parse: parsePatterns },
+    }),
+    verb: 'falsify DNS for',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'pod-network',
+    rights: ['action', 'patterns'],
+  },
+  'pod-http': {
+    ...podKind("Aborts, delays or changes a pod's incoming and outgoing HTTP/1 exchanges. Needs the oci runtime.", 'exchange affected', {
       target: required({ type: 'choice', about: 'The message to act on', choices: ['Request', 'Response'] }),
       port: required({ type: 'integer', about: 'The port that the pod listens on, or connects to', min: 1, max: 65_535 }),
       path: { type: 'text', about: 'Path to match; `*` and `?` are wildcards' },
@@ -221,8 +300,13 @@ export const podFaults: Readonly<Record<PodFault['type'], FaultKind>> = {
       delay: { type: 'duration', about: 'Time to hold the message', min: 0, max: 86_400_000 },
       replace: object('New path, method, code, body (base64), queries or headers', parseReplace),
       patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
-    },
-  ),
+    }),
+    verb: 'disturb the HTTP traffic of',
+    group: 'none',
+    kills: 'nothing',
+    needs: 'pod-network',
+    rights: ['target', 'port', 'path', 'method', 'code', 'request_headers', 'response_headers', 'abort', 'delay', 'replace', 'patch'],
+  },
 }
 
 /** Each of a fault's pod selectors, with its path in the fault. */

@@ -3,43 +3,19 @@ import { isRecord } from '../../base/records.js'
 import { formatDuration } from '../../checks/duration.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { some } from '../../checks/report/parts.js'
-import { type Fault, type FaultType, faultCatalog } from '../catalog.js'
+import { type Fault, faultCatalog } from '../catalog.js'
 import type { NodeTarget } from '../faults/nodes.js'
 import type { PodSelector, PodTarget, Sample } from '../pods/selector.js'
 import type { Step } from './plan.js'
 
-/** What precedes the targets. A fault without an entry is introduced by its type. */
-const verbs: Partial<Record<FaultType, string>> = {
-  'pod-kill': 'delete',
-  'container-kill': 'kill containers of',
-  'pod-failure': 'keep down',
-  'pod-pause': 'pause',
-  'pod-partition': 'drop the packets of',
-  'pod-split': 'partition',
-  'pod-traffic': 'degrade the traffic of',
-  'pod-stress': 'stress',
-  'pod-io-error': 'fail the file operations of',
-  'pod-io-latency': 'delay the file operations of',
-  'pod-disk-full': 'fill the disk of',
-  'pod-clock-skew': 'shift the clock of',
-  'pod-dns': 'falsify DNS for',
-  'pod-http': 'disturb the HTTP traffic of',
-  'pod-file-truncate': 'truncate a file of',
-  'pod-file-bitflip': 'flip bits in a file of',
-  'node-stop': 'stop',
-  'power-loss': 'cut the power of',
-  'node-partition': 'disconnect the API server from',
-  'rolling-restart': 'restart the pods of',
-  command: 'run',
-}
 const targetFields = ['type', 'selector', 'mode', 'value', 'nodes', 'zones', 'actors', 'workload', 'manifests', 'command']
 
 export function describeFault(fault: Fault): string {
-  const { parameters } = faultCatalog[fault.type]
+  const { parameters, verb = fault.type } = faultCatalog[fault.type]
   const details = Object.entries(fault)
     .filter(([name, value]) => value !== undefined && !targetFields.includes(name) && value !== parameters[name]?.default)
     .map(([name, value]) => describeField(name, value, parameters[name]?.type === 'duration'))
-  return [verbs[fault.type] ?? fault.type, targetsOf(fault), details.length > 0 && `(${details.join('; ')})`].filter(Boolean).join(' ')
+  return [verb, targetsOf(fault), details.length > 0 && `(${details.join('; ')})`].filter(Boolean).join(' ')
 }
 
 export const describeStep = ({ name, atMs, forMs, fault }: Step): string =>

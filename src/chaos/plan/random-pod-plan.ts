@@ -2,6 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
 import { keyOf, services } from '../../client/resources.js'
+import { faultCatalog, isFaultType } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { PodFault } from '../faults/pods.js'
 import { parseFault } from './parse-fault.js'
@@ -47,7 +48,7 @@ const generators = {
 
 type Kind = keyof typeof generators
 
-const killers: readonly string[] = ['pod-kill', 'container-kill', 'pod-failure']
+const kills = (kind: string): boolean => isFaultType(kind) && faultCatalog[kind].kills !== 'nothing'
 const stepsMax = 8
 const forMsMin = 1_000
 const durationMsMin = 5 * forMsMin
@@ -75,13 +76,13 @@ export async function randomPodPlan(cluster: FaultTarget, base: Plan, namespace:
   const peers = workloads.filter(({ pods }) => pods.every(({ spec }) => !spec?.hostNetwork))
   // Unless the plan makes traffic of its own, only a kill is sure to act.
   const makesTraffic = Boolean(base.clients) || base.probes.some(({ phases }) => phases.includes('during'))
-  const needsKill = !makesTraffic && killers.some((kind) => usable.has(kind as Kind))
+  const needsKill = !makesTraffic && [...usable.keys()].some(kills)
   for (;;) {
     const steps = randomSteps(random, { durationMs, stepsMax, forMsMin }, swarm(random, [...usable.keys()]), (kind) => {
       const workload = random.pick(usable.get(kind) ?? [])
       return { ...generators[kind]({ random, workload, peers }), ...onePodOf(workload, random) }
     })
-    if (needsKill && !steps.some(({ fault }) => killers.includes(fault.type))) continue
+    if (needsKill && !steps.some(({ fault }) => kills(fault.type))) continue
     const plan = parsePlan({ ...base, steps })
     return { plan: { ...plan, steps: tolerable(plan.steps) }, skipped }
   }
@@ -104,10 +105,10 @@ async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload
     for (const workload of workloads) {
       const example = generators[kind]({ random: createRandom(0), workload, peers: [] })
       const isNeeded = workload.pods.some((pod) => needed.has(keyOf(pod)))
-      const isSilent = !killers.includes(kind) && !isNeeded && !workload.pods.some((pod) => mayHaveTraffic(pod, exposed))
+      const isSilent = !kills(kind) && !isNeeded && !workload.pods.some((pod) => mayHaveTraffic(pod, exposed))
       const silence = isSilent && `${workload.name} has no Service, container port or network probe, so it may have no traffic`
       const refusal =
-        killers.includes(kind) && isNeeded
+        kills(kind) && isNeeded
           ? `${workload.name} runs a client or a probe`
           : ((await refusalOf(cluster, parseFault({ ...example, selector: workload.selector }))) ?? silence)
       if (refusal) refused.set(refusal, (refused.get(refusal) ?? new Set<Kind>()).add(kind))
@@ -120,7 +121,7 @@ async function usableKinds(cluster: FaultTarget, base: Plan, workloads: Workload
 /** Drops the steps that would fail a correct application, or that could not be injected. */
 function tolerable(steps: readonly Step[]): Step[] {
   const kept: Step[] = []
-  const restarts = ({ fault }: Step): boolean => fault.type === 'container-kill' || fault.type === 'pod-failure'
+  const restarts = ({ fault }: Step): boolean => faultCatalog[fault.type].kills === 'containers'
   for (const step of steps) {
     const same = kept.filter(
       ({ fault }) => JSON.stringify((fault as PodFault).selector) === JSON.stringify((step.fault as PodFault).selector),

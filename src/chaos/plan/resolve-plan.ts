@@ -3,9 +3,9 @@ import type { Random } from '../../base/random.js'
 import { show } from '../../checks/report/parts.js'
 import { keyOf, namespaces, pods } from '../../client/resources.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
-import { actorGlobs, type Fault } from '../catalog.js'
+import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
-import { ociFaultTypes, refuseRoles } from '../faults/pods.js'
+import { refuseRoles } from '../faults/pods.js'
 import { checkRuntime } from '../in-cluster.js'
 import { registeredNodes } from '../nodes/select.js'
 import { checkPodFault } from '../pods/check.js'
@@ -35,7 +35,7 @@ export async function resolvePlan(cluster: FaultTarget, plan: Plan): Promise<Pla
 /** Refuses a fault that the nodes of a live cluster cannot apply. */
 export async function checkNodes(cluster: FaultTarget, fault: Fault, path: string): Promise<void> {
   const runtime = cluster.nodes?.runtime
-  if (runtime !== 'oci' && ociFaultTypes.includes(fault.type))
+  if (runtime !== 'oci' && faultCatalog[fault.type].needs)
     refusePlan(path, `has type ${fault.type}, which needs the oci runtime; this cluster uses ${runtime}`)
   if ('selector' in fault && (runtime === 'sim' || !cluster.pods)) refuseRoles(fault, path)
   if (!('nodes' in fault)) return

@@ -4,8 +4,9 @@ import { messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
 import { keyOf } from '../../client/resources.js'
 import { reasonOf } from '../../client/status-error.js'
+import { faultCatalog } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
-import { networkFaultTypes, type PodFault } from '../faults/pods.js'
+import type { PodFault } from '../faults/pods.js'
 import { refusePlan } from '../plan/plan-reader.js'
 import { claimOf, isFileFault } from './file-damage.js'
 import { candidatesOf, remotePodRefusal } from './inject.js'
@@ -41,7 +42,7 @@ function sidesOf(fault: PodFault): { target: PodTarget; isAffected: boolean }[] 
 }
 
 function whyUnfit(fault: PodFault, pod: Pod): string | undefined {
-  if (pod.spec?.hostNetwork && networkFaultTypes.includes(fault.type))
+  if (pod.spec?.hostNetwork && faultCatalog[fault.type].needs === 'pod-network')
     return `${keyOf(pod)}: the pod uses hostNetwork, so the fault would affect its whole node`
   const claim = isFileFault(fault) && claimOf(pod, fault)
   if (typeof claim === 'string') return `${keyOf(pod)}: ${claim}`

@@ -10,7 +10,7 @@ export type FileFault = { readonly volume?: string; readonly path?: string } & (
   | { readonly type: 'pod-file-bitflip'; readonly bits: number }
 )
 
-export const fileFaultTypes: readonly string[] = ['pod-file-truncate', 'pod-file-bitflip']
+const fileFaultTypes: readonly string[] = ['pod-file-truncate', 'pod-file-bitflip']
 
 export const isFileFault = (fault: { readonly type: string }): fault is FileFault => fileFaultTypes.includes(fault.type)
 

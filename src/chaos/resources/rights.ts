@@ -1,10 +1,11 @@
 /**
  * The rights that the writer of a chaos object needs. They are derived from the parsed plan, which is what runs. A fault, check or field
- * that this file does not list needs a cluster administrator.
+ * that neither this file nor the fault's kind lists needs a cluster administrator.
  */
 import type { RequiredRight, ResourceRight } from '../../api/chaos-rights.js'
 import { show } from '../../checks/report/parts.js'
-import type { Fault, FaultType } from '../catalog.js'
+import type { Fault } from '../catalog.js'
+import { faultCatalog } from '../catalog.js'
 import { isOperation, type Operation } from '../faults/operations.js'
 import { selectorsOf } from '../faults/pods.js'
 import type { Check } from '../plan/plan.js'
@@ -13,29 +14,6 @@ import { isFileFault } from '../pods/file-damage.js'
 import type { PodSelector } from '../pods/selector.js'
 import { chaosKinds } from './definitions.js'
 import { type ChaosObject, type ObjectPlan, planOf } from './experiment.js'
-
-const peers = ['direction', 'target', 'externalTargets']
-const io = ['containerNames', 'volumePath', 'path', 'methods', 'percent']
-
-/** The faults that act only on the pods that they select, with their parameters. */
-const namespacedFaults: Partial<Record<FaultType, readonly string[]>> = {
-  'pod-kill': ['gracePeriod'],
-  'container-kill': ['containerNames'],
-  'pod-failure': [],
-  'pod-pause': ['containerNames'],
-  'pod-partition': peers,
-  'pod-split': ['shape', 'around'],
-  'pod-traffic': [...peers, 'delay', 'loss', 'duplicate', 'corrupt', 'rate', 'bandwidth'],
-  'pod-stress': ['containerNames', 'stressors'],
-  'pod-io-error': [...io, 'errno'],
-  'pod-io-latency': [...io, 'delay'],
-  'pod-disk-full': ['containerNames', 'volumePath'],
-  'pod-file-truncate': ['volume', 'path', 'bytes'],
-  'pod-file-bitflip': ['volume', 'path', 'bits'],
-  'pod-clock-skew': ['containerNames', 'timeOffset', 'clockIds'],
-  'pod-dns': ['action', 'patterns'],
-  'pod-http': ['target', 'port', 'path', 'method', 'code', 'request_headers', 'response_headers', 'abort', 'delay', 'replace', 'patch'],
-}
 
 const namespacedFields = {
   plan: ['name', 'stage', 'seed', 'durationMs', 'settleMs', 'stableForMs', 'observeMs', 'steps', 'probes', 'clients', 'warnings'],
@@ -95,8 +73,9 @@ export function requiredRights(object: ChaosObject, { plan, writes, sources }: O
 
 function faultRights(path: string, fault: Fault, select: SelectRight): RequiredRight[] {
   if (isOperation(fault)) return operationRights(path, fault, select)
-  const parameters = namespacedFaults[fault.type]
-  if (!parameters || !('selector' in fault)) return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
+  const parameters = faultCatalog[fault.type]?.rights ?? 'administrator'
+  if (parameters === 'administrator' || !('selector' in fault))
+    return [administrator(path, `inject the fault ${fault.type}, which is not limited to pods`)]
   const rights = selectorsOf(fault).flatMap(({ field, selector }) => [
     ...selectorRights(`${path}.${field}`, selector, select),
     ...(selector.role ? execInSelected(`${path}.${field}.role`, selector) : []),
@@ -107,10 +86,11 @@ function faultRights(path: string, fault: Fault, select: SelectRight): RequiredR
   return [...rights, ...unlisted(path, fault, [...namespacedFields.fault, ...parameters])]
 }
 
-/** An apply would need admission to see the writer, who could otherwise grant themselves a role. */
 function operationRights(path: string, operation: Operation, select: SelectRight): RequiredRight[] {
-  if (operation.type === 'apply' || operation.type === 'drain') return [administrator(path, `run the operation ${operation.type}`)]
-  const others = unlisted(path, operation, ['type', 'timeout', 'workload', 'namespace', 'replicas', 'restore', 'command', 'pod'])
+  const { rights } = faultCatalog[operation.type]
+  if (rights === 'administrator' || !('workload' in operation || 'command' in operation))
+    return [administrator(path, `run the operation ${operation.type}`)]
+  const others = unlisted(path, operation, ['type', 'timeout', ...rights])
   if (operation.type === 'command')
     return [operation.pod ? exec(`${path}.pod`, operation.pod) : administrator(path, 'run a command on the host'), ...others]
   const { workload, namespace = 'default' } = operation

@@ -1,18 +1,19 @@
 /** The fault types that a search can draw, and the names that select them. */
 import { CodedError } from '../../base/errors.js'
 import type { FaultType } from '../catalog.js'
+import { faultCatalog, faultTypes } from '../catalog.js'
+import type { FaultTraits } from '../vocabulary.js'
 
-const operations: readonly FaultType[] = ['rolling-restart', 'scale', 'drain']
-const network: readonly FaultType[] = ['pod-split', 'pod-partition', 'pod-traffic']
-const processes: readonly FaultType[] = ['container-kill', 'pod-kill', 'pod-failure', 'pod-pause']
+const typesIn = (...names: FaultTraits['group'][]): FaultType[] => faultTypes.filter((type) => names.includes(faultCatalog[type].group))
+
 /** These act on Troupe's own components. */
-export const actorTypes: readonly FaultType[] = ['kill', 'pause', 'hang', 'partition', 'clog', 'delay', 'drop', 'duplicate', 'reorder']
+export const actorTypes: readonly FaultType[] = typesIn('actors')
 
 const groups = new Map<string, readonly FaultType[]>([
-  ['default', [...network, ...processes, 'power-loss', 'node-stop', 'node-partition', ...operations]],
-  ['operations', operations],
+  ['default', typesIn('default', 'operations')],
+  ['operations', typesIn('operations')],
   ['actors', actorTypes],
-  ['file-damage', ['pod-file-truncate', 'pod-file-bitflip']],
+  ['file-damage', typesIn('file-damage')],
 ])
 
 /** Throws code 'InvalidPlan'. */

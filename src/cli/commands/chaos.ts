@@ -88,7 +88,10 @@ export async function heal({ name, json = false }: Pick<ChaosOptions, 'name' | '
 }
 
 export async function listFaults({ json = false }: { readonly json?: boolean }): Promise<number> {
-  const rows = faultTypes.map((type) => ({ type, experimental: false, ...faultCatalog[type] }))
+  const rows = faultTypes.map((type) => {
+    const { group, kills, rights, verb, needs, ...documented } = faultCatalog[type]
+    return { type, experimental: false, ...documented }
+  })
   print(rows, json, (all) =>
     table(
       ['FAULT', 'LAYER', 'MODES', 'SAFETY', 'PARAMETERS', 'DESCRIPTION'],
