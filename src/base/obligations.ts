@@ -54,6 +54,18 @@ export interface Obligation extends Partial<Topic> {
   readonly optional?: boolean
 }
 
+/** What one of Troupe's filters left out or excused. docs/reference/filters.md lists them. */
+export interface HiddenCount {
+  /** The filter's name. */
+  readonly filter: string
+  /** What it hides. The wording can change. */
+  readonly description: string
+  /** The number of different requests, points, objects or fields that it hid. */
+  readonly count: number
+  /** The first five of them. */
+  readonly examples: readonly string[]
+}
+
 /** The fields that all results share. */
 export interface Assessment {
   /** The verdict. A run that found no failure but lacks the evidence for a pass is 'inconclusive'. */
@@ -62,6 +74,8 @@ export interface Assessment {
   readonly checked: readonly string[]
   /** What the run did not measure, starting with whatever prevents a pass. */
   readonly notChecked: readonly string[]
+  /** What filters left out or excused, in a hunt, a directed search or a check of manifests. */
+  readonly hidden?: readonly HiddenCount[]
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
 }

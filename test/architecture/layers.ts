@@ -94,7 +94,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Tracing, what the bug finders share, and fault injection.
   trace: { may: ['base', 'kernel'] },
   checks: {
-    may: ['base', 'api', 'store:protocol'],
+    may: ['base', 'api', 'client', 'store:protocol'],
     parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'] },
   },
   chaos: { may: [...apiClient, 'checks', 'apiserver:protocol', 'store:protocol'] },
@@ -103,7 +103,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   cluster: {
     may: [
       ...apiClient,
-      ...['pki', 'flags', 'images', 'chaos', 'trace'],
+      ...['pki', 'flags', 'images', 'checks', 'chaos', 'trace'],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol', 'addons:protocol', 'kubelet-api:protocol'],
       ...['store:config', 'etcd:config', 'apiserver:config', 'controllers:config', 'scheduler:config', 'node:config', 'federation:config'],
       ...[
@@ -121,7 +121,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       topology: ['topology/topology', 'topology/workers', 'config/options', 'config/node-config'],
       entries: ['topology/entries'],
       settings: ['config/'],
-      checks: ['drivers/runtime-checks'],
+      checks: ['drivers/runtime-checks', 'drivers/diagnostics'],
       files: [
         'drivers/data-dir',
         'drivers/delete-data-dir',

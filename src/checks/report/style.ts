@@ -16,7 +16,7 @@ h1{margin:0;font-size:28px}h2{margin:36px 0 8px;font-size:18px}
 svg{display:block;width:100%;height:auto;margin:6px 0}
 svg text{font:11px system-ui,sans-serif;fill:var(--soft)}.label{text-anchor:end}
 .grid{stroke:var(--line)}
-rect.fault{fill:var(--fault)}rect.down,rect.outage{fill:var(--bad)}rect.probe,rect.restart{fill:var(--warn)}rect.shade{fill:var(--shade)}
+rect.fault{fill:var(--fault)}rect.down,rect.outage{fill:var(--bad)}rect.probe,rect.restart{fill:var(--warn)}rect.log{fill:var(--soft);stroke:var(--paper)}pre[id]{scroll-margin-top:40px}rect.shade{fill:var(--shade)}
 .acknowledged{fill:var(--good);background:var(--good)}.refused{fill:var(--warn);background:var(--warn)}.unknown,.lost{fill:var(--bad);background:var(--bad)}
 circle{opacity:.75}
 .legend{margin:0 0 0 18%;color:var(--soft);font-size:13px}.legend i{display:inline-block;width:9px;height:9px;margin:0 5px 0 14px;border-radius:5px}

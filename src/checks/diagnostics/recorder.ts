@@ -1,0 +1,191 @@
+/**
+ * Records the pods' states, the Events and the containers' logs, for the report of a failure. A node deletes a log with its pod, and keeps
+ * only one earlier run of a container, so logs are followed while they are written.
+ */
+import type { KubeObject } from '../../api/meta/object.js'
+import type { ContainerStateTerminated, Event, Pod } from '../../api/types/core-v1.js'
+import type { Clock } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
+import { createClient } from '../../client/client.js'
+import { type ApiObject, events, pathOf, pods, type ResourceType, secrets } from '../../client/resources.js'
+import type { Transport } from '../../client/transport.js'
+import { ofKind } from '../invariants/kinds.js'
+import { containersOf, hasCompleted, isUp, restartsOf } from '../invariants/pod-health.js'
+import { SecretValues } from '../secrets.js'
+import { LogExcerpt, shortLine } from './log-excerpt.js'
+import type { ContainerLog, Diagnostics } from './types.js'
+
+export interface RecorderOptions {
+  readonly transport: Transport
+  readonly clock: Clock
+  /** Without it, no request is made until collect(), which gets only the logs that the nodes still have. */
+  readonly follows: boolean
+  readonly secrets?: SecretValues
+}
+
+/** One run of a container. Only the latest run and the one before it can be read. */
+interface ContainerRun extends Omit<ContainerLog, 'lines'> {
+  readonly id: string
+  readonly isPrevious: boolean
+}
+
+interface KeptLog {
+  run: ContainerRun
+  readonly excerpt: LogExcerpt
+  /** Why no read of it has succeeded. */
+  problem: string | undefined
+}
+
+const podsMax = 200
+const eventsMax = 500
+/** Half of these are reserved for pods in trouble. */
+const logsMax = 64
+const earlierLinesMax = 5_000
+const collectMsMax = 5_000
+
+const nameOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`
+const isInTrouble = (pod: Pod): boolean => restartsOf(pod) > 0 || !(isUp(pod) || hasCompleted(pod))
+
+export class DiagnosticsRecorder {
+  readonly secrets: SecretValues
+  readonly #options: RecorderOptions
+  /** These two are by uid, with the latest change last. */
+  readonly #pods = new Map<string | undefined, Pod>()
+  readonly #events = new Map<string | undefined, Event>()
+  readonly #logs = new Map<string, KeptLog>()
+  readonly #gaps = new Set<string>()
+  readonly #following = new AbortController()
+
+  constructor(options: RecorderOptions) {
+    this.#options = options
+    this.secrets = options.secrets ?? new SecretValues()
+  }
+
+  /** Takes a version of any object. */
+  observe(object: KubeObject): void {
+    this.secrets.learn(object)
+    if (object.apiVersion === 'v1' && object.kind === 'Event') this.#keep(this.#events, object as KubeObject & Event, eventsMax, 'Events')
+    const pod = ofKind('Pod', object)
+    if (!pod) return
+    this.#keep(this.#pods, pod, podsMax, 'pods')
+    for (const run of runsOf(pod)) {
+      const known = this.#logs.get(run.id)
+      if (known) known.run = run
+      else if (this.#options.follows) void this.#read(pod, run, true, this.#following.signal)
+    }
+  }
+
+  /** Lists a resource through the API, which also shows what is encrypted in the store, and observes its objects. */
+  async list<T extends ApiObject>(resource: ResourceType<T>, signal: AbortSignal): Promise<T[]> {
+    const { items } = await createClient({ ...this.#options, userAgent: 'troupe-diagnostics' }).list(resource, { signal })
+    const all = items.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+    for (const one of all) this.observe({ ...(one as ApiObject), apiVersion: 'v1', kind: resource.kind })
+    return all
+  }
+
+  /** Stops following. */
+  stop(): void {
+    this.#following.abort()
+  }
+
+  /** Stops following, and reads what is still missing. Never rejects. */
+  async collect(): Promise<Diagnostics> {
+    this.stop()
+    const limit = new AbortController()
+    const timer = this.#options.clock.after(collectMsMax, () => limit.abort(new Error(`no response within ${collectMsMax / 1_000} s`)))
+    const unread =
+      (what: string) =>
+      (error: unknown): undefined =>
+        void this.#gaps.add(`Cannot read ${what}: ${messageOf(error)}`)
+    const [known, current] = await Promise.all([
+      this.list(secrets, limit.signal).catch(unread('the Secrets, so nothing is kept that could show one')),
+      this.list(pods, limit.signal).catch(unread('the latest pods')),
+      this.list(events, limit.signal).catch(unread('the latest Events')),
+    ])
+    await Promise.all((current ?? []).toReversed().flatMap((pod) => runsOf(pod).map((run) => this.#read(pod, run, false, limit.signal))))
+    timer.cancel()
+    if (!known) return { pods: [], events: [], logs: [], gaps: [...this.#gaps] }
+    const mask = (text: string): string => this.secrets.mask(text)
+    const shown = (lines: readonly string[]): string[] => lines.map(mask).map(shortLine)
+    const isDeleted = ({ metadata }: Pod): boolean => current?.every((one) => one.metadata.uid !== metadata.uid) === true
+    const logs = [...this.#logs.values()]
+    return {
+      pods: shown([...this.#pods.values()].map((pod) => podLine(pod, isDeleted(pod))).sort()),
+      events: shown([...this.#events.values()].map(eventLine)),
+      logs: logs
+        .map(({ run: { id, isPrevious, ...run }, excerpt }) => ({ ...run, lines: excerpt.lines(mask) }))
+        .filter(({ lines }) => lines.length > 0),
+      gaps: shown([...this.#gaps, ...logs.flatMap(({ run, problem }) => (problem ? `Cannot read a log of ${run.pod}: ${problem}` : []))]),
+    }
+  }
+
+  #keep<T extends Pod | Event>(kept: Map<string | undefined, T>, object: T, most: number, what: string): void {
+    kept.delete(object.metadata.uid)
+    kept.set(object.metadata.uid, object)
+    if (kept.size <= most) return
+    kept.delete(kept.keys().next().value)
+    this.#gaps.add(`Only the ${most} ${what} that changed last were kept`)
+  }
+
+  async #read(pod: Pod, run: ContainerRun, follow: boolean, signal: AbortSignal): Promise<void> {
+    if (!this.#logs.has(run.id) && this.#logs.size >= (isInTrouble(pod) ? logsMax : logsMax / 2))
+      return void this.#gaps.add(`Some logs were left out. The limit is ${logsMax}, and half of that for healthy pods`)
+    const log = this.#logs.get(run.id) ?? { run, excerpt: new LogExcerpt(), problem: 'it was gone before it could be read' }
+    this.#logs.set(run.id, log)
+    const query = `container=${run.container}&timestamps=true&tailLines=${earlierLinesMax}&${run.isPrevious ? 'previous=true' : `follow=${follow}`}`
+    const path = `${pathOf(pods, pod.metadata.namespace, pod.metadata.name, 'log')}?${query}`
+    try {
+      signal.throwIfAborted()
+      // A signal of its own, because many reads listen at once.
+      const { status, chunks } = await this.#options.transport.open({ method: 'GET', path }, { signal: AbortSignal.any([signal]) })
+      if (log.problem) log.problem = status === 200 ? undefined : `status ${status}`
+      await (status === 200 ? log.excerpt : new LogExcerpt()).read(chunks)
+    } catch (error) {
+      log.problem &&= messageOf(error)
+    }
+  }
+}
+
+function runsOf(pod: Pod): ContainerRun[] {
+  return containersOf(pod).flatMap(({ name: container, containerID: latest, state, lastState }) => {
+    const runs: (Partial<ContainerStateTerminated> | undefined)[] = [lastState?.terminated, state?.terminated ?? state?.running]
+    return runs.flatMap((run, i) => {
+      if (!run) return []
+      const { containerID = latest, startedAt, finishedAt, exitCode } = run
+      return {
+        id: `${pod.metadata.uid}/${container}/${containerID}`,
+        isPrevious: i === 0,
+        pod: nameOf(pod),
+        container,
+        startedAt,
+        finishedAt,
+        exitCode,
+      }
+    })
+  })
+}
+
+function podLine(pod: Pod, isDeleted: boolean): string {
+  const { phase, message, conditions = [] } = pod.status ?? {}
+  const containers = containersOf(pod).map(({ name, ready, restartCount, state = {}, lastState }) => {
+    const last = state.terminated ?? lastState?.terminated
+    const now = state.waiting ? [state.waiting.reason, state.waiting.message] : [state.running && (ready ? 'ready' : 'not ready')]
+    return `${name}: ${[...now, `restarts: ${restartCount}`, last && `last exit code ${last.exitCode} (${last.reason})`, last?.message].filter(Boolean).join(', ')}`
+  })
+  const unscheduled = conditions.find(({ type }) => type === 'PodScheduled')?.message
+  const head = `${nameOf(pod)}${isDeleted ? ' (deleted)' : ''}: ${phase} on ${pod.spec?.nodeName ?? 'no node'}`
+  return [head, message, unscheduled, ...containers].filter(Boolean).join('; ')
+}
+
+function eventLine({
+  lastTimestamp,
+  eventTime,
+  type,
+  reason,
+  count = 1,
+  involvedObject: { kind, namespace, name },
+  message,
+}: Event): string {
+  const object = `${kind} ${namespace ? `${namespace}/` : ''}${name}`
+  return `${lastTimestamp ?? eventTime} ${type} ${reason} ${object}: ${message}${count > 1 ? ` (${count} times)` : ''}`
+}
