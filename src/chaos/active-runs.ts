@@ -1,11 +1,11 @@
 /** The plans that are running, so that they can all be ended at once. */
 
 import type { FaultTarget } from './fault-target.js'
-import type { RunOptions } from './nemesis.js'
+import type { OwnRunOptions } from './nemesis.js'
 import type { Plan } from './plan/plan.js'
 import { type ChaosEvent, type ChaosResult, resetReason } from './result.js'
 
-interface ActiveRunOptions extends RunOptions {
+interface ActiveRunOptions extends OwnRunOptions {
   /** For a run that checks nothing, and ends with the API object that started it. */
   readonly outlastsReset?: boolean
 }

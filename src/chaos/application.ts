@@ -49,7 +49,7 @@ export function applicationOf(run: Run, beganMs: number, clients: readonly Sourc
 }
 
 /** When each injection was in force. */
-function injectionsOf({ events, lengthMs }: Run): Injected[] {
+export function injectionsOf({ events, lengthMs }: Run): Injected[] {
   const healed = new Map(events.flatMap((event) => (event.type === 'healed' ? [[event.id, event] as const] : [])))
   return events.flatMap((event) => {
     if (event.type !== 'injected' || event.actors.length === 0) return []
@@ -102,7 +102,9 @@ function periodsOf(run: Run, observed: Observed): Pick<ApplicationResult, 'total
     const times = merge([...inForce, ...outages.filter(owns)])
     const has = ({ atMs, ms, ok }: Sample): boolean =>
       times.some(({ fromMs, toMs }) => atMs <= toMs && (ok ? atMs + ms > fromMs : atMs + ms >= fromMs))
-    return { ms: times.reduce((sum, one) => sum + lengthOf(one), 0), has, owns }
+    const partsOf = (outage: Interval): Interval[] =>
+      times.map(({ fromMs, toMs }) => ({ fromMs: Math.max(fromMs, outage.fromMs), toMs: Math.min(toMs, outage.toMs) }))
+    return { ms: times.reduce((sum, one) => sum + lengthOf(one), 0), has, owns, partsOf }
   }
   const all = periodOf(() => true)
   const steps = [...new Set(faults.map(({ step }) => step))]
@@ -124,9 +126,12 @@ interface Period {
   readonly ms: number
   has(sample: Sample): boolean
   owns(effect: Interval): boolean
+  /** The parts of an outage that fall in this period, although something else began it. */
+  partsOf?(outage: Interval): Interval[]
 }
 
-function figuresOf({ sources, workloads }: Observed, { ms, has, owns }: Period): ApplicationFigures {
+function figuresOf({ sources, workloads }: Observed, { ms, has, owns, partsOf }: Period): ApplicationFigures {
+  const longestIn = (outages: readonly Interval[]): number => longest(outages.flatMap((one) => (owns(one) ? one : (partsOf?.(one) ?? []))))
   const incidents = workloads.flatMap((one) => one.incidents).filter((one) => owns(instant(one)))
   const countOf = (wanted: PodIncident['type']): number => incidents.filter(({ type }) => type === wanted).length
   return {
@@ -135,12 +140,12 @@ function figuresOf({ sources, workloads }: Observed, { ms, has, owns }: Period):
       const own = samples.filter(has)
       const times = own.filter(({ ok }) => ok).map((one) => round(one.ms))
       const latency = times.length > 0 && { medianMs: percentile(times, 0.5), p99Ms: percentile(times, 0.99) }
-      return { source, ok: times.length, failed: own.length - times.length, ...latency, longestOutageMs: longest(outages.filter(owns)) }
+      return { source, ok: times.length, failed: own.length - times.length, ...latency, longestOutageMs: longestIn(outages) }
     }),
     containerRestarts: countOf('restarted'),
     podsReplaced: countOf('replaced'),
     podsLost: countOf('lost'),
-    longestUnreadyMs: longest(workloads.flatMap(({ outages }) => outages).filter(owns)),
+    longestUnreadyMs: longestIn(workloads.flatMap(({ outages }) => outages)),
   }
 }
 

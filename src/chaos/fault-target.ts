@@ -3,6 +3,7 @@
  * it.
  */
 
+import type { KubeObject } from '../api/meta/object.js'
 import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
 import type { EarlyEnd, EffectReport, PodEffect } from '../base/pod-effects.js'
@@ -124,7 +125,7 @@ export interface FaultTarget {
   /** Asks the actors whether their caches have caught up with the store, and returns those that have not after `patienceMs`. */
   laggingActors?(patienceMs: number): Promise<readonly BusyActor[]>
   /** Starts checking the Kubernetes invariants. Absent in the simulator, where the scenario checks them. */
-  monitor?(limits?: RecoveryLimits): Promise<ClusterMonitor>
+  monitor?(limits?: RecoveryLimits, onObject?: (object: KubeObject) => void): Promise<ClusterMonitor>
   /** Absent in the simulator, whose time does not depend on the machine. */
   readonly slowdown?: Slowdown
   /** The recent crashes that no fault caused. Absent in the simulator, which reports its own. */

@@ -3,6 +3,7 @@ import type { Obligation, Problem, Topic } from '../base/obligations.js'
 export type Doubt = Topic & { readonly message: string }
 
 /** What a run has found so far. */
+import { Hidden } from '../checks/hidden.js'
 export class Findings {
   /** Each one fails the run. */
   readonly failures: Problem[] = []
@@ -10,6 +11,7 @@ export class Findings {
   readonly doubts: Doubt[] = []
   /** What the run had to measure, and how much it did. */
   readonly obligations: Obligation[] = []
+  readonly hidden = new Hidden()
   readonly warnings: string[] = []
 
   doubt(topic: Topic, message: string): void {

@@ -87,6 +87,8 @@ export interface MonitorSource {
   readonly slowdown: Slowdown
   /** Aborted when the cluster stops. */
   readonly signal: AbortSignal
+  /** Called with each version of each object. */
+  readonly onObject?: ((object: KubeObject) => void) | undefined
 }
 
 export async function monitorCluster(source: MonitorSource, limits: RecoveryLimits = {}): Promise<ClusterMonitor> {
@@ -100,6 +102,7 @@ class LiveMonitor implements ClusterMonitor {
   readonly unchecked = new Set<string>()
   readonly #store: StoreReader
   readonly #clock: Clock
+  readonly #onObject: MonitorSource['onObject']
   readonly #began: number
   readonly #meter: LoadMeter
   readonly #monitor: Monitor
@@ -116,8 +119,9 @@ class LiveMonitor implements ClusterMonitor {
   #revision = 0
   #failure: unknown
 
-  constructor({ store, clock, slowdown, signal: clusterStopped }: MonitorSource, limits: RecoveryLimits, snapshot: WatchItem) {
+  constructor({ store, clock, slowdown, onObject, signal: clusterStopped }: MonitorSource, limits: RecoveryLimits, snapshot: WatchItem) {
     const meter = new LoadMeter(clock, slowdown)
+    this.#onObject = onObject
     this.#store = store
     this.#clock = clock
     this.#meter = meter
@@ -246,7 +250,8 @@ class LiveMonitor implements ClusterMonitor {
     // The plan's own client writes in a loop by design.
     for (const event of registryEvents(changes, this.#now())) {
       const { object } = event
-      if (object.metadata.labels?.[workloadLabel]) continue
+      if (groupKindOf(object) === 'ConfigMap' && object.metadata.labels?.[workloadLabel]) continue
+      this.#onObject?.(object)
       const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })
       this.#health.observe({ ...event, isInitial }, previous)

@@ -3,7 +3,9 @@
  * faults must pass first, and on a reused cluster again after each run that did not pass.
  */
 import { messageOf } from '../base/errors.js'
-import type { Plan } from './plan/plan.js'
+import { injectionsOf } from './application.js'
+import { problemOf, symptomsOf } from './confirmation.js'
+import type { Plan, Step } from './plan/plan.js'
 import { shrinkPlan } from './plan/random-plan.js'
 import type { ChaosResult } from './result.js'
 
@@ -15,6 +17,10 @@ export interface LiveShrinkOptions {
   /** Includes the runs without faults. */
   readonly runsMax: number
   readonly signal: AbortSignal
+  /** The symptom to keep, if only one has been confirmed. */
+  readonly symptom?: string | undefined
+  /** Called with each smaller plan that fails. */
+  readonly onSmaller?: (plan: Plan) => Promise<void>
   /** No run starts once this returns true. */
   readonly isOutOfTime?: (() => boolean) | undefined
 }
@@ -26,35 +32,38 @@ export interface Shrunk {
   readonly runs: number
   /** Why shrinking ended early. Without it, removing any one of several steps made the symptom go away in one run. */
   readonly stopped?: string
+  /** Whether it stopped because a run without faults showed damage. */
+  readonly isDamaged?: boolean
 }
 
 /** A fault is not halved to less than a second. */
 const shortMs = 2_000
 
-/** The symptoms of a run's failures. A cluster that runs a version before 0.3.0 reports none, so there the whole reason must repeat. */
-export function symptomsOf({ verdict, statements }: ChaosResult): readonly string[] {
-  if (verdict.outcome !== 'failed') return []
-  return statements?.flatMap(({ symptom }) => symptom ?? []) ?? verdict.reasons
-}
-
 /** `failed` must have the outcome 'failed'. Never rejects. */
-export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, signal, isOutOfTime }: LiveShrinkOptions): Promise<Shrunk> {
-  const [symptom = ''] = symptomsOf(failed)
+export async function shrinkLive(failed: ChaosResult, options: LiveShrinkOptions): Promise<Shrunk> {
+  const { run, isFresh, runsMax, signal, isOutOfTime, onSmaller, symptom = worstSymptomOf(failed) } = options
+  let isDamaged = false
   let [plan, runs, undecided, needsControl] = [failed.plan, 0, 0, true]
   const counted = async (candidate: Plan): Promise<ChaosResult> => {
     if (runs === runsMax) throw new Error(`the budget of ${runsMax} runs is used up, so fewer steps may do`)
     if (isOutOfTime?.()) throw new Error('the time budget is used up, so fewer steps may do')
     if (!signal.aborted) runs++
     const result = signal.aborted ? undefined : await run(candidate)
-    if (!result || signal.aborted) throw new Error('it was interrupted')
+    if (!result || signal.aborted)
+      throw new Error(isOutOfTime?.() ? 'the time budget is used up, so fewer steps may do' : 'it was interrupted')
     return result
   }
   const control = async (): Promise<void> => {
     const problem = needsControl && problemOf(await counted({ ...plan, steps: [] }), failed)
     needsControl = false
     if (!problem) return
+    isDamaged = problem.isDamage
+    if (!isDamaged)
+      throw new Error(`a run without faults had no result (${problem.message}), so a smaller plan that fails would prove nothing`)
     const cause = isFresh ? 'The faults may not be the cause' : 'Either an earlier run left damage, or the faults are not the cause'
-    throw new Error(`a run without faults does not pass either (${problem}). ${cause}, so a smaller plan that fails would prove nothing`)
+    throw new Error(
+      `a run without faults does not pass either (${problem.message}). ${cause}, so a smaller plan that fails would prove nothing`,
+    )
   }
   const stillFails = async (candidate: Plan): Promise<boolean> => {
     await control()
@@ -64,24 +73,48 @@ export async function shrinkLive(failed: ChaosResult, { run, isFresh, runsMax, s
     if (outcome === 'passed') return false
     // Such a run does not show that the removed steps are needed.
     if (outcome !== 'failed') undecided++
-    const isSame = symptomsOf(result).includes(symptom)
-    if (isSame) plan = candidate
-    return isSame
+    const isSame = symptomsOf(result).includes(symptom) && (hasLoss(result) || !hasLoss(failed))
+    if (!isSame) return false
+    plan = candidate
+    await onSmaller?.(plan)
+    return true
   }
   try {
     await control()
-    await shrinkPlan(failed.plan, stillFails, Number.POSITIVE_INFINITY, shortMs)
+    for (const steps of suspectedSteps(failed)) if (await stillFails({ ...plan, steps })) break
+    await shrinkPlan(plan, stillFails, Number.POSITIVE_INFINITY, shortMs)
     if (undecided > 0 && plan.steps.length > 1)
       throw new Error(`${undecided} of the runs were inconclusive or aborted, so fewer steps may do`)
     return { plan, symptom, runs }
   } catch (error) {
-    return { plan, symptom, runs, stopped: messageOf(error) }
+    return { plan, symptom, runs, stopped: messageOf(error), isDamaged }
   }
 }
 
-/** A workload that is already broken does not fail a run, so it is compared with the start of the first one. */
-export function problemOf({ verdict, preexisting = [] }: ChaosResult, first: ChaosResult): string | undefined {
-  if (verdict.outcome !== 'passed') return `${verdict.outcome}: ${verdict.reasons.at(-1)}`
-  const known = first.preexisting ?? []
-  return preexisting.length > known.length ? `broken at its start: ${preexisting.find((problem) => !known.includes(problem))}` : undefined
+const hasLoss = ({ clients = [] }: ChaosResult): boolean => clients.some(({ loss }) => loss)
+
+/** Wrong data matters more than the failed probes that often come with it. */
+function worstSymptomOf(failed: ChaosResult): string {
+  const { clients = [], statements = [] } = failed
+  const client = clients.find(({ loss }) => loss) ?? clients.find(({ anomaly }) => anomaly)
+  const ofClient = statements.find(({ kind, subject, symptom }) => symptom && kind === 'client' && subject === client?.name)
+  return ofClient?.symptom ?? symptomsOf(failed)[0] ?? ''
+}
+
+/**
+ * The sets of steps to try first: those under which the first lost write was made, and then those of the last. If no fault was in force, it
+ * is the next one, because a crash loses what was written before it.
+ */
+function suspectedSteps(failed: ChaosResult): Step[][] {
+  const { application, lengthMs, plan } = failed
+  const slots = application?.sources.find(({ writes }) => writes)?.writes
+  if (!slots) return []
+  const [injections, slotMs] = [injectionsOf(failed), lengthMs / slots.length]
+  const sets = [slots.findIndex(({ lost }) => lost > 0), slots.findLastIndex(({ lost }) => lost > 0)].map((slot) => {
+    const later = injections.filter(({ toMs }) => toMs >= slot * slotMs)
+    const untilMs = Math.max(slot * slotMs, later[0]?.beganMs ?? 0) + slotMs
+    return plan.steps.filter(({ name }) => later.some(({ step, beganMs }) => step === name && beganMs < untilMs))
+  })
+  const distinct = new Map(sets.map((steps) => [steps.map(({ name }) => name).join(), steps]))
+  return [...distinct.values()].filter(({ length }) => length > 0 && length < plan.steps.length)
 }

@@ -13,7 +13,10 @@
 import { codeOf, messageOf } from '../base/errors.js'
 import { decide, type Obligation, outOfScope, type Problem, problemWith, statementsOf, unmeasured } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
+import { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
+import { hiddenLine } from '../checks/hidden.js'
 import { applicationOf } from './application.js'
+import { faultCatalog } from './catalog.js'
 import { ClientRunner } from './clients/client-runner.js'
 import { ContentionRunner } from './contention/contention-runner.js'
 import { obligationsOf } from './coverage.js'
@@ -49,8 +52,13 @@ export interface RunOptions {
   readonly checks?: boolean
 }
 
+export interface OwnRunOptions extends RunOptions {
+  /** Whether a result that is no pass has `diagnostics`, which only an administrator may see. */
+  readonly keepsDiagnostics?: boolean
+}
+
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
-export async function runPlan(cluster: FaultTarget, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {
+export async function runPlan(cluster: FaultTarget, given: Plan, options: OwnRunOptions = {}): Promise<ChaosResult> {
   const plan = await resolvePlan(cluster, given)
   const safety = checkPlan(plan, cluster.name, cluster.actors())
   return new Run(cluster, plan, safety, options).execute()
@@ -61,6 +69,10 @@ const lastCheckMsMin = 1_000
 const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 
 const messagesOf = (all: readonly Doubt[]): string[] => all.map(({ message }) => message)
+
+/** A request for a log must not use up a fault of the API or of messages, count as its effect, or fire a trigger. */
+const mayFollowLogs = ({ steps }: Plan): boolean =>
+  steps.every(({ fault, when }) => when?.type !== 'requests' && !['api', 'message'].includes(faultCatalog[fault.type].layer))
 
 class Run {
   readonly #cluster: FaultTarget
@@ -79,13 +91,14 @@ class Run {
   readonly #probes: readonly ProbeRunner[]
   readonly #clients: readonly ClientRunner[]
   readonly #contention: ContentionRunner | undefined
+  readonly #recorder: DiagnosticsRecorder | undefined
   /** Why the run was aborted. */
   readonly #aborted: Doubt[] = []
   #observation: Observation | undefined
   #awaitedRecovery = false
   #reads = 0
 
-  constructor(cluster: FaultTarget, plan: Plan, safety: PlanSafety, options: RunOptions) {
+  constructor(cluster: FaultTarget, plan: Plan, safety: PlanSafety, options: OwnRunOptions) {
     this.#cluster = cluster
     this.#plan = plan
     this.#meter = new LoadMeter(cluster.clock, cluster.slowdown)
@@ -93,6 +106,8 @@ class Run {
     this.#recovery = new RecoveryCheck(plan, context)
     this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#log.emit(event) }))
     this.#clients = (plan.clients ?? []).map((client) => new ClientRunner(client, context))
+    const { transport, clock } = cluster
+    this.#recorder = options.keepsDiagnostics ? new DiagnosticsRecorder({ transport, clock, follows: mayFollowLogs(plan) }) : undefined
     this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
@@ -133,6 +148,7 @@ class Run {
       for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
       await this.#contention?.close()
       this.#meter.stop()
+      this.#recorder?.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#cluster.signal?.removeEventListener('abort', gone)
@@ -141,7 +157,9 @@ class Run {
     const result = this.#result(startedAt, workload, clients)
     const sources = this.#clients.map((client) => client.source())
     const application = applicationOf(result, this.#log.began, sources, this.#recovery.summary()?.logs)
-    return { ...result, application, ...(causes.length > 0 && { causes }) }
+    const isCancelled = this.#cancelled.signal.aborted && result.outcome !== 'failed'
+    const diagnostics = result.outcome === 'passed' || isCancelled ? undefined : await this.#recorder?.collect()
+    return { ...result, application, ...(diagnostics && { diagnostics }), ...(causes.length > 0 && { causes }) }
   }
 
   /** Such a crash is a bug in Troupe, so it fails only a plan that tests Troupe itself. */
@@ -169,6 +187,7 @@ class Run {
       ...(this.#observation?.result && { observation: this.#observation.result }),
       preexisting: this.#recovery.preexisting,
       warnings: [...planWarnings(this.#plan), ...steps.flatMap((step) => step.warnings()), ...warnings, ...this.#recovery.warnings()],
+      hidden: this.#findings.hidden.counts(),
       worse: this.#recovery.summary()?.worse ?? [],
     }
     const obligations = this.#obligations(observed)
@@ -205,6 +224,7 @@ class Run {
       ...steps.flatMap((step) => step.obligations(mayIdle || this.#phase.endedEarly)),
       ...(this.#plan.steps.every(({ optional }) => optional) ? [anyStep] : []),
       ...obligationsOf(observed, extent),
+      ...hiddenLine(observed.hidden ?? []),
     ]
   }
 
@@ -217,7 +237,7 @@ class Run {
       this.#aborted.push({ kind: 'run', message: 'the cluster was not healthy before the plan started' }, ...failures)
     if (this.#aborted.length + doubts.length === 0 && this.#cluster.monitor && this.#options.checks !== false)
       await this.#recovery
-        .start()
+        .start((object) => this.#recorder?.observe(object))
         .catch((error: unknown) => this.#findings.doubt({ kind: 'store' }, `cannot read the store before the plan: ${messageOf(error)}`))
     if (this.#aborted.length + doubts.length > 0) return false
     if (!(await Promise.all(this.#clients.map((client) => client.start()))).every(Boolean)) return false

@@ -59,6 +59,9 @@ export class RecoveryCheck {
   readonly #laggingBefore = new Set<string>()
   readonly #faulted = new Set<string>()
   readonly #injected = new Map<string, { readonly fault: Fault; readonly actors: readonly string[] }>()
+  /** When each pod was first deleted by force, on the monitor's clock. */
+  readonly #forcedAtMs = new Map<string | undefined, number>()
+  #monitoredFrom = 0
   #monitor: ClusterMonitor | undefined
   /** The back-offs that `settle` has waited for. */
   readonly #backOffs = new Set<string>()
@@ -74,9 +77,10 @@ export class RecoveryCheck {
   }
 
   /** Records the state before the plan. Without this call, only the actors are checked. */
-  async start(): Promise<void> {
+  async start(onObject?: (object: KubeObject) => void): Promise<void> {
     const { cluster } = this.#context
-    this.#monitor = await cluster.monitor?.(this.#plan)
+    this.#monitor = await cluster.monitor?.(this.#plan, onObject)
+    this.#monitoredFrom = cluster.clock.monotonic()
     for (const { name, running } of cluster.actors()) if (!running) this.#downBefore.add(name)
     for (const name of this.#downBefore) this.preexisting.push(`actor "${name}" was not running`)
     for (const { actor, what } of await this.#laggingActors()) {
@@ -92,9 +96,9 @@ export class RecoveryCheck {
       for (const actor of event.actors) this.#faulted.add(actor)
       this.#injected.set(event.id, event)
       this.#monitor?.fault(event.id, 'begin')
-      // A forced deletion gives up the at-most-one guarantee by definition.
+      const beganMs = this.#context.cluster.clock.monotonic() - this.#monitoredFrom - (event.tookMs ?? 0)
       if (event.fault.type === 'pod-kill' && event.fault.gracePeriod === 0)
-        for (const pod of event.actors) this.#monitor?.expect('StatefulSetAtMostOne', `Pod ${pod}`)
+        for (const pod of event.actors) if (!this.#forcedAtMs.has(`Pod ${pod}`)) this.#forcedAtMs.set(`Pod ${pod}`, beganMs)
     }
     if (event.type === 'healed') this.#healed(event.id)
     if (event.type !== 'actor') return
@@ -163,12 +167,12 @@ export class RecoveryCheck {
 
   async violations(clients: readonly Source[]): Promise<Problem[]> {
     if (this.#monitor) await excuseOwnWrites(this.#context, this.#monitor, this.#plan.clients ?? [], clients)
-    return (this.#monitor?.violations() ?? []).map((violation) => problemOf('invariant', violation))
+    return this.#violations().map((violation) => problemOf('invariant', violation))
   }
 
   /** Explains the objects that violate an invariant or have not converged. Pods come first, because their chains include their owners. */
   causes(): Promise<Explanation[]> {
-    const suspects = [...(this.#monitor?.violations() ?? []), ...this.#unconverged].flatMap(({ objects, resourceVersion }) =>
+    const suspects = [...this.#violations(), ...this.#unconverged].flatMap(({ objects, resourceVersion }) =>
       objects.map((object) => ({ object, questions: [resourceVersion ? { resourceVersion } : latestWrite] })),
     )
     const isPod = ({ object }: { object: string }): number => Number(object.startsWith('Pod '))
@@ -196,11 +200,22 @@ export class RecoveryCheck {
 
   /** Stops monitoring, and adds the workloads that could not recover to the findings. */
   stop(): void {
+    const { hidden } = this.#context.findings
     this.#monitor?.stop()
+    for (const problem of this.preexisting) hidden.add('broken-before', problem)
+    for (const backOff of this.#backOffs) hidden.add('back-off', backOff)
     for (const { workload, cause } of this.summary()?.usedUp ?? []) {
+      hidden.add('ended-by-plan', workload)
       const line = `cannot check the recovery of ${workload}: ${cause}`
       this.#context.findings.obligations.push(this.#endedJobs.has(workload) ? unmeasured(line) : outOfScope(line))
     }
+  }
+
+  #violations(): Violation[] {
+    return (this.#monitor?.violations() ?? []).filter(({ invariant, objects: [pod = ''], timeMs = 0 }) => {
+      const isForced = invariant === 'StatefulSetAtMostOne' && timeMs >= (this.#forcedAtMs.get(pod) ?? Number.POSITIVE_INFINITY)
+      return !this.#context.findings.hidden.hides('forced-deletion', pod, isForced)
+    })
   }
 
   /** Whether a workload has had no chance to recover yet. */

@@ -1,6 +1,7 @@
 /** The events and the result of a chaos run, as plain JSON. Times are in milliseconds since the start of the run. */
 import type { Explanation } from '../api/causes/explanation.js'
-import type { Outcome, Statement } from '../base/obligations.js'
+import type { HiddenCount, Outcome, Statement } from '../base/obligations.js'
+import type { Diagnostics } from '../checks/diagnostics/types.js'
 import type { HistoryResult } from '../checks/histories/check-history.js'
 import type { ApplicationResult } from './application-result.js'
 import type { Fault } from './catalog.js'
@@ -169,6 +170,10 @@ export interface ChaosResult {
   readonly outcome?: Outcome
   /** In a failed run: `troupe why` for the first few objects that violate an invariant or have not converged. */
   readonly causes?: readonly Explanation[]
+  /** If a run on a live cluster did not pass: the containers' logs, the Events and the pods' states. */
+  readonly diagnostics?: Diagnostics
+  /** What the checks excused. */
+  readonly hidden?: readonly HiddenCount[]
   /** What was already broken before the plan. It does not affect the verdict. */
   readonly preexisting?: readonly string[]
   /** Steps that took effect fewer times than requested, checks that passed only on a retry, and crashes that no fault caused. */

@@ -1,12 +1,13 @@
 /** Which step an outage counts for, and how the reports show lost writes. In virtual time. */
 import t from 'tap'
 import { applicationOf } from '../../src/chaos/application.js'
+import { bandsOf } from '../../src/chaos/report/charts.js'
 import { reportHistoryHtml, reportHtml } from '../../src/chaos/report/html.js'
 import { reportText } from '../../src/chaos/report/text.js'
 import { op, read } from './history-support.js'
 import { scriptedStage } from './scripted-stage.js'
 
-t.test('an outage counts for a step only if the step can have begun it', async (t) => {
+t.test('a step has the whole of an outage that it can have begun, and its own part of any other', async (t) => {
   // The fault is confirmed at 20 s, and the first request that fails begins at 16 s.
   for (const [title, usualMs, failedAfterMs, tookMs, isCaused] of [
     ['a slow request that the fault cuts off', 4_500, 4_100, 0, true],
@@ -25,8 +26,8 @@ t.test('an outage counts for a step only if the step can have begun it', async (
     ]
     const { steps, withoutFaults } = applicationOf({ plan: { probes: [] }, events, lengthMs: 40_000 }, 0, [{ source: 'c', samples }])
     t.same(
-      [steps[0], withoutFaults].map(({ operations }) => operations[0].longestOutageMs > 0),
-      [isCaused, !isCaused],
+      [steps[0], withoutFaults].map(({ operations }) => operations[0].longestOutageMs),
+      isCaused ? [10_000 + usualMs, 0] : [5_000, 10_000 + usualMs],
       title,
     )
   }
@@ -67,4 +68,11 @@ t.test('the reports claim no loss where there is none', async (t) => {
   t.match(invented, /class="alarm"><b>1 of 1<\/b><span>clients that read wrong data.*<circle class="lost"/s)
   t.notMatch(invented, /writes lost|Lost writes/)
   t.notMatch(reportHtml(await run((added) => added)), /class="(alarm|lost)"/)
+})
+
+t.test('a fault is drawn from the start of its injection', async (t) => {
+  const events = [
+    { type: 'injected', step: 's', id: '1', fault: { type: 'kill', actors: ['a'] }, actors: ['a'], atMs: 9_000, tookMs: 4_000 },
+  ]
+  t.equal(bandsOf({ plan: { steps: [] }, events, recoveries: [], lengthMs: 10_000 })[0].fromMs, 5_000)
 })

@@ -1,5 +1,7 @@
 /** The ways in which a workload could get a wrong verdict, in virtual time. workloads.test.ts has real controllers and kubelets. */
 import t from 'tap'
+import { Findings } from '../../src/chaos/findings.js'
+import { RecoveryCheck } from '../../src/chaos/recovery.js'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
 import { reportText } from '../../src/chaos/report/text.js'
@@ -151,7 +153,7 @@ t.test('a workload that has no pod yet at the start is broken, and one with a te
   t.match((await script.run({})).verdict, { outcome: 'failed', reasons: [/wants 2, has 1 available/] })
 })
 
-t.test('one broken pod does not excuse the others of its workload', async (t) => {
+t.test('one broken pod does not excuse the others of its workload [filter: broken-before]', async (t) => {
   const member = (name, more) => pod(name, { owner: database, ...more })
   const objects = [database, member('broken', { ready: false, restarts: 5 }), member('good')]
   const outcomeOf = async (timeline) => (await stageWith(objects, timeline).run({})).verdict.outcome
@@ -262,7 +264,7 @@ t.test('settle starts after a back-off that began under the faults', async (t) =
   }
 })
 
-t.test('a back-off excuses neither the next crash nor a container that never starts', async (t) => {
+t.test('a back-off excuses neither the next crash nor a container that never starts [filter: back-off]', async (t) => {
   const killed = { 100: backingOff('a', '20s') }
   const crashed = { 20100: pod('a', { restarts: 1 }), 21000: backingOff('a', '40s', { exitCode: 1, restarts: 1 }) }
   for (const timeline of [killed, { ...killed, ...crashed }]) {
@@ -293,7 +295,7 @@ function failedPod(name, more) {
   return { ...failed, status: { ...failed.status, phase: 'Failed', containerStatuses: [{ ...container, state: container.lastState }] } }
 }
 
-t.test("a Job that the plan's kill ends is inconclusive, and one that fails by itself is not", async (t) => {
+t.test("a Job that the plan's kill ends is inconclusive, and one that fails by itself is not [filter: ended-by-plan]", async (t) => {
   const job = (status) => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: metadata('work'), spec: {}, status })
   const owner = job({ active: 1, ready: 1 })
   const failed = job({ conditions: [{ type: 'Failed', status: 'True', reason: 'BackoffLimitExceeded' }] })
@@ -336,4 +338,25 @@ t.test('a pod that scaling removes is neither lost nor replaced', async (t) => {
     script.at(1_000, () => script.store.remove(member('db-1')))
     t.has((await script.run({ settle: 1 })).application.total, { podsReplaced: 0, podsLost: 0 })
   }
+})
+
+t.test('a forced deletion excuses no other pod, and nothing from before it [filter: forced-deletion]', async (t) => {
+  let now = 1_000
+  const second = (name, timeMs) => ({ invariant: 'StatefulSetAtMostOne', objects: [`Pod default/${name}`], message: 'two', timeMs })
+  const monitor = { preexisting: [], fault() {}, violations: () => [second('early', 10), second('forced', 5_500), second('other', 5_500)] }
+  const findings = new Findings()
+  const check = new RecoveryCheck({}, { findings, cluster: { clock: { monotonic: () => now }, actors: () => [], monitor: () => monitor } })
+  await check.start()
+  now += 6_000
+  check.observe({
+    type: 'injected',
+    fault: { type: 'pod-kill', gracePeriod: 0 },
+    actors: ['default/early', 'default/forced'],
+    tookMs: 1_000,
+  })
+  t.strictSame(
+    (await check.violations([])).map(({ message }) => /default\/(\w+)/.exec(message)[1]),
+    ['early', 'other'],
+  )
+  t.match(findings.hidden.counts(), [{ filter: 'forced-deletion', count: 1 }])
 })

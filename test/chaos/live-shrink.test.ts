@@ -42,3 +42,31 @@ t.test('it says when the result may not be the smallest', async (t) => {
   const interrupted = await shrink((names) => (names ? (cancel.abort() ?? failure(1)) : result('passed')), { signal: cancel.signal })
   t.match(interrupted, { names: 'abcdef', stopped: /interrupted/ })
 })
+
+t.test('an inconclusive run without faults is no damage', async (t) => {
+  t.match(await shrink(() => result('inconclusive', 'overloaded')), { isDamaged: false, stopped: /had no result/ })
+})
+
+t.test('it keeps a loss of data, and starts with the step under which that began', async (t) => {
+  const events = steps.flatMap(({ name }, i) => [
+    { type: 'injected', id: name, step: name, actors: ['p'], atMs: 10_000 * i + 2_000 },
+    { type: 'healed', id: name, atMs: 10_000 * i + 8_000 },
+  ])
+  const statements = [
+    { kind: 'probe', symptom: 'web' },
+    { kind: 'client', subject: 'c', symptom: 'not linearizable' },
+  ]
+  const staleRead = result('failed', 'stale', { statements, clients: [{ name: 'c', anomaly: {} }] })
+  for (const [second, culprit] of [
+    [34, 'd'],
+    [39, 'e'],
+  ]) {
+    const writes = Array.from({ length: 60 }, (_, i) => ({ lost: Number(i === second) }))
+    const lost = { ...staleRead, events, lengthMs: 60_000, clients: [{ name: 'c', loss: {} }], application: { sources: [{ writes }] } }
+    const tried = []
+    const run = async (one) => (tried.push(namesOf(one)) === 1 ? result('passed') : one.steps[0].forMs < 8_000 ? staleRead : lost)
+    const shrunk = await shrinkLive(lost, { run, isFresh: true, runsMax: 9, signal: new AbortController().signal })
+    t.strictSame(tried, ['', culprit, culprit])
+    t.match(shrunk, { symptom: 'not linearizable', plan: { steps: [{ name: culprit, forMs: 8_000 }] } })
+  }
+})

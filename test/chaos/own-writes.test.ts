@@ -30,7 +30,7 @@ function stageWith(writers, since = 0) {
   return script
 }
 
-t.test("only an object that the plan's client can have written is excused", async (t) => {
+t.test("only an object that the plan's client can have written is excused [filter: client-writes]", async (t) => {
   for (const [title, writers, outcome, { since = 0, writes = 130 } = {}] of [
     ['the client', [admin], 'passed'],
     ['the client, and a controller that responds', [admin, controller], 'passed'],

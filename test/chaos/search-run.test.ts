@@ -51,6 +51,30 @@ t.test('the plans spare the client and other namespaces, and follow the seed', {
   const strong = stepsOf({ candidates: (await plans(1)).candidates.filter(({ required }) => required) })
   const targets = strong.map(({ fault }) => /db|log|web/.exec(JSON.stringify(fault.selector))[0])
   t.same(targets.sort(), ['db', 'log'], 'a pass needs the strong faults on every workload with data')
+
+  const missing = async (scope?) => [...new Set((await plans(1, scope)).missing.map(({ fault }) => fault))].sort()
+  t.strictSame(await missing(), ['pod-split'], 'without a claim, a power loss does not apply')
+  const [disk] = await cluster.apply(workload('StatefulSet', 'disk', { volumeClaimTemplates: [claim('data')] }))
+  await cluster.waitFor(disk, ({ status }) => status.readyReplicas, { timeoutMs: 120_000 })
+  t.strictSame(await missing(), ['pod-split', 'power-loss'])
+  t.strictSame(await missing({ faults: ['no-power-loss', 'no-pod-split'] }), [])
+  t.strictSame(await missing({ faults: ['scale', 'pod-pause'] }), ['pod-pause'])
+  t.match((await plans(1, { faults: ['default', 'scale'] })).candidates[1], { title: /^scale/, required: true })
+  await t.rejects(plans(1, { faults: ['scale', 'no-operations'] }), /also left out/)
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'db' },
+    spec: { selector: { app: 'db' }, ports: [{ port: 1 }] },
+  })
+  clients[0].pod = 'db-0'
+  t.ok((await missing()).includes('container-kill'), 'a database that runs the client cannot be crashed')
+  await cluster.apply(
+    workload('Deployment', 'stuck', {
+      template: { metadata: { labels: { app: 'stuck' } }, spec: { ...podSpec, nodeSelector: { no: 'node' } } },
+    }),
+  )
+  t.match(JSON.stringify((await plans(1)).missing), 'a running pod of Deployment stuck')
 })
 
 t.test('an installation separates the clients, and waits for the pods of an operator', { timeout }, async (t) => {

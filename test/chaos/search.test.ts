@@ -1,6 +1,7 @@
 /** The decisions of a search, with scripted runs. */
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { searchText } from '../../src/chaos/report/search.js'
 import { search } from '../../src/chaos/search/search.js'
 
 const base = parsePlan({ name: 'p', duration: '1s', clients: [{ name: 'c', model: 'set', command: 'c' }] })
@@ -42,7 +43,7 @@ t.test('it passes only after the strong faults', async (t) => {
   const partly = result('passed', undefined, { steps: [{ hits: 1 }, { name: 'second', hits: 0 }] })
   t.match((await searchWith(() => partly)).notChecked, ['a: step "second" had no effect'])
   const idle = result('inconclusive', 'idle', { steps: [{ injections: 1, hits: 0 }] })
-  t.equal(await summaryOf(() => idle, { allowPartial: true }), 'abcabca inconclusive')
+  t.equal(await summaryOf(() => idle, { allowPartial: true }), 'aabbcaa inconclusive')
 })
 
 t.test('each contest needs a winner in some try, and each history a complete check', async (t) => {
@@ -54,7 +55,7 @@ t.test('each contest needs a winner in some try, and each history a complete che
   t.match((await searchWith(() => passed(0))).reasons.join(), 'contention for quotas')
   const stuck = result('inconclusive', 'stuck', contention(1, { doubts: ['stuck'] }))
   t.equal(await summaryOf((runs) => (runs === 'abc' ? stuck : passed(1))), 'abcabca inconclusive')
-  t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, ...contention(1, { violations: [{}] }) }), 'abbb failed')
+  t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, ...contention(1, { violations: [{}] }) }), 'ab failed')
 })
 
 t.test('a failure must repeat, unless a history proves it', async (t) => {
@@ -63,7 +64,7 @@ t.test('a failure must repeat, unless a history proves it', async (t) => {
   t.equal(await summaryOf((runs) => ['a', 'aaab'].includes(runs) && failure), 'aaab failed', 'in a later try')
   const once = await searchWith((runs) => runs === 'ab' && failure, { allowPartial: true })
   t.match(once, { summary: 'abbbcab inconclusive', reasons: [/not repeated/], run: failure })
-  t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, clients: [{ anomaly: {} }] }), 'abbb failed')
+  t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, clients: [{ anomaly: {} }] }), 'ab failed')
 })
 
 t.test('on kept data, it does not blame a fault for what an earlier run left', async (t) => {
@@ -81,4 +82,66 @@ t.test('a search that ends early never passes', async (t) => {
   t.equal(await summaryOf((runs) => runs === 'abc' && cancel.abort(), { signal: cancel.signal }), 'abc inconclusive')
   t.equal(await summaryOf((runs) => runs === 'abc' && Promise.reject(new Error('no image'))), 'abc inconclusive')
   t.match(await searchWith(() => result('inconclusive', 'no write', { events: [] })), { summary: 'a inconclusive', reasons: [/no write/] })
+})
+
+t.test('only a run without faults that shows damage confirms a failure', async (t) => {
+  const after = async (control) => (await searchWith((runs) => ({ '--a': failure, '--a-': control })[runs], { isFresh: false })).outcome
+  const probes = (failures) => ({ probes: [{ phase: 'before', looks: 3, failures }] })
+  t.equal(await after(result('inconclusive', 'overloaded')), 'inconclusive')
+  t.equal(await after(result('aborted', 'reset', probes(2))), 'inconclusive')
+  t.equal(await after(result('aborted', 'not healthy', probes(3))), 'failed')
+})
+
+t.test('a strong or named fault that did not run prevents a pass', async (t) => {
+  const plansFor = async () => ({ candidates, skipped: [], missing: [{ fault: 'power-loss', reason: 'it needs root' }] })
+  const passing = (options) => searchWith(() => false, options)
+  t.match(await passing({ plansFor }), { outcome: 'inconclusive', reasons: [/needs root.*--faults no-power-loss/] })
+  t.equal((await passing({ plansFor, allowPartial: true })).outcome, 'passed')
+  t.equal((await passing({ plansFor, allowPartial: true, faults: ['pod-kill', 'power-loss'] })).outcome, 'inconclusive')
+  t.equal((await passing({ faults: ['pod-kill'] })).outcome, 'passed')
+  t.match((await passing({ faults: ['pod-kill', 'file-damage'] })).reasons, [/^file-damage had nothing/])
+  for (const outcome of ['passed', 'inconclusive']) {
+    const missed = result(outcome, undefined, { steps: [{ name: 'b', injections: 1, hits: 0 }] })
+    t.match((await searchWith((runs) => runs.endsWith('b') && missed)).reasons, [/strong fault: b/], 'a kill that missed')
+  }
+})
+
+t.test('a failure is saved before it is confirmed, and announced after it is saved', async (t) => {
+  const log = []
+  await searchWith((runs) => log.push(runs) && failure, {
+    onFailure: async ({ tries }) => log.push(`saved ${tries[0].outcome}`),
+    onFinding: () => log.push('found'),
+  })
+  t.strictSame(log, ['a', 'saved unconfirmed', 'aa', 'saved failed', 'found'])
+})
+
+t.test('what the deadline cuts short has neither passed nor been confirmed', async (t) => {
+  const cutAt = (last, others = {}) => {
+    const deadline = new AbortController()
+    return searchWith((runs) => (runs === last ? (deadline.abort() ?? result('aborted', 'cancelled')) : others[runs]), {
+      deadline: deadline.signal,
+    })
+  }
+  t.match(await cutAt('ab'), { summary: 'ab inconclusive', reasons: [/strong fault: b/] })
+  const late = await cutAt('abc')
+  t.has(late, { summary: 'abc passed', shown: 'Try 2: b' })
+  t.strictSame(late.checked, ['a', 'b'])
+  t.ok(late.notChecked.includes('c: the time budget ended it'))
+  t.match(await cutAt('abcc', { abc: failure }), { summary: 'abcc inconclusive', run: failure })
+  const early = await searchWith(() => false, {
+    deadline: AbortSignal.abort(),
+    plansFor: () => Promise.reject(new Error('aborted')),
+    allowPartial: true,
+  })
+  t.match(early, { summary: /^ inconclusive/, reasons: [/before the first try/] })
+})
+
+t.test('the summary of a long search fits on a screen, and counts what it leaves out', async (t) => {
+  const many = Array.from({ length: 60 }, (_, i) => ({ ...candidates[2], title: `plan ${i}` }))
+  const text = searchText(
+    await searchWith(() => false, { runsMax: 60, plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title) }) }),
+    '',
+  )
+  t.ok(text.split('\n').length <= 24)
+  t.match(text, '(51 more)')
 })

@@ -1,6 +1,6 @@
 /** Results say what each line is about, and reports rely on that instead of the wording. */
 import t from 'tap'
-import { symptomsOf } from '../../src/chaos/live-shrink.js'
+import { symptomsOf } from '../../src/chaos/confirmation.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
 import { scriptedStage } from './scripted-stage.js'
 

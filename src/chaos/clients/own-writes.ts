@@ -43,6 +43,7 @@ export async function excuseOwnWrites(
     const own = writes.filter(({ outside, user }) => outside && identities.some((isClient) => isClient(user)))
     if (own.length < writes.length * clientShareMin) continue
     monitor.expect(hotLoop.name, object)
+    findings.hidden.add('client-writes', object)
     findings.obligations.push(
       own[0]
         ? outOfScope(`${hotLoop.name} for ${object}: its writer, the user "${own[0].user}", counts as one of the plan's clients`)

@@ -2,6 +2,7 @@
 
 import type { LabelSelector } from '../../api/meta/object.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
+import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
 import { hasRunningContainer } from '../../checks/invariants/kubernetes/pods.js'
 import { keyOf } from '../../client/resources.js'
 import type { Fault } from '../catalog.js'
@@ -26,16 +27,20 @@ export interface Workload {
   readonly object?: Rollout
 }
 
-/** The Deployments, StatefulSets and DaemonSets with running pods, and the running pods that belong to none of them. */
+/**
+ * The Deployments, StatefulSets and DaemonSets with running pods, and the running pods that belong to none of them. `down` names the
+ * workloads that should have a running pod and have none.
+ */
 export async function workloadsIn(
   cluster: FaultTarget,
   namespace: string,
   skipped: string[],
-): Promise<{ workloads: Workload[]; otherPods: Pod[] }> {
+): Promise<{ workloads: Workload[]; otherPods: Pod[]; down: string[] }> {
   const client = clientOf(cluster)
   const running = async (selector: PodSelector): Promise<Pod[]> =>
     (await matchingPods(client, selector)).filter((pod) => hasRunningContainer(pod) && !pod.metadata.deletionTimestamp)
   const workloads: Workload[] = []
+  const down: string[] = []
   for (const type of workloadTypes)
     for (const item of (await client.list(type, { namespace })).items) {
       const { matchLabels, matchExpressions }: LabelSelector = item.spec?.selector ?? {}
@@ -48,11 +53,12 @@ export async function workloadsIn(
       }
       const [name, pods] = [`${type.kind} ${item.metadata.name}`, await running(selector)]
       const object = { ...item, apiVersion: 'apps/v1', kind: type.kind } as Rollout
+      if (pods.length === 0 && unconverged(object)) down.push(name)
       if (pods.length === 0) skipped.push(`${name}: it has no running pod`)
       else workloads.push({ name, selector, pods, isStateful: type.kind === 'StatefulSet', object })
     }
   const covered = new Set(workloads.flatMap(({ pods }) => pods.map(keyOf)))
-  return { workloads, otherPods: (await running({ namespaces: [namespace] })).filter((pod) => !covered.has(keyOf(pod))) }
+  return { workloads, down, otherPods: (await running({ namespaces: [namespace] })).filter((pod) => !covered.has(keyOf(pod))) }
 }
 
 /** The pods that run a client, or a probe during the faults. */

@@ -1,6 +1,7 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
 
 import { formatDuration } from '../../checks/duration.js'
+import { logAnchor, logTitle } from '../../checks/report/diagnostics.js'
 import { text } from '../../checks/report/parts.js'
 import type { ApplicationResult } from '../application-result.js'
 import { probeSource } from '../application-result.js'
@@ -10,7 +11,7 @@ import type { WorkloadResult, Write } from '../workload.js'
 import { describeHits } from './steps.js'
 
 /** In the order of their rows. 'down' is an actor's outage. */
-const bandKinds = ['fault', 'outage', 'restart', 'down', 'probe'] as const
+const bandKinds = ['fault', 'outage', 'restart', 'down', 'probe', 'log'] as const
 
 /** An interval on the timeline. */
 export interface Band {
@@ -19,6 +20,8 @@ export interface Band {
   readonly fromMs: number
   readonly toMs: number
   readonly title: string
+  /** The id of the element that it links to. */
+  readonly anchor?: string
 }
 
 const width = 960
@@ -41,7 +44,8 @@ export function bandsOf({ plan, events, recoveries, lengthMs, application }: Cha
       bands.push({
         kind: 'fault',
         row: byKind ? event.fault.type : event.step,
-        fromMs: event.atMs,
+        // A fault acts on its first target long before the last one has confirmed it.
+        fromMs: event.atMs - (event.tookMs ?? 0),
         toMs: Math.min(healed?.atMs ?? lengthMs, event.atMs + (healed?.inForceMs ?? lengthMs)),
         title: `${byKind ? `${event.step}: ` : ''}${describeFault(event.fault)} → ${event.actors.join(', ')}${hits}`,
       })
@@ -70,6 +74,21 @@ function applicationBands({ sources, workloads }: ApplicationResult): Band[] {
   return [...ofSources, ...ofPods]
 }
 
+/** A band for each run of a container, which links to its log. */
+export function logBands({ diagnostics, startedAt, lengthMs }: ChaosResult): Band[] {
+  const sinceStart = (time: string | undefined): number | undefined => (time ? Math.max(0, Date.parse(time) - startedAt) : undefined)
+  return (diagnostics?.logs ?? []).map((log, i) => ({
+    kind: 'log',
+    row: `log: ${log.pod.split('/').at(-1)}/${log.container}`,
+    fromMs: sinceStart(log.startedAt) ?? 0,
+    toMs: sinceStart(log.finishedAt) ?? lengthMs,
+    title: logTitle(log),
+    anchor: logAnchor(i),
+  }))
+}
+
+const linked = (anchor: string | undefined, mark: string): string => (anchor ? `<a href="#${anchor}">${mark}</a>` : mark)
+
 export function timelineChart(bands: readonly Band[], lengthMs: number, format = formatDuration): string {
   const rows = bandKinds.flatMap((kind) =>
     [...new Set(bands.filter((band) => band.kind === kind).map(({ row }) => row))].map((row) => ({ kind, row })),
@@ -80,9 +99,11 @@ export function timelineChart(bands: readonly Band[], lengthMs: number, format =
   const parts = rows.map(({ kind, row }, i) => {
     const y = i * rowHeight + 4
     const own = bands.filter((band) => band.kind === kind && band.row === row)
-    const marks = own.map(
-      ({ fromMs, toMs, title }) =>
+    const marks = own.map(({ fromMs, toMs, title, anchor }) =>
+      linked(
+        anchor,
         `<rect class="${kind}" x="${at(fromMs, lengthMs)}" y="${y}" width="${Math.max(3, at(toMs, lengthMs) - at(fromMs, lengthMs))}" height="${rowHeight - 6}" rx="2"><title>${text(title)} (${format(toMs - fromMs)})</title></rect>`,
+      ),
     )
     return `<text class="label" x="${left - 8}" y="${y + 12}">${text(shorten(row))}</text>${marks.join('')}`
   })

@@ -6,6 +6,7 @@ import { producerOf } from '../../base/version.js'
 import { formatDuration } from '../../checks/duration.js'
 import type { HistoryResult } from '../../checks/histories/check-history.js'
 import type { HistoryReader } from '../../checks/histories/history-reader.js'
+import { diagnosticsHtml, diagnosticsLinks } from '../../checks/report/diagnostics.js'
 import { historySection } from '../../checks/report/history.js'
 import { listSection, page, reasonList } from '../../checks/report/page.js'
 import { cards, percentile, rowsShown, table, text, without } from '../../checks/report/parts.js'
@@ -14,32 +15,39 @@ import { violationLines } from '../contention/result.js'
 import type { ChaosResult } from '../result.js'
 import type { WorkloadResult } from '../workload.js'
 import { applicationCharts, applicationSection } from './application.js'
-import { bandsOf, latencyPlot, rateChart, timelineChart } from './charts.js'
+import { bandsOf, latencyPlot, logBands, rateChart, timelineChart } from './charts.js'
 import { checksSection, commandsSection, memorySection, type ReportMore } from './extra-sections.js'
 import { dataFacts, lossCharts, lossLines, savedLossChart } from './loss.js'
+import { type SearchSummary, searchSection } from './search.js'
 import { stepTable } from './steps.js'
 
-export function reportHtml(result: ChaosResult, { checks = [], commands = [], memory = [] }: ReportMore = {}): string {
+export function reportHtml(
+  result: ChaosResult,
+  { checks = [], commands = [], memory = [] }: ReportMore = {},
+  search?: SearchSummary,
+): string {
   const { plan, verdict, stage, startedAt, lengthMs, workload } = result
-  const title = `${plan.name}: ${verdict.outcome}`
+  const title = `${plan.name}: ${(search ?? verdict).outcome}`
   const bands = bandsOf(result)
+  const diagnostics = diagnosticsHtml(result.diagnostics)
   return page(
     title,
-    `<header><h1>${text(plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
+    `${search ? searchSection(plan.name, search) : ''}<header><h1>${text(search?.shown ?? plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
 <p class="meta">${text(producerOf(result))} · ${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
       verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
     }</p></header>
 ${reasonList(workload?.lost.length || lossLines(result).length > 0 ? verdict.reasons : verdict.reasons.slice(1))}
 ${applicationSection(result)}${lossCharts(result, faultBands(result))}
 <section><h2>Timeline</h2>${timelineChart(
-      bands.filter(({ kind }) => kind !== 'down'),
+      [...bands.filter(({ kind }) => kind !== 'down'), ...logBands(result)],
       lengthMs,
-    )}</section>
+    )}${diagnosticsLinks(result.diagnostics)}</section>
 ${applicationCharts(result, faultBands(result))}
 <section><h2>Faults</h2>${stepTable(result)}</section>${linesSection('Violation', violationLines(result.contention))}${linesSection('Causes', causeLines(result.causes))}
 ${listSection('Ended worse than it began', result.worse)}${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
 ${(result.clients ?? []).map((client) => historySection(`Client ${client.name}`, client)).join('')}
 ${probeSection(result)}
+${diagnostics && `<section><h2>Pods, events and logs</h2>${diagnostics}</section>`}
 ${listSection('Checked', result.checked, 'plain')}${listSection('Not checked', without(result.notChecked, verdict.reasons), 'plain')}
 ${checks.length > 0 ? checksSection(checks) : ''}
 <section><h2>Troupe's own components</h2><p>The figures from here on are about the cluster's actors and its store, not about your application.</p>${ownCards(result)}

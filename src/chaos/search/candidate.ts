@@ -10,9 +10,18 @@ export interface Candidate {
   readonly required: boolean
 }
 
+export interface MissingFault {
+  /** The fault's type. */
+  readonly fault: string
+  /** Why it cannot run, and what it needs. */
+  readonly reason: string
+}
+
 export interface SearchPlans {
   /** The plans, in the order in which to try them. */
   readonly candidates: readonly Candidate[]
   /** The pods and faults that were left out, and why. */
   readonly skipped: readonly string[]
+  /** The faults that a pass needs, but that cannot run here. Versions up to 0.3.0 left it out. */
+  readonly missing?: readonly MissingFault[]
 }

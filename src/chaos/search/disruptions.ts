@@ -1,6 +1,7 @@
 /** The disruptions that a search draws from. Each depends only on the shape of a workload, never on the software in it. */
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Pod } from '../../api/types/core-v1.js'
+import { grouped } from '../../base/lists.js'
 import type { Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
 import { whyNoRollout } from '../operations/rollout.js'
@@ -22,6 +23,8 @@ export interface Disruption {
   readonly threatens?: 'data' | 'availability' | undefined
   /** Strong disruptions with the same title here run at once in one plan, which saves a try for each further workload. */
   readonly jointTitle?: string | undefined
+  /** Why it must not run. */
+  readonly obstacle?: string
   /** In a pair, an `event` happens while a `background` is in force. */
   readonly role?: 'background' | 'event'
 }
@@ -95,8 +98,14 @@ function* ofProcesses(subject: Subject, random: Random): Generator<Disruption> {
   const total = { threatens: 'data', jointTitle: 'crash all workloads at once' } as const
   if (pods.length > 1) {
     yield { title: `pause the members of ${name} in turn`, actions: inTurn(subject, random, (one) => ({ type: 'pod-pause', ...one })) }
-    if (pods.every((other) => containersOf(other).join() === crash.containerNames.join()))
-      yield { title: `crash all of ${name}`, ...total, actions: [{ fault: { ...crash, selector } }] }
+    // A kill names its containers, so pods with different ones need a step each.
+    const alike = grouped(pods, (other) => containersOf(other).join())
+    if (alike.size === 1) yield { title: `crash all of ${name}`, ...total, actions: [{ fault: { ...crash, selector } }] }
+    else
+      for (const [names, some] of alike) {
+        const fault = { ...crash, containerNames: names.split(','), selector: byName(some) }
+        yield { title: `crash the containers ${names} of ${name}`, ...total, actions: [{ fault }] }
+      }
   }
   const alone = pods.length === 1 && total
   yield { title: `crash a member of ${name}`, ...alone, role: 'event', actions: [{ fault: { ...crash, ...member } }] }
@@ -171,7 +180,9 @@ const hasState = ({ pods, isStateful }: Subject): boolean => isStateful || pods.
 
 export function disruptionsOf(survey: Survey, random: Random): Disruption[] {
   const ofSubject = (subject: Subject): Disruption[] => {
-    const all = [...ofNetwork(subject, random), ...(subject.runsTest ? [] : [...ofProcesses(subject, random), ...ofOperations(subject)])]
+    const obstacle = `${subject.name} runs a client or a probe, which needs a pod of its own`
+    const spare = (one: Disruption): Disruption => (subject.runsTest ? { ...one, obstacle } : one)
+    const all = [...ofNetwork(subject, random), ...[...ofProcesses(subject, random), ...ofOperations(subject)].map(spare)]
     const holdsData = hasState(subject) || !survey.subjects.some(hasState)
     return all.map((one) => (one.threatens === 'data' && !holdsData ? { ...one, threatens: undefined } : one))
   }

@@ -2,6 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { alternate, grouped } from '../../base/lists.js'
 import { createRandom, type Random } from '../../base/random.js'
+import { some } from '../../checks/report/parts.js'
 import type { FaultType } from '../catalog.js'
 import type { FaultTarget } from '../fault-target.js'
 import { inClusterUses } from '../in-cluster.js'
@@ -13,13 +14,16 @@ import { refusalOf } from '../plan/workloads.js'
 import { actorPlans } from './actor-plans.js'
 import type { Candidate, SearchPlans } from './candidate.js'
 import { type Disruption, disruptionsOf, inSequence, type Timed, typeOf } from './disruptions.js'
-import { actorTypes, faultTypesOf } from './fault-groups.js'
+import { actorTypes, faultTypesOf, hasFault, namedFaults } from './fault-groups.js'
 import { type Survey, survey } from './survey.js'
 
 export interface SearchScope {
   /** Default: those of the plan's probes and clients, or else `default`. */
   readonly namespaces?: readonly string[]
-  /** Fault types, and the groups `default`, `operations`, `file-damage` and `actors`. Default: `default`, or `actors` without a workload. */
+  /**
+   * Fault types, and the groups `default`, `operations`, `file-damage` and `actors`. With `no-` before it, a name is left out.
+   * Default: `default`, or `actors` without a workload.
+   */
   readonly faults?: readonly string[]
 }
 
@@ -41,8 +45,21 @@ export async function searchPlans(cluster: FaultTarget, base: Plan, scope: Searc
   ]
   const mixed = (required: boolean): Candidate[] =>
     alternate(parts.map(({ candidates }) => candidates.filter((one) => one.required === required)))
-  return { candidates: [...mixed(true), ...mixed(false)], skipped: parts.flatMap(({ skipped }) => skipped) }
+  const [first, others] = [mixed(true), mixed(false)]
+  for (const name of namedFaults(scope.faults)) {
+    const [simplest] = others.filter(({ plan }) => hasFault(plan, name)).sort((a, b) => a.plan.steps.length - b.plan.steps.length)
+    if (!simplest || first.some(({ plan }) => hasFault(plan, name))) continue
+    others.splice(others.indexOf(simplest), 1)
+    first.push({ ...simplest, required: true })
+  }
+  return {
+    candidates: [...first, ...others],
+    skipped: parts.flatMap(({ skipped }) => skipped),
+    missing: parts.flatMap(({ missing = [] }) => missing),
+  }
 }
+
+const concernOf = ({ clients }: Plan): Disruption['threatens'] => (clients ? 'data' : 'availability')
 
 async function applicationPlans(cluster: FaultTarget, base: Plan, scope: SearchScope, types: readonly FaultType[]): Promise<SearchPlans> {
   const named = scope.namespaces?.length ? scope.namespaces : inClusterUses(base).map(({ namespace }) => namespace)
@@ -55,16 +72,35 @@ async function applicationPlans(cluster: FaultTarget, base: Plan, scope: SearchS
     return { ...plans, skipped: ['faults of pods and nodes: the namespace "default" has no workload', ...plans.skipped] }
   }
   const random = createRandom(`search/${base.seed}`)
-  const usable = await usableOf(cluster, found, disruptionsOf(found, random), types, skipped)
+  const all = await withObstacles(
+    cluster,
+    disruptionsOf(found, random).filter((one) => types.includes(typeOf(one))),
+  )
+  const usable = all.filter(({ obstacle }) => !obstacle)
+  const absent = types.filter((type) => !all.some((one) => typeOf(one) === type))
+  const gaps: Gap[] = [
+    ...all.flatMap((one) => (one.obstacle ? { fault: typeOf(one), reason: one.obstacle, threatens: one.threatens } : [])),
+    ...gapsOf(cluster, found).filter(({ fault }) => types.includes(fault)),
+  ]
+  for (const fault of absent)
+    if (!gaps.some((gap) => gap.fault === fault)) gaps.push({ fault, reason: 'it applies to none of the workloads and nodes' })
+  for (const [reason, same] of grouped(gaps, (gap) => gap.reason))
+    skipped.push(`${[...new Set(same.map(({ fault }) => fault))].join(', ')}: ${reason}`)
   if (usable.length === 0) {
     const cause = found.subjects.length === 0 ? 'it has no running workload' : `no fault can be injected: ${skipped.join('; ')}`
     throw new CodedError('InvalidPlan', `Cannot search the namespace ${namespaces.map((name) => `"${name}"`).join(', ')}: ${cause}`)
   }
-  return { candidates: inOrder(base, usable, random), skipped }
+  const isNeeded = ({ fault, threatens }: Gap): boolean =>
+    threatens === concernOf(base) || (scope.faults?.includes(fault) === true && !usable.some((one) => typeOf(one) === fault))
+  return {
+    candidates: inOrder(base, usable, random),
+    skipped,
+    missing: gaps.filter(isNeeded).map(({ fault, reason }) => ({ fault, reason })),
+  }
 }
 
 function inOrder(base: Plan, usable: readonly Disruption[], random: Random): Candidate[] {
-  const concern = base.clients ? 'data' : 'availability'
+  const concern = concernOf(base)
   const byType = (test: (one: Disruption) => unknown): Disruption[] => alternate([...grouped(usable.filter(test), typeOf).values()])
   const candidateOf = (title: string, together: readonly Disruption[], required: boolean): Candidate => {
     const actions = together.flatMap((one) => inSequence(one, leadOf(one), gapMs))
@@ -80,26 +116,37 @@ function inOrder(base: Plan, usable: readonly Disruption[], random: Random): Can
   return [...first, ...alternate([singles, pairsOf(base, usable, random)])]
 }
 
-async function usableOf(
-  cluster: FaultTarget,
-  { subjects }: Survey,
-  all: readonly Disruption[],
-  types: readonly FaultType[],
-  skipped: string[],
-): Promise<Disruption[]> {
-  const usable: Disruption[] = []
-  for (const { name, runsTest } of subjects) if (runsTest) skipped.push(`all but network faults of ${name}: it runs a client or a probe`)
-  for (const one of all.filter((disruption) => types.includes(typeOf(disruption)))) {
-    const refusal = await refusalOf(cluster, parseFault(one.actions[0].fault))
-    if (!refusal) usable.push(one)
-    else if (!skipped.includes(refusal)) skipped.push(refusal)
+async function withObstacles(cluster: FaultTarget, all: readonly Disruption[]): Promise<Disruption[]> {
+  const checked: Disruption[] = []
+  for (const one of all) {
+    const obstacle = one.obstacle ?? (await refusalOf(cluster, parseFault(one.actions[0].fault)))
+    checked.push(obstacle ? { ...one, obstacle } : one)
   }
-  const missing = types.filter((type) => !all.some((one) => typeOf(one) === type))
-  const noPowerLoss =
-    cluster.nodes?.powerLossObstacle ?? 'needs a claim of a StorageClass with powerLoss: "true", on a node that may be stopped'
-  for (const type of missing)
-    skipped.push(`${type}: it ${type === 'power-loss' ? noPowerLoss : 'applies to none of the workloads and nodes'}`)
-  return usable
+  return checked
+}
+
+/** A fault that cannot run, or cannot reach a part of the application. */
+type Gap = Pick<Disruption, 'threatens'> & { readonly fault: FaultType; readonly reason: string }
+
+function gapsOf(cluster: FaultTarget, { down, poweredClaims, powerLossNodes, sparesAllNodes }: Survey): Gap[] {
+  const gaps = down.flatMap((name): Gap[] => {
+    const reason = `it needs a running pod of ${name}`
+    return [
+      { fault: 'container-kill', reason, threatens: 'data' },
+      { fault: 'pod-kill', reason, threatens: 'availability' },
+    ]
+  })
+  const claims = some([...new Set(poweredClaims)]) || 'a claim'
+  const need = cluster.nodes?.powerLossObstacle ?? `needs ${claims} in a StorageClass with powerLoss: "true", on a node that may be stopped`
+  if (poweredClaims.length > 0) gaps.push({ fault: 'power-loss', reason: `it ${need}`, threatens: 'data' })
+  else if (powerLossNodes.length === 0) gaps.push({ fault: 'power-loss', reason: `it ${need}` })
+  if (sparesAllNodes)
+    gaps.push({
+      fault: 'drain',
+      reason: 'it needs a local node of the application without clients, probes and other namespaces',
+      threatens: 'availability',
+    })
+  return gaps
 }
 
 const leadOf = (one: Disruption): number => (typeOf(one) === 'power-loss' ? powerLossLeadMs : leadMs)

@@ -1,52 +1,51 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
 import { messageOf } from '../../base/errors.js'
-import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
-import { formatDuration } from '../../checks/duration.js'
-import { count } from '../../checks/report/parts.js'
-import { type ContentionResult, goalsOf, summaryOf } from '../contention/result.js'
-import { problemOf, symptomsOf } from '../live-shrink.js'
+import type { Decision, HiddenCount } from '../../base/obligations.js'
+import { highestCounts } from '../../checks/hidden.js'
+import { type SearchLimits, SearchLoop } from '../../checks/search/loop.js'
+import { type ControlProblem, hasStarted, isProven, problemOf, symptomsOf } from '../confirmation.js'
+import type { ContentionResult } from '../contention/result.js'
 import type { Plan } from '../plan/plan.js'
 import type { ChaosResult } from '../result.js'
 import type { Candidate, SearchPlans } from './candidate.js'
+import { assessSearch, describeFailure, hasResult, type Try } from './verdict.js'
 
-export interface SearchOptions {
+export interface SearchOptions extends SearchLimits {
   /** Called before each try, because pods move. */
   readonly plansFor: (base: Plan) => Promise<SearchPlans>
+  /** The signal and the deadline must both cancel it. */
   readonly run: (plan: Plan, title: string) => Promise<ChaosResult>
   /** Whether no run meets data or damage that an earlier one has left. */
   readonly isFresh: boolean
-  readonly isOutOfTime: () => boolean
+  /** As in SearchScope. */
+  readonly faults?: readonly string[]
   readonly allowPartial: boolean
   readonly signal: AbortSignal
-}
-
-interface Try {
-  readonly title: string
-  /** `unconfirmed` is a failure that did not repeat. */
-  readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
-  readonly reasons: readonly string[]
-  readonly plan: Plan
-  /** The names of its steps that had no effect. */
-  readonly idleSteps: readonly string[]
-  readonly lengthMs: number
-  readonly observedMs?: number
-  /** For a failure: whether another run had the same symptom. */
-  readonly repeated?: boolean
+  /** Called when a try has failed, and again if that is confirmed. It gets the result so far, and the run of that try. */
+  readonly onFailure?: (result: SearchResult, run: ChaosResult) => Promise<void>
+  readonly onFinding?: (title: string) => void
 }
 
 export interface SearchResult extends Decision {
   readonly seed: string
   readonly tries: readonly Try[]
-  /** The run that failed, or else the first whose failure was not confirmed, or else the last. */
+  /** The run that failed, or else the first whose failure was not confirmed, or else the last that ended. */
   readonly run?: ChaosResult
+  /** Names the try of that run. */
+  readonly shown?: string
 }
+
+type Attempt = { readonly tried: Try; readonly run: ChaosResult }
 
 const confirmationsMax = 2
 const controlMs = 2_000
 
 /** Rejects only if the first plans cannot be generated. */
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
-  return new Search(base, options, await options.plansFor(base)).execute()
+  const first = await options
+    .plansFor(base)
+    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
+  return new Search(base, options, first).execute()
 }
 
 class Search {
@@ -59,11 +58,12 @@ class Search {
   /** The symptoms of the earlier failures. None was confirmed, or the search would have ended. */
   readonly #suspected = new Set<string>()
   readonly #contention: ContentionResult[] = []
+  #hidden: HiddenCount[] = []
   #round = 1
-  #shown: ChaosResult | undefined
+  #latest: ChaosResult | undefined
+  #shown: Pick<SearchResult, 'run' | 'shown'> = {}
   /** The first run without faults on a reused installation. */
   #baseline: ChaosResult | undefined
-  #stopped: string | undefined
 
   constructor(base: Plan, options: SearchOptions, first: SearchPlans) {
     this.#base = base
@@ -72,17 +72,42 @@ class Search {
   }
 
   async execute(): Promise<SearchResult> {
-    const { isOutOfTime, signal } = this.#options
+    const { signal, deadline, onFailure, onFinding } = this.#options
+    const tries = this.#tries
+    const loop = new SearchLoop(this.#options, {
+      save: () => this.#latest?.verdict.outcome === 'failed' && onFailure?.(this.#result(), this.#latest),
+      findings: () => tries.filter(({ outcome }) => outcome === 'failed').map((one) => ({ id: one.title, title: describeFailure(one) })),
+      announce: (title) => onFinding?.(title),
+    })
     try {
       await this.#requireHealth('the application is not healthy')
       if (this.#base.clients) await this.#requireHealth('the data is kept between tries, so a client must use new keys in each run')
-      do await this.#try(await this.#next())
-      while (this.#tries.at(-1)?.outcome !== 'failed' && !isOutOfTime())
+      await loop.work<number, Attempt>({
+        owed: () => (tries.length === 0 ? 1 : undefined),
+        next: () => tries.length + 1,
+        test: (number, suspect) => this.#try(number, suspect),
+        record: (number, attempt) => this.#record(number, attempt),
+        rest: () => this.#mayGoOn(),
+      })
     } catch (error) {
-      this.#stopped = signal.aborted ? 'the search was interrupted' : `the search stopped early: ${messageOf(error)}`
+      if (!signal.aborted && !deadline?.aborted) return this.#result(`the search stopped early: ${messageOf(error)}`)
     }
-    const failures = this.#tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure)
-    return { ...decide(failures, this.#obligations()), seed: this.#base.seed, tries: this.#tries, ...(this.#shown && { run: this.#shown }) }
+    if (signal.aborted) return this.#result('the search was interrupted')
+    return this.#result(tries.length === 0 ? 'the time budget ran out before the first try. Raise --budget' : undefined)
+  }
+
+  #result(stopped?: string): SearchResult {
+    const [base, tries] = [this.#base, [...this.#tries]]
+    const decision = assessSearch({
+      ...this.#options,
+      base,
+      tries,
+      stopped,
+      plans: this.#first,
+      contention: this.#contention,
+      hidden: this.#hidden,
+    })
+    return { ...decision, seed: base.seed, tries, hidden: this.#hidden, ...this.#shown }
   }
 
   async #next(): Promise<Candidate> {
@@ -94,43 +119,61 @@ class Search {
     }
   }
 
-  async #try({ title, plan, required }: Candidate): Promise<void> {
-    const result = await this.#run(plan, `Try ${this.#tries.length + 1}: ${title}`)
-    const { verdict, lengthMs, observation, events } = result
-    const isRetry = this.#tries.at(-1)?.title === title
+  async #try(number: number, suspect: (attempt: Attempt) => Promise<void>): Promise<Attempt> {
+    const { title, plan, required } = await this.#next()
+    const run = await this.#options.run(plan, `Try ${number}: ${title}`)
+    const { verdict, lengthMs, observation } = run
     const observed = observation && { observedMs: observation.observedMs }
-    const idleSteps = result.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
-    const tried: Try = { title, outcome: outcomeOf(result), reasons: verdict.reasons, plan, idleSteps, lengthMs, ...observed }
-    this.#tries.push(tried)
-    if (result.contention && verdict.outcome !== 'failed') this.#contention.push(result.contention)
-    if (this.#shown?.verdict.outcome !== 'failed' || tried.outcome === 'failed') this.#shown = result
-    if (!required || isRetry || tried.outcome !== 'inconclusive') this.#done.add(title)
-    if (verdict.outcome === 'failed') return this.#confirm(tried, result)
-    const hasStarted = events.some((event) => event.type === 'phase' && event.phase === 'during')
-    if (!hasStarted || verdict.outcome === 'aborted') throw new Error(verdict.reasons.join('; '))
-    if (tried.outcome === 'inconclusive') await this.#requireHealth('a try has left damage')
+    const idleSteps = run.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
+    const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : verdict.reasons
+    const tried: Try = { title, outcome: outcomeOf(run), reasons, plan, idleSteps, lengthMs, ...observed }
+    const isRetry = this.#tries.at(-1)?.title === title
+    if (!required || isRetry || hasResult(tried)) this.#done.add(title)
+    if (run.contention && verdict.outcome !== 'failed' && !this.#isCutShort(run)) this.#contention.push(run.contention)
+    if (tried.outcome !== 'unconfirmed') return { tried, run }
+    await suspect({ tried, run })
+    return this.#confirm({ tried, run })
   }
 
-  async #confirm(tried: Try, result: ChaosResult): Promise<void> {
-    const symptoms = symptomsOf(result)
-    const conclude = (more: Partial<Try>): void => {
-      this.#tries.splice(-1, 1, { ...tried, ...more })
-      if (more.outcome) this.#shown = result
-    }
-    if (symptoms.some((one) => this.#suspected.has(one))) return conclude({ outcome: 'failed', repeated: true })
+  #isCutShort({ verdict }: ChaosResult): boolean {
+    return verdict.outcome === 'aborted' && this.#options.deadline?.aborted === true
+  }
+
+  #record(number: number, { tried, run }: Attempt): void {
+    const earlier = this.#shown.run
+    this.#tries[number - 1] = tried
+    this.#latest = run
+    this.#hidden = highestCounts([...this.#hidden, ...(run.hidden ?? [])])
+    if (!earlier || tried.outcome === 'failed' || (earlier.verdict.outcome !== 'failed' && !this.#isCutShort(run)))
+      this.#shown = { run, shown: `Try ${number}: ${tried.title}` }
+  }
+
+  /** Throws if the last try has left nothing to try the next one on. */
+  async #mayGoOn(): Promise<boolean> {
+    const [outcome, run] = [this.#tries.at(-1)?.outcome, this.#latest]
+    if (outcome === 'failed' || !run || this.#options.signal.aborted) return false
+    if (outcome !== 'unconfirmed' && (!hasStarted(run) || run.verdict.outcome === 'aborted'))
+      throw new Error(run.verdict.reasons.join('; '))
+    if (outcome === 'inconclusive' || outcome === 'unconfirmed') await this.#requireHealth('a try has left damage')
+    return true
+  }
+
+  async #confirm({ tried, run }: Attempt): Promise<Attempt> {
+    const symptoms = symptomsOf(run)
+    let symptom = symptoms.find((one) => this.#suspected.has(one))
     for (const one of symptoms) this.#suspected.add(one)
-    for (let n = 0; n < confirmationsMax && (n === 0 || !this.#options.isOutOfTime()); n++) {
+    for (let n = 0; !symptom && n < confirmationsMax && (n === 0 || !this.#options.isOutOfTime()); n++) {
       // The application was healthy before the try, so lasting damage confirms the failure.
-      if (await this.#damage()) return conclude({ outcome: 'failed' })
+      if ((await this.#control())?.isDamage) return { tried: { ...tried, outcome: 'failed' }, run }
       const again = await this.#run(tried.plan, 'Confirming the failure')
-      if (symptomsOf(again).some((one) => symptoms.includes(one))) return conclude({ outcome: 'failed', repeated: true })
-      conclude({ repeated: false })
+      if (isProven(again)) return { tried: { ...tried, outcome: 'failed', reasons: again.verdict.reasons }, run: again }
+      symptom = symptomsOf(again).find((one) => symptoms.includes(one))
     }
-    if (tried.outcome !== 'failed') await this.#requireHealth('a try has left damage')
+    return { tried: symptom ? { ...tried, outcome: 'failed', repeated: true, symptom } : { ...tried, repeated: false }, run }
   }
 
   /** What a run without faults finds on a reused installation. */
-  async #damage(): Promise<string | undefined> {
+  async #control(): Promise<ControlProblem | undefined> {
     if (this.#options.isFresh) return undefined
     const result = await this.#run({ ...this.#base, steps: [], durationMs: controlMs }, 'Checking the application without faults')
     this.#baseline ??= result
@@ -138,76 +181,27 @@ class Search {
   }
 
   async #requireHealth(cause: string): Promise<void> {
-    const damage = await this.#damage()
-    if (damage) throw new Error(`${cause}. A run without faults did not pass (${damage})`)
+    const problem = await this.#control()
+    if (problem)
+      throw new Error(
+        `${problem.isDamage ? cause : 'the application could not be checked'}. A run without faults did not pass (${problem.message})`,
+      )
   }
 
+  /** Rejects if the run was cancelled, because it then shows nothing about another run. */
   async #run(plan: Plan, title: string): Promise<ChaosResult> {
-    const { run, signal } = this.#options
-    signal.throwIfAborted()
+    const { run, signal, deadline } = this.#options
+    for (const one of [signal, deadline]) one?.throwIfAborted()
     const result = await run(plan, title)
-    signal.throwIfAborted()
+    for (const one of [signal, deadline]) one?.throwIfAborted()
     return result
   }
-
-  #obligations(): Obligation[] {
-    const tries = this.#tries
-    const { candidates, skipped } = this.#first
-    const isDecided = ({ title }: Candidate): boolean => tries.some((one) => one.title === title && one.outcome !== 'inconclusive')
-    const open = candidates.filter((one) => !isDecided(one))
-    const typesOf = (all: readonly { readonly plan: Plan }[]): string[] =>
-      all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
-    const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
-    const effective = tries.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed')
-    const isBlind = !this.#base.clients && !this.#base.probes.some(({ phases }) => phases.includes('during'))
-    const contention = this.#contention.length > 0 ? [summaryOf(this.#contention), ...goalsOf(this.#contention)] : []
-    return [
-      ...(this.#stopped ? [unmeasured(this.#stopped)] : []),
-      { measured: effective.length, unmet: 'no try passed' },
-      ...tries.flatMap(obligationOf),
-      // A watch or a final read that never completes may be a bug, so no other try makes up for it.
-      ...this.#contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
-      ...contention.map((one) => ({ ...one, optional: this.#options.allowPartial })),
-      ...open
-        .filter(({ required }) => required)
-        .map(({ title }) => ({ ...unmeasured(`no result for a strong fault: ${title}`), optional: this.#options.allowPartial })),
-      ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(candidates.length, 'plan')}`)] : []),
-      ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
-      ...skipped.map((line) => outOfScope(`left out: ${line}`)),
-      ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
-    ]
-  }
 }
 
-/** An anomaly in a history is proof by itself. Other failures can come from the machine's timing, and must repeat. */
-function outcomeOf({ verdict, clients = [], contention, steps }: ChaosResult): Try['outcome'] {
-  if (verdict.outcome === 'failed')
-    return clients.some(({ anomaly }) => anomaly) || contention?.violations.length ? 'failed' : 'unconfirmed'
+function outcomeOf(run: ChaosResult): Try['outcome'] {
+  const { verdict, steps } = run
+  if (verdict.outcome === 'failed') return isProven(run) ? 'failed' : 'unconfirmed'
   if (verdict.outcome === 'passed') return 'passed'
-  return steps.length > 0 && steps.every(({ injections, hits }) => injections > 0 && hits === 0) ? 'no-effect' : 'inconclusive'
-}
-
-function describeFailure({ title, reasons, repeated }: Try): string {
-  const confirmation = repeated === undefined ? 'not run again' : repeated ? 'confirmed by another run' : 'not repeated by another run'
-  return `${title} (${confirmation}): ${reasons[0]}`
-}
-
-function obligationOf(tried: Try): Obligation[] {
-  const { title, outcome, reasons, observedMs, idleSteps } = tried
-  const observed = observedMs ? `, observed for ${formatDuration(observedMs)} afterwards` : ''
-  switch (outcome) {
-    case 'passed':
-      return [
-        { measured: 1, met: title + observed, unmet: title },
-        ...idleSteps.map((name) => outOfScope(`${title}: step "${name}" had no effect`)),
-      ]
-    case 'failed':
-      return []
-    case 'unconfirmed':
-      return [unmeasured(`a failure: ${describeFailure(tried)}`)]
-    case 'no-effect':
-      return [outOfScope(`${title}: it had no effect`)]
-    case 'inconclusive':
-      return [outOfScope(`${title}: ${reasons[0]}`)]
-  }
+  const isIdle = verdict.outcome !== 'aborted' && steps.length > 0 && steps.every(({ injections, hits }) => injections > 0 && hits === 0)
+  return isIdle ? 'no-effect' : 'inconclusive'
 }

@@ -23,12 +23,18 @@ export interface Subject extends Workload {
 
 export interface Survey {
   readonly subjects: readonly Subject[]
+  /** The workloads that should have a running pod, and have none. */
+  readonly down: readonly string[]
   /** The nodes that may be stopped. A plan for all of them also works if the pods are placed differently in the next run. */
   readonly nodes: readonly string[]
   /** Those of them with a pod of the application, with a volume that can lose power, and without bare pods. */
   readonly busyNodes: readonly string[]
   readonly powerLossNodes: readonly string[]
   readonly drainableNodes: readonly string[]
+  /** The application's claims that a power loss cannot reach. */
+  readonly poweredClaims: readonly string[]
+  /** Whether there are several nodes, and all of the application's must be spared. */
+  readonly sparesAllNodes: boolean
 }
 
 export const claimsOf = ({ metadata, spec }: Pod): string[] =>
@@ -43,9 +49,13 @@ export function byName(some: readonly Pod[]): PodSelector {
 export async function survey(cluster: FaultTarget, plan: Plan, namespaces: readonly string[], skipped: string[]): Promise<Survey> {
   const testPods = new Set((await testPodsOf(cluster, plan)).map(keyOf))
   const subjects: Subject[] = []
-  for (const namespace of namespaces)
-    for (const subject of await subjectsIn(cluster, namespace, testPods, skipped))
+  const down: string[] = []
+  for (const namespace of namespaces) {
+    const found = await subjectsIn(cluster, namespace, testPods, skipped)
+    down.push(...found.down)
+    for (const subject of found.subjects)
       subjects.push(namespaces.length > 1 ? { ...subject, name: `${subject.name} in ${namespace}` } : subject)
+  }
   const client = clientOf(cluster)
   const [allPods, volumes] = await Promise.all([client.list<Pod>(pods), client.list(persistentVolumes)])
   const podsOn = (node: string): Pod[] => allPods.items.filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod))
@@ -63,21 +73,31 @@ export async function survey(cluster: FaultTarget, plan: Plan, namespaces: reado
   const canLosePower = (pod: Pod): boolean => claimsOf(pod).some((claim) => losingPower.includes(claim))
   return {
     subjects,
+    down,
     nodes,
     busyNodes: nodes.filter(isBusy),
     powerLossNodes: nodes.filter((node) => podsOn(node).some(canLosePower)),
+    poweredClaims: subjects
+      .flatMap((subject) => subject.pods)
+      .flatMap((pod) => claimsOf(pod).filter((claim) => !losingPower.includes(claim) || !nodes.includes(pod.spec?.nodeName ?? ''))),
+    sparesAllNodes: local.length > 1 && !nodes.some(isBusy),
     // The pods of the only node have nowhere to go.
     drainableNodes: local.length > 1 ? nodes.filter((node) => podsOn(node).every((pod) => controllerOf(pod))) : [],
   }
 }
 
-async function subjectsIn(cluster: FaultTarget, namespace: string, testPods: ReadonlySet<string>, skipped: string[]): Promise<Subject[]> {
+async function subjectsIn(
+  cluster: FaultTarget,
+  namespace: string,
+  testPods: ReadonlySet<string>,
+  skipped: string[],
+): Promise<Pick<Survey, 'subjects' | 'down'>> {
   const client = clientOf(cluster)
   const [exposed, autoscalers] = await Promise.all([
     client.list(services, { namespace }),
     client.list(horizontalPodAutoscalers, { namespace }),
   ])
-  const { workloads, otherPods } = await workloadsIn(cluster, namespace, skipped)
+  const { workloads, otherPods, down } = await workloadsIn(cluster, namespace, skipped)
   const onlyTests = (pod: Pod): boolean => testPods.has(keyOf(pod)) && !mayHaveTraffic(pod, exposed.items)
   const loose = otherPods.filter((pod) => !onlyTests(pod))
   for (const pod of loose) if (!isService(pod)) skipped.push(`Pod ${pod.metadata.name}: its restartPolicy is not Always`)
@@ -85,13 +105,14 @@ async function subjectsIn(cluster: FaultTarget, namespace: string, testPods: Rea
   const members = all.flatMap((one) => one.pods)
   const outsiders = [...workloads.flatMap((one) => one.pods), ...otherPods].filter((pod) => !members.includes(pod))
   const everyone = selectorOf(namespace, all, outsiders)
-  return all.map((workload) => ({
+  const subjects = all.map((workload) => ({
     ...workload,
     runsTest: workload.pods.some((pod) => testPods.has(keyOf(pod))),
     isAutoscaled: autoscalers.items.some(({ spec }) => `${spec?.scaleTargetRef.kind} ${spec?.scaleTargetRef.name}` === workload.name),
     peers: everyone ?? workload.selector,
     peerCount: (everyone ? members : workload.pods).length,
   }))
+  return { subjects, down }
 }
 
 /** The pods of each operator's resource form a workload, and so do all bare pods together. */

@@ -1,4 +1,6 @@
 /** Where `troupe chaos run` runs a plan: on a running cluster, or on a temporary one. */
+
+import { onAbort } from '../../base/abort.js'
 import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
@@ -12,6 +14,8 @@ import { call, requireControlApi } from '../socket/call.js'
 import type { ChaosLine } from '../socket/chaos.js'
 import { send } from '../socket/client.js'
 import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
+import { note } from './chaos-progress.js'
+import { rolloutMsDefault } from './chaos-rollout.js'
 
 export interface PlanCluster {
   /** Whether no run meets data or damage that an earlier one has left. */
@@ -39,31 +43,49 @@ export interface EphemeralOptions extends DeployOptions {
   readonly clientNode?: boolean
 }
 
-const rolloutMsDefault = 300_000
-
 /** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */
-export function ephemeralCluster(options: EphemeralOptions, base: Plan, signal: AbortSignal): PlanCluster {
+export function ephemeralCluster(
+  options: EphemeralOptions,
+  base: Plan,
+  signal: AbortSignal,
+  onFailedStart: (error: unknown, isFirst: boolean) => Promise<void>,
+): PlanCluster {
   const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
   let cluster: Cluster | undefined
+  let starts = 0
   const start = async (): Promise<Cluster> => {
     if (cluster) return cluster
     const limit = startTimeout === undefined ? {} : { startTimeoutMs: startTimeout }
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
     const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
+    // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
+    const [cancelStart, started] = [new AbortController(), new AbortController()]
+    signal.throwIfAborted()
+    onAbort(signal, () => cancelStart.abort(), started.signal)
+    starts++
     cluster = await createCluster({
       name: 'chaos',
       nodes,
       apiServers,
       runtime,
-      signal,
+      signal: cancelStart.signal,
       ...limit,
       ...(replicas && { replicas }),
-    } as ClusterOptions)
+    } as ClusterOptions).finally(() => started.abort())
     if (powerLoss) await enablePowerLoss(cluster, limits)
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {
       process.stderr.write(`Applying ${manifests[i]} and waiting for its pods\n`)
-      const warning = await deploy(cluster, objects, limits)
+      const warning = await deploy(cluster, objects, {
+        ...limits,
+        plan: base,
+        isPatient: startTimeout !== undefined,
+        onNotice: note,
+      }).catch(async (error: unknown) => {
+        // A later start that the deadline ends has not failed.
+        if (starts === 1 || !signal.aborted) await onFailedStart(error, starts === 1 && !signal.aborted)
+        throw error
+      })
       if (warning) process.stderr.write(`${warning}\n`)
     }
     return cluster
@@ -97,10 +119,15 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
   const limits = { timeoutMs: 0, signal: interrupt }
   if (renewal?.manifests) await requireControlApi(socket, limits)
   let isUsed = true
-  const renew = async (): Promise<void> => {
+  const renew = async (plan: Plan): Promise<void> => {
     if (!renewal?.manifests || !isUsed) return
     process.stderr.write(`Deleting ${renewal.manifests.join(', ')} with its data, and applying it again\n`)
-    const body = { objects: await readManifests(renewal.manifests, interrupt), timeoutMs: renewal.startTimeout ?? rolloutMsDefault }
+    const body = {
+      objects: await readManifests(renewal.manifests, interrupt),
+      timeoutMs: renewal.startTimeout ?? rolloutMsDefault,
+      isPatient: renewal.startTimeout !== undefined,
+      plan,
+    }
     const { warning } = await send(socket, 'POST /chaos/redeploy', { ...limits, body }).json<{ warning?: string }>()
     if (warning) process.stderr.write(`${warning}\n`)
     isUsed = false
@@ -108,9 +135,9 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
   return {
     isFresh: renewal !== undefined,
     generate: (plan, namespace) => call(socket, 'chaos.randomPlan', { plan, namespace }, limits),
-    searchPlans: (plan, scope) => renew().then(() => call(socket, 'chaos.searchPlans', { plan, ...scope }, limits)),
+    searchPlans: (plan, scope) => renew(plan).then(() => call(socket, 'chaos.searchPlans', { plan, ...scope }, limits)),
     async run(plan, { mayIdle, workload, onEvent }) {
-      await renew()
+      await renew(plan)
       isUsed = true
       let run: string | undefined
       const disconnect = new AbortController()

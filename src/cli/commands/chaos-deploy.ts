@@ -4,14 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { conditionIs, findCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolumeClaimSpec, Pod, Service } from '../../api/types/core-v1.js'
-import { CodedError, codeOf } from '../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { mayHaveTraffic, testPodRefs } from '../../chaos/plan/workloads.js'
-import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
 import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { describeProblem, isUp } from '../../checks/invariants/pod-health.js'
+import { isAwaited } from '../../checks/set-up.js'
+import { recordDiagnostics } from '../../cluster/drivers/diagnostics.js'
 import { checkPowerLoss } from '../../cluster/drivers/runtime-checks.js'
 import type { CallOptions, Cluster, Unstructured } from '../../index.js'
+import { awaitRollout, currentOf, type RolloutOptions } from './chaos-rollout.js'
 
 const operatorQuietMs = 10_000
 const clientNode = 'clients'
@@ -19,18 +21,46 @@ const clientTaint = { key: 'troupe.dev/clients', effect: 'NoSchedule' } as const
 
 export const namespaceOf = ({ metadata }: Unstructured): string => metadata.namespace ?? 'default'
 
-/** Resolves with a warning if an operator has not finished in time. */
-export async function deploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): Promise<string | undefined> {
-  const applied = await cluster.apply(objects, limits)
-  for (const object of applied) {
-    if (object.apiVersion === 'apps/v1') await cluster.waitFor(object, isRolledOut, limits)
-    else if (object.apiVersion === 'v1' && object.kind === 'Pod') await cluster.waitFor(object, 'Ready', limits)
-  }
-  const custom = applied.filter(({ apiVersion }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
-  return custom.length > 0 ? awaitOperators(cluster, custom, limits) : undefined
+export interface DeployLimits extends RolloutOptions {
+  /** A Job whose pods this plan uses or selects is part of the test, so it is not awaited. */
+  readonly plan?: Plan | undefined
 }
 
-const isRolledOut = (object: Unstructured): boolean => unconverged(object as KubeObject) === undefined
+/** Resolves with a warning if an operator has not finished in time. An error of the wait has `details.diagnostics`. */
+export async function deploy(cluster: Cluster, objects: readonly Unstructured[], options: DeployLimits): Promise<string | undefined> {
+  const limits = callOptionsOf(options)
+  const applied = await cluster.apply(objects, limits)
+  const recorder = recordDiagnostics(cluster)
+  try {
+    const awaited = applied.filter(
+      (one) => isAwaited(one as KubeObject) && !(one.kind === 'Job' && options.plan && isUnderTest(one, options.plan, applied)),
+    )
+    await awaitRollout(cluster, recorder, awaited, options)
+    const custom = applied.filter(({ apiVersion }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
+    return custom.length > 0 ? await awaitOperators(cluster, custom, limits) : undefined
+  } catch (error) {
+    throw new CodedError(codeOf(error) ?? 'StartFailed', messageOf(error), {
+      cause: error,
+      details: { diagnostics: await recorder.collect() },
+    })
+  } finally {
+    recorder.stop()
+  }
+}
+
+const callOptionsOf = ({ plan, isPatient, onNotice, ...limits }: DeployLimits): CallOptions => limits
+
+/** A set-up Job often shares the labels of its application, so the plan's labels must select nothing but Jobs. */
+function isUnderTest(job: Unstructured, plan: Plan, applied: readonly Unstructured[]): boolean {
+  const selectors = plan.steps.flatMap(({ fault }) => ('selector' in fault ? [fault.selector.labelSelectors ?? {}] : []))
+  return [...selectors, ...testPodRefs(plan).flatMap(({ labels }) => (labels ? [labels] : []))].some((labels) => {
+    const selected = applied.filter((one) => {
+      const pod = one.kind === 'Pod' ? one : one.spec?.template
+      return pod && Object.entries(labels).every(([key, value]) => pod.metadata?.labels?.[key] === value)
+    })
+    return selected.includes(job) && selected.every(({ kind }) => kind === 'Job')
+  })
+}
 
 /** By the conventions of kstatus. */
 function unfinishedWork({ kind, metadata, status }: Unstructured): string | undefined {
@@ -50,12 +80,15 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
     )
     const unready = pods.find((pod) => !isUp(pod) && !isTerminal(pod))
     // An operator may delete a resource that it has carried out.
-    const current = await Promise.all(
-      resources.map((one) =>
-        cluster.client.get(one, limits).catch((error: unknown) => (codeOf(error) === 'NotFound' ? [] : Promise.reject(error))),
-      ),
-    )
-    const problem = unready ? describeProblem(unready) : current.flat().map(unfinishedWork).find(Boolean)
+    const current = await Promise.all(resources.map((one) => currentOf(cluster, one, limits)))
+    const isTheirs = ({ metadata }: Unstructured): boolean =>
+      resources.some((one) => one.metadata.uid === metadata.ownerReferences?.[0]?.uid)
+    const job = (await cluster.client.list('jobs', { ...limits, allNamespaces: true })).find((one) => isTheirs(one) && one.status?.active)
+    const problem = unready
+      ? describeProblem(unready)
+      : job
+        ? `Job ${job.metadata.name} has not completed`
+        : current.map((one) => one && unfinishedWork(one)).find(Boolean)
     const uids = pods.map(({ metadata }) => metadata.uid).join()
     if (problem || uids !== known) [known, since] = [uids, performance.now()]
     if (performance.now() > deadline) return `Warning: the run starts although ${problem ?? 'pods are still being replaced'}`
@@ -64,7 +97,8 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
 }
 
 /** Keeps the objects that have no namespace. Deleting a Namespace or a CRD would delete more than the manifests list. */
-export async function redeploy(cluster: Cluster, objects: readonly Unstructured[], limits: CallOptions): ReturnType<typeof deploy> {
+export async function redeploy(cluster: Cluster, objects: readonly Unstructured[], options: DeployLimits): ReturnType<typeof deploy> {
+  const limits = callOptionsOf(options)
   const namespaced = (await cluster.client.apiResources(limits)).filter((one) => one.namespaced).map(({ kind }) => kind)
   const own = objects.filter(({ kind, metadata }) => namespaced.includes(kind) && metadata.name)
   const lasting = objects.find(({ kind }) => kind === 'PersistentVolume')
@@ -82,7 +116,7 @@ export async function redeploy(cluster: Cluster, objects: readonly Unstructured[
   }
   await cluster.delete(own, { ...limits, propagationPolicy: 'Foreground' })
   await cluster.delete(claims, limits)
-  return deploy(cluster, objects, limits)
+  return deploy(cluster, objects, options)
 }
 
 /** As a phrase that starts with "needs". */

@@ -7,8 +7,8 @@ import { whyNoPowerLoss } from './chaos-deploy.js'
 export interface RunOptions extends EphemeralOptions {
   readonly name: string
   readonly ephemeral?: boolean
-  readonly report?: string
-  readonly junit?: string
+  readonly report?: string | undefined
+  readonly junit?: string | undefined
   readonly histories?: string
   readonly json?: boolean
   readonly seed?: string
@@ -20,7 +20,7 @@ export interface RunOptions extends EphemeralOptions {
   readonly deleteData?: boolean
   readonly namespace?: string
   readonly dryRun?: boolean
-  readonly savePlan?: string
+  readonly savePlan?: string | undefined
   readonly shrinkRuns?: number
 }
 

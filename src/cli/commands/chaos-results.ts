@@ -8,24 +8,26 @@ import { describeStep } from '../../chaos/plan/describe-fault.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportHtml } from '../../chaos/report/html.js'
 import { reportJunit } from '../../chaos/report/junit.js'
-import { reportText } from '../../chaos/report/text.js'
+import type { SearchSummary } from '../../chaos/report/search.js'
 import type { ChaosResult } from '../../chaos/result.js'
 import { formatDuration } from '../../checks/duration.js'
 import { historyFiles } from '../../checks/histories/elle.js'
+import { failedStartHtml } from '../../checks/report/diagnostics.js'
 import { formatSections } from '../../checks/report/parts.js'
 import { makeDirectory } from '../../kernel/drivers/make-directory.js'
-import { writeText } from '../../trace/drivers/save.js'
+import { ifRewritable, writeText } from '../../trace/drivers/save.js'
 import type { PlanCluster } from './chaos-clusters.js'
 import type { RunOptions } from './chaos-options.js'
 import { note } from './chaos-progress.js'
 
-type Limits = Pick<LiveShrinkOptions, 'signal' | 'isOutOfTime'>
+type Limits = Pick<LiveShrinkOptions, 'signal' | 'isOutOfTime' | 'symptom'>
 
 const shrinkRunsDefault = 20
 
 const shrinkRunsOf = ({ shrinkRuns, random }: RunOptions): number => shrinkRuns ?? (random ? shrinkRunsDefault : 0)
-const shrunkFileOf = ({ savePlan }: RunOptions, { name }: Plan): string =>
-  `${savePlan?.replace(/\.(json|ya?ml)$/, '') ?? name.replace(/^\W|[^\w.-]/g, '_')}.shrunk.json`
+const fileNameOf = ({ name }: Plan): string => name.replace(/^\W|[^\w.-]/g, '_')
+const shrunkFileOf = ({ savePlan }: RunOptions, plan: Plan): string =>
+  `${savePlan?.replace(/\.(json|ya?ml)$/, '') ?? fileNameOf(plan)}.shrunk.json`
 
 /** Fails before the run instead of after it. */
 export async function checkOutputs(options: RunOptions, plan: Plan): Promise<void> {
@@ -36,34 +38,67 @@ export async function checkOutputs(options: RunOptions, plan: Plan): Promise<voi
   const check = (what: string, file: string) => access(dirname(resolve(file)), constants.W_OK).catch(unwritable(what, file))
   for (const file of [report, junit]) if (file) await check('the report', file)
   if (savePlan || (shrinkRunsOf(options) > 0 && !dryRun)) await check('the plan', savePlan ?? shrunkFileOf(options, plan))
+  if (histories && !plan.clients) note('Warning: --histories has no effect on a plan without clients')
   if (histories) await Promise.resolve(histories).then(makeDirectory).catch(unwritable('the histories', histories))
 }
 
-/** Resolves with what `--json` prints. */
-export async function reportAndShrink(options: RunOptions, cluster: PlanCluster, result: ChaosResult, limits: Limits): Promise<object> {
-  const json = await writeReports(options, result)
-  if (!options.json) process.stdout.write(`${reportText(result, options.report)}\n`)
-  const shrunk = await shrink(options, cluster, result, limits)
-  if (shrunk && !options.json) process.stdout.write(`${describeShrunk(options, result.plan, shrunk)}\n`)
-  return { ...json, shrunk }
+/**
+ * Writes a report that no flag has asked for, beside `--report` or else in the current folder, and resolves with its path. A folder that
+ * cannot be written must not change the verdict.
+ */
+export async function keepReport({ report }: RunOptions, plan: Plan, suffix: string, html: string): Promise<string | undefined> {
+  const file = `${(await ifRewritable(report))?.replace(/\.html?$/, '') ?? fileNameOf(plan)}.${suffix}.html`
+  return writeText(file, html).then(
+    () => file,
+    (error: unknown) => void note(`Warning: the report is lost. ${messageOf(error)}`),
+  )
 }
 
-/** Resolves with the result as `--json` prints it, without the histories. */
-export async function writeReports({ report, junit, histories }: RunOptions, result: ChaosResult): Promise<object> {
-  if (report) await writeText(report, reportHtml(result))
-  if (junit) await writeText(junit, reportJunit(result))
-  if (histories) await writeHistories(histories, result)
-  return { ...result, clients: result.clients?.map(({ history: _saved, ...client }) => client) }
+/** A later start must not overwrite the report of an earlier run. */
+export const failedStartKeeper =
+  (options: RunOptions, plan: Plan) =>
+  async (error: unknown, isFirst: boolean): Promise<void> => {
+    const html = failedStartHtml(error)
+    if (!html) return
+    const own = isFirst && options.report
+    const file = own ? await writeText(own, html).then(() => own) : await keepReport(options, plan, 'start', html)
+    if (file) note(`The pods, events and logs of this start are in ${file}`)
+  }
+
+/** Writes the files that the flags ask for, and the report of a failure whose cluster will not show it later. Resolves with the report's path. */
+export async function writeReports(options: RunOptions, run: ChaosResult, search?: SearchSummary): Promise<string | undefined> {
+  const { report, junit, histories, ephemeral } = options
+  if (report) await writeText(report, reportHtml(run, {}, search))
+  if (junit)
+    await writeText(
+      junit,
+      reportJunit(withVerdict(run, search), search?.shown ? [`The figures below are of one try. ${search.shown}`] : []),
+    )
+  if (histories) await writeHistories(histories, run)
+  const hasEvidence = run.diagnostics && (search ? search.outcome !== 'passed' : ephemeral)
+  return report ?? (hasEvidence ? keepReport(options, run.plan, 'report', reportHtml(run, {}, search)) : undefined)
+}
+
+/** Programs read the verdict of a search that did not fail in the same fields as that of a run. */
+function withVerdict(run: ChaosResult, search: SearchSummary | undefined): ChaosResult {
+  if (!search || search.outcome === 'failed') return run
+  const { outcome, reasons, checked, notChecked } = search
+  return { ...run, verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked }
+}
+
+/** The result as `--json` prints it, without the histories. */
+export function jsonOf(run: ChaosResult, search?: SearchSummary): object {
+  return { ...withVerdict(run, search), clients: run.clients?.map(({ history: _saved, ...client }) => client), search }
 }
 
 async function writeHistories(histories: string, result: ChaosResult): Promise<void> {
-  if (!result.plan.clients) note('Warning: --histories has no effect on a plan without clients')
   for (const [name, text] of (result.clients ?? []).flatMap(historyFiles)) await writeText(join(histories, name), text)
 }
 
 type Saved = Shrunk & { readonly file: string; readonly replay: string }
 
-async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosResult, limits: Limits): Promise<Saved | undefined> {
+/** Without `--json`, it prints what it has found. */
+export async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosResult, limits: Limits): Promise<Saved | undefined> {
   const runsMax = shrinkRunsOf(options)
   if (failed.verdict.outcome !== 'failed' || runsMax === 0 || failed.plan.steps.length === 0) return undefined
   note(`Shrinking the plan in at most ${runsMax} runs. Ctrl-C keeps the smallest one so far.`)
@@ -73,10 +108,14 @@ async function shrink(options: RunOptions, cluster: PlanCluster, failed: ChaosRe
     note(`  ${steps.join(', ') || 'no faults'}: ${result.verdict.outcome}`)
     return result
   }
-  const shrunk = await shrinkLive(failed, { run, isFresh: cluster.isFresh, runsMax, ...limits })
   const file = shrunkFileOf(options, failed.plan)
-  await writeText(file, `${formatPlan(shrunk.plan)}\n`)
-  return { ...shrunk, file, replay: replayCommand(options, file) }
+  const save = (plan: Plan): Promise<void> => writeText(file, `${formatPlan(plan)}\n`)
+  await save(failed.plan)
+  const shrunk = await shrinkLive(failed, { run, isFresh: cluster.isFresh, runsMax, onSmaller: save, ...limits })
+  await save(shrunk.plan)
+  const saved = { ...shrunk, file, replay: replayCommand(options, file) }
+  if (!options.json) process.stdout.write(`${describeShrunk(options, failed.plan, saved)}\n`)
+  return saved
 }
 
 function replayCommand(options: RunOptions, file: string): string {
@@ -95,10 +134,10 @@ function replayCommand(options: RunOptions, file: string): string {
   return ['troupe', 'chaos', 'run', file, ...(ephemeral ? fresh : ['--name', name])].map(shellOf(process).word).join(' ')
 }
 
-function describeShrunk({ ephemeral }: RunOptions, original: Plan, { plan, symptom, runs, stopped, replay }: Saved): string {
+function describeShrunk({ ephemeral }: RunOptions, original: Plan, { plan, symptom, runs, stopped, isDamaged, replay }: Saved): string {
   const isSmaller = plan !== original
   const summary = `${plan.steps.length} of ${original.steps.length} steps after ${runs} ${runs === 1 ? 'run' : 'runs'}, with the symptom: ${symptom}`
-  const advice = stopped?.includes('damage') && !ephemeral ? ['With --ephemeral and --manifests, each run gets a new cluster.'] : []
+  const advice = isDamaged && !ephemeral ? ['With --ephemeral and --manifests, each run gets a new cluster.'] : []
   return formatSections({
     [isSmaller || !stopped ? 'Shrunk' : 'Not shrunk']: [summary, ...(stopped ? [`Stopped: ${stopped}.`] : []), ...advice],
     Steps: plan.steps.map(describeStep),

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { describeStep } from '../../chaos/plan/describe-fault.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
+import { reportText } from '../../chaos/report/text.js'
 import { formatSections } from '../../checks/report/parts.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
@@ -11,7 +12,7 @@ import { exitCodeOfOutcome, readPlan } from './chaos.js'
 import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clusters.js'
 import { checkFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
-import { checkOutputs, reportAndShrink } from './chaos-results.js'
+import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
 import { runSearch } from './chaos-search.js'
 
 const randomDurationMs = 30_000
@@ -25,7 +26,9 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   // The default duration suits pods. A try with faults of actors lasts only as long as those.
   const hasDuration = path !== undefined || options.duration !== undefined
   if (options.budget) return runSearch(options, hasDuration ? given : { ...given, durationMs: 1 }, given.durationMs, interrupt)
-  const cluster = options.ephemeral ? ephemeralCluster(options, given, interrupt) : await runningCluster(options.name, interrupt)
+  const cluster = options.ephemeral
+    ? ephemeralCluster(options, given, interrupt, failedStartKeeper(options, given))
+    : await runningCluster(options.name, interrupt)
   try {
     const plan = options.random ? await generate(cluster, given, options.namespace ?? '') : given
     if (options.savePlan) await writeText(options.savePlan, `${formatPlan(plan)}\n`)
@@ -34,8 +37,10 @@ export async function run(options: RunOptions, path: string | undefined): Promis
       return exitCodes.ok
     }
     const result = await cluster.run(plan, { mayIdle: false, onEvent: printProgress })
-    const json = await reportAndShrink(options, cluster, result, { signal: interrupt })
-    if (options.json) print(json, true, String)
+    const report = await writeReports(options, result)
+    if (!options.json) process.stdout.write(`${reportText(result, report)}\n`)
+    const shrunk = await shrink(options, cluster, result, { signal: interrupt })
+    if (options.json) print({ ...jsonOf(result), shrunk }, true, String)
     return exitCodeOfOutcome(result.verdict.outcome)
   } finally {
     await cluster.close()

@@ -1,13 +1,17 @@
 /** `troupe chaos run --random --budget`: tries plans until one fails, and reports what it covered. */
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
+import { reportHtml } from '../../chaos/report/html.js'
+import { type SearchSummary, searchText } from '../../chaos/report/search.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
 import { type SearchResult, search } from '../../chaos/search/search.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
-import { formatSections, without } from '../../checks/report/parts.js'
+import { formatSections } from '../../checks/report/parts.js'
+import { Budget } from '../../checks/search/budget.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
-import { writeText } from '../../trace/drivers/save.js'
+import { createSystemClock } from '../../kernel/thread/platform.js'
+import { ifRewritable, writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { exitCodeOfOutcome } from './chaos.js'
@@ -15,12 +19,27 @@ import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clus
 import { namespaceOf, whyNoPowerLoss } from './chaos-deploy.js'
 import { type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
-import { reportAndShrink, writeReports } from './chaos-results.js'
+import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
 
 /** A try with faults of pods lasts at least `podTryMsMin`, which leaves a slow failure time to show. */
-export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: number, signal: AbortSignal): Promise<number> {
+export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: number, interrupt: AbortSignal): Promise<number> {
+  const budget = new Budget(createSystemClock(), given.dryRun ? Number.POSITIVE_INFINITY : (given.budget ?? 0))
+  return searchCluster(given, base, podTryMsMin, { budget, interrupt, signal: AbortSignal.any([interrupt, budget.deadline]) }).finally(() =>
+    budget.stop(),
+  )
+}
+
+interface Limits {
+  readonly budget: Budget
+  readonly interrupt: AbortSignal
+  /** Aborted by an interrupt or by the deadline. */
+  readonly signal: AbortSignal
+}
+
+async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number, limits: Limits): Promise<number> {
+  const { signal } = limits
   const { ephemeral, manifests = [], faults = [], namespace, deleteData, dryRun } = given
   const objects = await readManifests(manifests, signal)
   const runtime = runtimeOf(given)
@@ -31,19 +50,23 @@ export async function runSearch(given: RunOptions, base: Plan, podTryMsMin: numb
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
   const target = ephemeral
-    ? ephemeralCluster(options, base, signal)
+    ? ephemeralCluster(options, base, signal, failedStartKeeper(options, base))
     : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
   const searchPlans = keepingFaults(target, faults)
   const cluster: PlanCluster = {
     ...target,
-    searchPlans: async (plan, within) => lengthened(await searchPlans(plan, within), podTryMsMin),
+    searchPlans: async (plan, within) => {
+      const { missing = [], ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
+      const isWaived = given.powerLoss === false && !faults.includes('power-loss')
+      return { ...plans, missing: missing.filter(({ fault }) => !(isWaived && fault === 'power-loss')) }
+    },
     run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
   }
   try {
     note(`Seed ${base.seed}`)
     if (namespace && searchesActors(given) === 'only')
       note('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
-    if (!dryRun) return await searchAndReport(options, cluster, base, scope, signal)
+    if (!dryRun) return await searchAndReport(options, cluster, base, scope, limits)
     const plans = await cluster.searchPlans(base, scope)
     print(plans, given.json ?? false, () =>
       formatSections({ Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
@@ -66,9 +89,9 @@ export function keepingFaults(cluster: Pick<PlanCluster, 'searchPlans'>, faults:
   }
 }
 
-function lengthened({ candidates, skipped }: SearchPlans, podTryMsMin: number): SearchPlans {
+function lengthened({ candidates, ...rest }: SearchPlans, podTryMsMin: number): SearchPlans {
   const lengthen = (plan: Plan): Plan => (actsOnActors(plan) ? plan : { ...plan, durationMs: Math.max(plan.durationMs, podTryMsMin) })
-  return { candidates: candidates.map((one) => ({ ...one, plan: lengthen(one.plan) })), skipped }
+  return { candidates: candidates.map((one) => ({ ...one, plan: lengthen(one.plan) })), ...rest }
 }
 
 async function searchAndReport(
@@ -76,42 +99,56 @@ async function searchAndReport(
   cluster: PlanCluster,
   base: Plan,
   scope: SearchScope,
-  signal: AbortSignal,
+  { budget, interrupt, signal }: Limits,
 ): Promise<number> {
-  const { budget = 0, allowPartial = false, savePlan, json } = options
-  const began = performance.now()
-  const spent = (): string => `${minutesOf(performance.now() - began)} of ${minutesOf(budget)}`
-  const limits = { signal, isOutOfTime: (): boolean => performance.now() - began >= budget }
+  const { allowPartial = false, faults = [], json } = options
+  const { isOutOfTime, deadline, onFirstResult } = budget
+  const spent = (): string => `${minutesOf(budget.spentMs())} of ${minutesOf(options.budget ?? 0)}`
+  const progress = (line: string): void => note(`[${spent()}] ${line}`)
   const onEvent = (event: ChaosEvent): void => void ((event.type === 'injected' || event.type === 'phase') && printProgress(event))
-  const run = async (plan: Plan, title: string): Promise<ChaosResult> => {
-    note(`[${spent()}] ${title}`)
-    const result = await cluster.run(plan, { mayIdle: false, onEvent })
-    note(`[${spent()}] ${[result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': ')}`)
-    return result
-  }
   if (!cluster.isFresh) note('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
-  const plansFor = (plan: Plan): ReturnType<PlanCluster['searchPlans']> => cluster.searchPlans(plan, scope)
-  const { run: shown, ...found } = await search(base, { ...limits, plansFor, run, allowPartial, isFresh: cluster.isFresh })
-  const [searchMs, summary] = [Math.round(performance.now() - began), describeSearch(found, spent())]
-  if (shown && savePlan) await writeText(savePlan, `${formatPlan(shown.plan)}\n`)
-  const failure = shown && found.outcome === 'failed' && (await reportAndShrink(options, cluster, shown, limits))
-  const reported = failure || (await writeReports(options, asResult(base, found, shown)))
-  if (json) print({ ...reported, search: { ...found, searchMs } }, true, String)
-  else process.stdout.write(`${failure ? '\n' : ''}${summary}\n`)
+  const warned = new Set<string>()
+  const found = await search(base, {
+    ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, allowPartial, isFresh: cluster.isFresh },
+    async plansFor(plan) {
+      const plans = await cluster.searchPlans(plan, scope)
+      for (const { fault, reason } of plans.missing ?? [])
+        if (!warned.has(fault) && warned.add(fault)) note(`Warning: ${fault} cannot run: ${reason}`)
+      return plans
+    },
+    async run(plan, title) {
+      progress(title)
+      const result = await cluster.run(plan, { mayIdle: false, onEvent })
+      progress([result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '))
+      return result
+    },
+    onFailure: (soFar, run) => saveFailure(options, soFar, run),
+    onFinding: (title) => progress(`Found: ${title}`),
+  })
+  const { run = emptyRun(base), ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
+  const report = await save(options, run, summary)
+  if (!json) process.stdout.write(`${searchText(found, spent())}\n${report ? `${formatSections({ Report: [report] })}\n` : ''}`)
+  const symptom = found.tries.at(-1)?.symptom
+  const shrunk = found.outcome === 'failed' ? await shrink(options, cluster, run, { signal, isOutOfTime, symptom }) : undefined
+  if (json) print({ ...jsonOf(run, summary), shrunk }, true, String)
   return exitCodeOfOutcome(found.outcome)
 }
 
-/** Without a failure, the reports show one run under the verdict of the whole search. */
-function asResult(plan: Plan, { outcome, reasons, checked, notChecked }: SearchResult, run: ChaosResult | undefined): ChaosResult {
-  const empty = { plan, stage: 'threads', startedAt: Date.now(), lengthMs: 0, events: [], steps: [], probes: [], recoveries: [] } as const
-  return { ...(run ?? empty), verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked }
+async function save(options: RunOptions, run: ChaosResult, summary: SearchSummary): Promise<string | undefined> {
+  if (summary.shown && options.savePlan) await writeText(options.savePlan, `${formatPlan(run.plan)}\n`)
+  return writeReports(options, run, summary)
 }
 
-function describeSearch({ seed, tries, outcome, reasons, checked, notChecked }: SearchResult, spent: string): string {
-  return formatSections({
-    Search: [`${tries.length} ${tries.length === 1 ? 'try' : 'tries'} in ${spent}, seed ${seed}`],
-    Result: [outcome, ...reasons],
-    Passed: checked,
-    'Not covered': without(notChecked, reasons),
-  })
+/** Saves the result so far. A later failure may replace that, so one that has not repeated also gets a report of its own. */
+async function saveFailure(options: RunOptions, { run: shown, ...summary }: SearchResult, run: ChaosResult): Promise<void> {
+  const [report, junit, savePlan] = await Promise.all([options.report, options.junit, options.savePlan].map(ifRewritable))
+  await save({ ...options, report, junit, savePlan }, shown ?? run, summary)
+  if (shown === run && summary.tries.at(-1)?.repeated !== false) return
+  const file = await keepReport(options, run.plan, `try-${summary.tries.length}`, reportHtml(run))
+  if (file) note(`The report of this try is in ${file}`)
+}
+
+function emptyRun(plan: Plan): ChaosResult {
+  const verdict = { outcome: 'inconclusive', within: 'safe', reasons: ['no plan was tried'] } as const
+  return { plan, verdict, stage: 'threads', startedAt: Date.now(), lengthMs: 0, events: [], steps: [], probes: [], recoveries: [] }
 }

@@ -34,13 +34,13 @@ export function addChaos(program: Command, run: Run): void {
       '--power-loss',
       'With --ephemeral: claims of the default StorageClass can lose unsynced data (default with --budget: if possible)',
     )
-    .option('--no-power-loss', 'Keep the usual default StorageClass')
+    .option('--no-power-loss', 'Keep the usual default StorageClass, and let a search pass without a power loss')
     .option('--client-node', 'With --ephemeral: add a node for the pods that only run clients and probes (always with --budget)')
     .option('--random', 'Generate faults from the seed, in place of the steps of the plan')
-    .option('--budget <time>', 'With --random: try plans until one fails, and start no new one after this time', duration)
+    .option('--budget <time>', 'With --random: try plans until one fails or this time is up. A running try is stopped 10s later', duration)
     .option(
       '--faults <list>',
-      'With --budget: fault types, or the groups default, operations, file-damage and actors (default: default, or actors without a workload)',
+      'With --budget: fault types, or the groups default, operations, file-damage and actors. no-NAME leaves one out (default: default, or actors without a workload)',
       listed,
       [],
     )

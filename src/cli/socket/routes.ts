@@ -2,6 +2,7 @@
 import { json } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
 import { matches } from '../../base/schema.js'
+import type { Plan } from '../../chaos/plan/plan.js'
 import { stopGraceRange } from '../../cluster/config/cluster-options.js'
 import type { Cluster, Unstructured } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
@@ -45,10 +46,15 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
     ...dashboardRoutes(cluster),
     'POST /chaos': ({ request, response, query }) => streamChaos(cluster, request, response, query),
     'POST /chaos/redeploy': async ({ request, response }) => {
-      const { objects, timeoutMs } = (await json(request)) as { objects: Unstructured[]; timeoutMs: number }
+      const {
+        objects,
+        timeoutMs,
+        isPatient = true,
+        plan,
+      } = (await json(request)) as { objects: Unstructured[]; timeoutMs: number; isPatient?: boolean; plan?: Plan }
       const cancel = untilClosed(response)
       const { redeploy } = await import('../commands/chaos-deploy.js')
-      return { warning: await redeploy(cluster, objects, { timeoutMs, signal: cancel.signal }) }
+      return { warning: await redeploy(cluster, objects, { timeoutMs, isPatient, plan, signal: cancel.signal }) }
     },
     'POST /chaos/cancel/*': ({ params: [id = ''] }) => cancelChaos(id),
     'GET /trace': ({ query, response }) => {

@@ -122,7 +122,8 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     store,
     slowdown,
     crashes: options.crashes,
-    monitor: async (limits) => (await import('../../chaos/live-checks.js')).monitorCluster({ store, clock, signal, slowdown }, limits),
+    monitor: async (limits, onObject) =>
+      (await import('../../chaos/live-checks.js')).monitorCluster({ store, clock, signal, slowdown, onObject }, limits),
     // A dormant actor has no incarnation.
     responds: async (actor) =>
       supervisor()
@@ -211,7 +212,7 @@ export function createClusterChaos(
         events.push(event)
         options.onEvent?.(event)
       }
-      const result = runs.run(running(), plan, { ...options, onEvent }).finally(() => events.close())
+      const result = runs.run(running(), plan, { ...options, onEvent, keepsDiagnostics: true }).finally(() => events.close())
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },

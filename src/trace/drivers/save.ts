@@ -1,7 +1,7 @@
 /** Renders a trace in any export format, and writes it to a file. */
 import { extname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { replaceFile } from '../../kernel/drivers/replace-file.js'
+import { regularTargetOf, replaceFile } from '../../kernel/drivers/replace-file.js'
 import { formatColumns } from '../columns.js'
 import type { TraceFile } from '../event.js'
 import { formatTrace } from '../file.js'
@@ -41,6 +41,11 @@ export async function writeText(path: string, text: string): Promise<void> {
   } catch (error) {
     throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
   }
+}
+
+/** The path, unless it is a pipe or a device such as /dev/stdout, where a second write would not replace the first. */
+export async function ifRewritable(path: string | undefined): Promise<string | undefined> {
+  return path && (await regularTargetOf(path).catch(() => undefined)) && path
 }
 
 /** `output` is the file that the text is for. Without it, the text is for stdout. */

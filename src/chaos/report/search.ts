@@ -1,0 +1,33 @@
+/** The result of a whole search, which the reports keep apart from the figures of one try. */
+import { anomalyLines } from '../../checks/report/history.js'
+import { listSection, reasonList } from '../../checks/report/page.js'
+import { formatSections, limited, table, text, without } from '../../checks/report/parts.js'
+import { violationLines } from '../contention/result.js'
+import type { SearchResult } from '../search/search.js'
+import { lossLines } from './loss.js'
+
+export type SearchSummary = Omit<SearchResult, 'run'>
+
+const linesMax = 5
+
+export function searchSection(name: string, { outcome, reasons, seed, tries, notChecked }: SearchSummary): string {
+  const rows = tries.map((one, i) => [String(i + 1), one.title, one.outcome, one.reasons[0] ?? ''])
+  return `<header><h1>Search of ${text(name)}</h1><p class="verdict ${outcome}">${outcome}</p><p class="meta">seed ${text(seed)}</p></header>
+${reasonList(reasons)}<details class="inline"><summary>All tries (${tries.length})</summary>${table(['try', 'faults', 'outcome', 'reason'], rows)}</details>
+${listSection('Not covered', without(notChecked, reasons), 'plain')}<hr>`
+}
+
+/** It fits on a screen. The HTML report and the JSON have the whole lists. */
+export function searchText({ seed, tries, outcome, reasons, checked, notChecked, run, shown = '' }: SearchResult, spent: string): string {
+  const anomalies = (run?.clients ?? []).flatMap(({ anomaly }) => (anomaly ? anomalyLines(anomaly) : []))
+  const failure = run &&
+    outcome === 'failed' && [shown, ...lossLines(run), ...anomalies, ...violationLines(run.contention), ...run.verdict.reasons.slice(1)]
+  const most = failure ? 3 : 2 * linesMax
+  return formatSections({
+    Search: [`${tries.length} ${tries.length === 1 ? 'try' : 'tries'} in ${spent}, seed ${seed}`],
+    Result: [outcome, ...limited(reasons, linesMax)],
+    Failure: limited(failure || [], 2 * linesMax),
+    Passed: limited(checked, most),
+    'Not covered': limited(without(notChecked, reasons), most),
+  })
+}

@@ -1,0 +1,131 @@
+/** The obligations of a search, from which its verdict follows. */
+import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { formatDuration } from '../../checks/duration.js'
+import { hiddenLine } from '../../checks/hidden.js'
+import { count } from '../../checks/report/parts.js'
+import { faultCatalog } from '../catalog.js'
+import { type ContentionResult, goalsOf, summaryOf } from '../contention/result.js'
+import type { Plan } from '../plan/plan.js'
+import type { SearchPlans } from './candidate.js'
+import { hasFault, namedFaults } from './fault-groups.js'
+
+export interface Try {
+  readonly title: string
+  /** `unconfirmed` is a failure that did not repeat. */
+  readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
+  readonly reasons: readonly string[]
+  readonly plan: Plan
+  /** The names of its steps that had no effect. */
+  readonly idleSteps: readonly string[]
+  readonly lengthMs: number
+  readonly observedMs?: number
+  /** For a failure: whether another run had the same symptom. */
+  readonly repeated?: boolean
+  /** That symptom. */
+  readonly symptom?: string
+}
+
+interface SearchFacts {
+  readonly base: Plan
+  /** Those of the first round. */
+  readonly plans: SearchPlans
+  readonly tries: readonly Try[]
+  readonly contention: readonly ContentionResult[]
+  /** Why the search has not reached its end. */
+  readonly stopped: string | undefined
+  readonly hidden: readonly HiddenCount[]
+  readonly faults?: readonly string[]
+  readonly allowPartial: boolean
+}
+
+export function assessSearch(facts: SearchFacts): Decision {
+  const { base, plans, tries, contention, stopped, allowPartial } = facts
+  const open = plans.candidates.filter(({ title }) => !tries.some((one) => one.title === title && hasResult(one)))
+  const typesOf = (all: readonly { readonly plan: Plan }[]): string[] =>
+    all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
+  const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
+  const isBlind = !base.clients && !base.probes.some(({ phases }) => phases.includes('during'))
+  const ofWholeSearch = [
+    ...(contention.length > 0 ? [summaryOf(contention), ...goalsOf(contention)] : []),
+    ...open
+      .filter(({ required }) => required)
+      .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`)),
+  ]
+  return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
+    ...(stopped ? [unmeasured(stopped)] : []),
+    ...ofFaults(facts),
+    { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
+    // A watch or a final read that never completes may be a bug, so no other try makes up for it.
+    ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
+    ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
+    ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
+    ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
+    ...hiddenLine(facts.hidden),
+    ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
+    ...tries.flatMap(obligationOf),
+    ...ofWholeSearch.map((one) => ({ ...one, optional: allowPartial })),
+  ])
+}
+
+const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
+
+/** Pods that send each other nothing cannot be partitioned, and that is a result. A kill that missed its target is none. */
+export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
+  if (outcome === 'no-effect') return plan.steps.every(({ fault }) => faultCatalog[fault.type].needs === 'pod-network')
+  const hasMissed = plan.steps.some(({ name, fault }) => {
+    const { kills, group } = faultCatalog[fault.type]
+    return idleSteps.includes(name) && (kills !== 'nothing' || group === 'file-damage')
+  })
+  return outcome === 'passed' ? !hasMissed : outcome !== 'inconclusive'
+}
+
+/** A strong fault must be able to run, and a named one must also have had an effect. */
+function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial }: SearchFacts): Obligation[] {
+  const named = namedFaults(faults)
+  const ofMissing = missing.map(({ fault, reason }) =>
+    named.includes(fault)
+      ? unmeasured(`${fault} cannot run: ${reason}. Or leave it out of --faults`)
+      : { ...unmeasured(`${fault} cannot run: ${reason}. To search without it, add --faults no-${fault}`), optional: allowPartial },
+  )
+  const acted = tries
+    .filter(isEffective)
+    .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
+  // A plan that has not had its turn is reported as a strong fault without a result.
+  const isWaiting = (name: string): boolean =>
+    candidates.some(
+      ({ title, plan, required }) => required && hasFault(plan, name) && !tries.some((one) => one.title === title && hasResult(one)),
+    )
+  const idle = named.filter(
+    (name) =>
+      candidates.length > 0 &&
+      !missing.some(({ fault }) => fault === name) &&
+      !isWaiting(name) &&
+      !acted.some((one) => hasFault(one, name)),
+  )
+  return [...ofMissing, ...idle.map((name) => unmeasured(`${name} had nothing to act on. Give it a target, or leave it out of --faults`))]
+}
+
+export function describeFailure({ title, reasons, repeated }: Try): string {
+  const confirmation = repeated === undefined ? 'not run again' : repeated ? 'confirmed by another run' : 'not repeated by another run'
+  return `${title} (${confirmation}): ${reasons[0]}`
+}
+
+function obligationOf(tried: Try): Obligation[] {
+  const { title, outcome, reasons, observedMs, idleSteps } = tried
+  const observed = observedMs ? `, observed for ${formatDuration(observedMs)} afterwards` : ''
+  switch (outcome) {
+    case 'passed':
+      return [
+        { measured: 1, met: title + observed, unmet: title },
+        ...idleSteps.map((name) => outOfScope(`${title}: step "${name}" had no effect`)),
+      ]
+    case 'failed':
+      return []
+    case 'unconfirmed':
+      return [unmeasured(`a failure: ${describeFailure(tried)}`)]
+    case 'no-effect':
+      return [outOfScope(`${title}: it had no effect`)]
+    case 'inconclusive':
+      return [outOfScope(`${title}: ${reasons[0]}`)]
+  }
+}

@@ -1,0 +1,12 @@
+/** Records a local cluster's pods, Events and logs outside a chaos run. */
+import { assert } from '../../base/assert.js'
+import { DiagnosticsRecorder } from '../../checks/diagnostics/recorder.js'
+import { createSystemClock } from '../../kernel/thread/platform.js'
+import { internals } from '../cluster.js'
+import type { Cluster } from '../types.js'
+
+export function recordDiagnostics(cluster: Cluster): DiagnosticsRecorder {
+  const system = internals.get(cluster)
+  assert(system !== undefined, 'the cluster runs in this process')
+  return new DiagnosticsRecorder({ transport: system.transport, clock: createSystemClock(), follows: true })
+}
