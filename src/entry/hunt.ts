@@ -47,6 +47,7 @@ export type {
 } from '../hunt/types.js'
 
 import { requireNode } from '../base/require-node.js'
+import { Budget } from '../checks/search/budget.js'
 import { invalidOption } from '../hunt/options.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
@@ -66,6 +67,12 @@ interface Inputs {
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
   requireNode(process.versions)
   const given = resolveSettings(options)
+  const clock = createSystemClock()
+  const budget = new Budget(clock, given.budgetMs)
+  return huntWithin(given, clock, budget).finally(() => budget.stop())
+}
+
+async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promise<HuntResult> {
   const accepted = await readAccepted(given.accepted, readDocument)
   const { settings, notes: choices } = await withProject(given, files)
   const { resume } = settings
@@ -78,9 +85,8 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, contents)
   const earlier = resume === undefined ? undefined : await readEarlier(resume, [fingerprint, released], readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
-  const clock = createSystemClock()
   const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
-  const first = { settings, clock, began: clock.monotonic(), fingerprint, only: inputs.only, earlier, accepted, choices, mayAddNodes }
+  const first = { settings, clock, budget, fingerprint, only: inputs.only, earlier, accepted, choices, mayAddNodes }
   for (let search: SearchOptions = first; ; )
     try {
       return await runSearch(search, inputs)
@@ -93,8 +99,12 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
 }
 
 async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntResult> {
-  const { settings, clock, earlier } = options
-  const { signal } = settings
+  const { clock, budget } = options
+  const { signal } = options.settings
+  // A hunt that ended before it had points has chosen no changes to its sample either.
+  const earlier = options.earlier?.points.length ? options.earlier : undefined
+  const overdue = new AbortController()
+  const settings = { ...options.settings, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }
   const secrets = new SecretValues()
   let manifests: ReturnType<typeof readManifests> | undefined
   const pool = new JobPool({
@@ -118,6 +128,8 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
       ...(search.hasPoints && { details: { result: search.result() } }),
     })
   } finally {
+    // This also ends a cluster that is still starting.
+    if (budget.deadline.aborted) overdue.abort()
     await pool.close()
   }
 }

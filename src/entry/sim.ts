@@ -10,6 +10,7 @@
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { inOrder } from '../base/in-order.js'
 import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
 import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback, either, number, string, strings } from '../base/schema.js'
@@ -29,7 +30,7 @@ import type { ScenarioContext } from '../sim/scenario-context.js'
 import { scenarioOf } from '../sim/scenarios/catalog.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { seedAt } from '../sim/seeds.js'
-import { groupRuns, isNotable, pointsLeft, Tally } from '../sim/tally.js'
+import { DirectedTally, groupRuns, isNotable, Tally } from '../sim/tally.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
 export type { Blocker, CauseStep, Explanation } from '../api/causes/explanation.js'
@@ -164,12 +165,12 @@ export async function directed(
   checkCall('directed()', given, { ...known, points: positiveInteger })
   const { points: most, ...options } = given
   const found = await resolve(scenario)
-  const points = await directedPoints(specOf(options, found.file), { ...onThisThread, scenario: found.scenario })
+  const prepared = await directedPoints(specOf(options, found.file), { ...onThisThread, scenario: found.scenario })
   return many(
     found,
-    points.slice(0, most).map(({ number }) => ({ strategy: `directed:${number}` })),
+    prepared.points.slice(0, most).map(({ number }) => ({ strategy: `directed:${number}` })),
     options,
-    points,
+    new DirectedTally(prepared),
   )
 }
 
@@ -250,7 +251,7 @@ async function many(
   { scenario, file }: Found,
   all: readonly Partial<SimOptions>[],
   options: ManyOptions,
-  points?: readonly { readonly pattern: string }[],
+  tally = new Tally(),
 ): Promise<SimRuns & Assessment> {
   const { untilFail = false, onRun, signal, ...common } = options
   const threads = availableParallelism()
@@ -265,28 +266,17 @@ async function many(
     return { ...(await result), replay }
   }
   const notable: SimRun[] = []
-  const tally = new Tally()
   let runs = 0
-  const pending: Promise<SimRun>[] = []
   try {
-    for (let next = 0; ; ) {
-      while (next < all.length && pending.length < (pool ? 2 * threads : 1)) {
-        const run = submit(all[next++] ?? {})
-        // The rejection is handled when the run is awaited below.
-        run.catch(() => {})
-        pending.push(run)
-      }
-      const run = await pending.shift()
-      if (!run) break
-      tally.add(points ? `${points[runs]?.pattern} points` : 'seeds', run)
+    for await (const run of inOrder(all, pool ? 2 * threads : 1, submit)) {
+      tally.add(tally instanceof DirectedTally ? 'points' : 'seeds', run)
       runs++
       onRun?.(run)
       if (isNotable(run)) notable.push(run)
       if (untilFail && !run.ok) break
     }
-    await Promise.allSettled(pending)
   } finally {
     await pool?.close()
   }
-  return { ...tally.assess(points && pointsLeft(runs, points.length)), runs, ...groupRuns(notable) }
+  return { ...tally.assess(), runs, ...groupRuns(notable) }
 }

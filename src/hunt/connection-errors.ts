@@ -1,6 +1,7 @@
 /** Recognises an operator that tries to talk to its application, which simulated pods do not run. */
 
 import type { Unstructured } from '../cluster/handle/kinds.js'
+import { cutOffResources, type Dated, isAnswered, type Unanswered } from './cut-off.js'
 import { runsInPods } from './operator/options.js'
 import type { Testbed } from './testbed.js'
 
@@ -20,6 +21,24 @@ export function connectionErrorsOf({ cluster, operator, observer }: Testbed): st
   return errors.filter((line) => addresses.some((address) => address && line.includes(address)))
 }
 
+/** A failure stays answered when its pod is deleted later. */
+const answered = new WeakSet<Dated>()
+
+/** The failed connections to addresses at which no stand-in has answered since. */
+function unansweredConnections(testbed: Testbed): Dated[] {
+  const { operator, observer, network } = testbed
+  const errors = new Set(connectionErrorsOf(testbed))
+  const logged = operator.lines.filter((line) => errors.has(line.text) && !answered.has(line))
+  const addresses = (logged.length > 0 && network?.answeredAddresses()) || []
+  for (const line of addresses.length > 0 ? logged : []) if (isAnswered(line, observer.objects(), addresses)) answered.add(line)
+  return [...(network?.unansweredNames() ?? []), ...logged.filter((line) => !answered.has(line))]
+}
+
+export function unansweredOf(testbed: Testbed): Unanswered | undefined {
+  const failures = unansweredConnections(testbed)
+  return failures.length > 0 ? { cutOff: cutOffResources(failures, testbed.observer.objects(), testbed.observer.events) } : undefined
+}
+
 const hostAndPort = /[\w.-]+(:\d+)?/g
 
 const commandLengthMax = 240
@@ -35,8 +54,8 @@ function execAdvice({ network, observer }: Testbed): string | undefined {
   return `The operator ran ${JSON.stringify(shown)} in a simulated pod, where every command succeeds without output. If it needs another result, give one with --stand-ins.`
 }
 
-function connectionAdvice(testbed: Testbed): string | undefined {
-  const line = connectionErrorsOf(testbed).at(-1) ?? testbed.network?.unansweredName()
+export function connectionAdvice(testbed: Testbed): string | undefined {
+  const line = unansweredConnections(testbed).at(-1)?.text
   if (!line) return undefined
   const known = ['.svc', ...(testbed.observer.objects() as Unstructured[]).flatMap(addressesOf)]
   const words = [...(line.match(hostAndPort) ?? []), ...(line.match(/lookup [\w.-]+/g) ?? [])].filter((word) =>

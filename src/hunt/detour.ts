@@ -58,7 +58,7 @@ export function leftoversOf(reference: Objects, actual: Objects): KubeObject[] {
   const deleted = actual.detour?.skip?.deletedSince
   if (!deleted) return []
   const [mounted, existed] = [new Set(reference.objects.flatMap(claimsOf)), new Set([...actual.objects.map(describeObject), ...deleted])]
-  const isExcused = (id: string): boolean => exceptions.retainedClaim.applies({ isMounted: mounted.has(id), hasExisted: existed.has(id) })
+  const isExcused = (id: string): boolean => exceptions['retained-claim']({ isMounted: mounted.has(id), hasExisted: existed.has(id) })
   const claims = new Set(reference.deleted.flatMap(claimsOf).filter(isExcused))
   return reference.objects.filter((object) => {
     const claim = object.kind === 'PersistentVolume' && (object as Unstructured).spec?.claimRef

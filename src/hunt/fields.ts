@@ -2,9 +2,10 @@
 
 import type { KubeObject } from '../api/meta/object.js'
 import { isRecord } from '../base/records.js'
+import { isCustom } from '../checks/custom-resources.js'
 import { groupKindOf } from '../checks/invariants/cluster-state.js'
 import { withoutGenerated } from '../checks/invariants/kubernetes/generated-values.js'
-import { defaultMask } from '../checks/invariants/kubernetes/same-end-state.js'
+import { unstablePaths } from '../checks/invariants/kubernetes/same-end-state.js'
 import { matchesGlob } from '../kernel/faults.js'
 import { digestOf } from './digest.js'
 import { exceptions, generations } from './exceptions.js'
@@ -28,10 +29,10 @@ const namedLists = /\.(ports|env|volumes|volumeMounts)$/
 export const orderKey = '<order>'
 /** Hashes of a pod template, which is compared itself. */
 const templateHashes = ['metadata.labels.pod-template-hash', 'metadata.labels.controller-revision-hash', 'status.*Revision']
-/** The default mask also hides these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
+/** `unstablePaths` also has these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
 const chosenPaths = /^(data\.ca\.crt|spec\.clusterIP|status\.conditions|.*(volumes|volumeMounts)\.\*\.name)$/
-const assignedPaths = [...defaultMask.paths.filter((path) => !chosenPaths.test(path)), ...templateHashes]
-/** The default mask describes what Kubernetes assigns in these APIs. In any other, the same paths are the operator's work. */
+const assignedPaths = [...unstablePaths.filter((path) => !chosenPaths.test(path)), ...templateHashes]
+/** `unstablePaths` describes what Kubernetes assigns in these APIs. In any other, the same paths are the operator's work. */
 const maskedApis = /^(v1$|(apps|autoscaling|batch|policy)\/)/
 const maskByKind: Readonly<Record<string, readonly string[]>> = {
   // It depends on the time of day.
@@ -57,7 +58,7 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
 
 function maskOf({ apiVersion, kind }: KubeObject, exact: boolean): readonly string[] {
   if (!maskedApis.test(apiVersion)) return []
-  return exact ? defaultMask.paths : [...assignedPaths, ...(maskByKind[kind] ?? [])]
+  return exact ? unstablePaths : [...assignedPaths, ...(maskByKind[kind] ?? [])]
 }
 
 /** Older versions of client-go keep the lock in an annotation of a ConfigMap or Endpoints. */
@@ -70,11 +71,12 @@ export function isLeaderLock(object: KubeObject): boolean {
 /** Heartbeats, rollout history, and what Kubernetes computes from other compared objects. */
 function isDerived(object: KubeObject): boolean {
   const { labels, ownerReferences } = object.metadata
+  if (isCustom(object)) return false
   return (
     isLeaderLock(object) ||
     ignoredKinds.has(groupKindOf(object)) ||
     (object.kind === 'ReplicaSet' && ownerReferences?.[0]?.kind === 'Deployment') ||
-    exceptions.scheduledJob.applies(object) ||
+    exceptions['scheduled-job'](object) ||
     labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ||
     labels?.['endpointslice.kubernetes.io/managed-by']?.endsWith('.k8s.io') === true
   )

@@ -1,5 +1,6 @@
 /** Checks the Kubernetes invariants against the store events of a run. */
 import type { KubeObject } from '../api/meta/object.js'
+import { isCustom } from '../checks/custom-resources.js'
 import type { Invariant } from '../checks/invariants/invariant.js'
 import { kubernetesInvariants } from '../checks/invariants/kubernetes/catalog.js'
 import { createMonitor } from '../checks/invariants/monitor.js'
@@ -20,6 +21,6 @@ export function violationsOf(
   const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
   for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: beganMs, isInitial: true })
   // Hunt itself releases the leases of a killed operator.
-  const checked = events.filter(({ object }) => object.kind !== 'Lease')
+  const checked = events.filter(({ object }) => object.kind !== 'Lease' || isCustom(object))
   return [...checked.flatMap((event) => monitor.observe(event)), ...monitor.finish()]
 }

@@ -1,4 +1,6 @@
 /** Compares a run's state with the oracle's, and uses the run's history to rank and order the differences. */
+
+import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isDeletion, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
@@ -22,13 +24,13 @@ export interface Judgement {
 }
 
 export function judge(
-  run: Recording,
+  run: Recording & { readonly failures?: readonly unknown[] },
   read: FieldReader,
   oracle: Oracle,
   { stage, state }: { readonly stage: number; readonly state: State },
-  excuses?: Set<string>,
+  hidden = new Hidden(),
 ): Judgement {
-  const differences = oracle.compare(stage, state, excuses)
+  const differences = oracle.compare(stage, state, hidden)
   const sets = ({ object, previous }: StoredEvent, key: string): boolean =>
     [...(read(object) ?? [])].some(
       ([path, value]) => path.endsWith(`nnotations.${key}`) && value !== (previous && read(previous)?.get(path)),
@@ -39,7 +41,10 @@ export function judge(
     hasConditionLog: (object) => oracle.hasConditionLog(object),
     driftedKinds: state.driftedKinds ?? [],
   })
-  return { differences, symptoms }
+  // An action that was skipped beside other damage follows from that, and must not change the finding's id.
+  const isDamaged = run.failures?.length || symptoms.some(({ harm }) => harm !== 'no-effect')
+  const skipped = isDamaged ? [] : oracle.skippedActions(stage, state, hidden)
+  return { differences: [...differences, ...skipped], symptoms: [...symptoms, ...symptomsOf(skipped)] }
 }
 
 /** Puts the root symptoms' objects first, in the order in which they went wrong. */

@@ -1,9 +1,11 @@
 /** Derives from a recording what its last state does not show: the objects that were deleted, and those that came and went. */
 
 import type { KubeObject } from '../api/meta/object.js'
+import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { exceptions } from './exceptions.js'
 import { eventsOf, type Recording, type Write } from './recording.js'
+import { stableId } from './requests.js'
 
 /** An object that the operator created. */
 export interface Creation {
@@ -12,6 +14,8 @@ export interface Creation {
 }
 
 const uidOf = ({ object }: { readonly object: KubeObject }): string | undefined => object.metadata.uid
+/** The same in every run. */
+export const nameOf = (object: KubeObject): string => `${object.kind} ${stableId(object)}`
 const isCreation = ({ event }: Write): boolean => event.type === 'ADDED'
 const creationOf = ({ change, event }: Write): Creation => ({ change, object: event.object })
 
@@ -29,7 +33,12 @@ function shortLived(run: Recording, faultOffset: number): Set<string | undefined
 }
 
 /** The deletions that can have lost data. From `rollbackOffset` on, a workload that still exists may roll its pods. */
-export function deletionsOf(run: Recording, faultOffset = run.events.length, rollbackOffset = run.events.length): KubeObject[] {
+export function deletionsOf(
+  run: Recording,
+  faultOffset = run.events.length,
+  rollbackOffset = run.events.length,
+  hidden = new Hidden(),
+): KubeObject[] {
   const brief = shortLived(run, faultOffset)
   const byOperator = new Set(run.writes.filter(({ request }) => request.verb.startsWith('delete')).map(({ event }) => uidOf(event)))
   const gone = new Set<string | undefined>()
@@ -37,19 +46,24 @@ export function deletionsOf(run: Recording, faultOffset = run.events.length, rol
     const { uid, deletionTimestamp, ownerReferences: [owner] = [] } = object.metadata
     if (type === 'DELETED' || deletionTimestamp) gone.add(uid)
     // A race decides how many of these there are, with or without a fault.
-    if (type === 'ADDED' && exceptions.lateDependent.applies(object, (one) => gone.has(one))) brief.add(uid)
-    const isRolled = exceptions.rolledPod.applies(object, { operator: byOperator.has(uid), ownersDeletion: gone.has(owner?.uid) })
-    return type !== 'DELETED' || brief.has(uid) || (isRolled && i >= rollbackOffset) ? [] : [object]
+    if (type === 'ADDED' && exceptions['late-dependent'](object, (one) => gone.has(one))) brief.add(uid)
+    const isRolled = exceptions['rolled-pod'](object, { operator: byOperator.has(uid), ownersDeletion: gone.has(owner?.uid) })
+    return type !== 'DELETED' || brief.has(uid) || hidden.hides('rolled-pod', nameOf(object), isRolled && i >= rollbackOffset)
+      ? []
+      : [object]
   })
 }
 
 /** What the operator created after the fault, and was gone within the same change. */
-export function transientsOf(run: Recording, faultOffset = run.events.length): Creation[] {
+export function transientsOf(run: Recording, faultOffset = run.events.length, hidden = new Hidden()): Creation[] {
   const brief = shortLived(run, faultOffset)
   const isExcused = ({ event }: Write): boolean => {
     const wasDeleted = (uid: string): boolean =>
       run.events.slice(0, run.events.indexOf(event)).some((one) => one.type === 'DELETED' && uidOf(one) === uid)
-    return exceptions.repeatedTask.applies(event.object) || exceptions.lateDependent.applies(event.object, wasDeleted)
+    return (
+      hidden.hides('repeated-task', nameOf(event.object), exceptions['repeated-task'](event.object)) ||
+      hidden.hides('late-dependent', nameOf(event.object), exceptions['late-dependent'](event.object, wasDeleted))
+    )
   }
   return run.writes.filter((write) => isCreation(write) && brief.has(uidOf(write.event)) && !isExcused(write)).map(creationOf)
 }

@@ -1,14 +1,15 @@
 /** Masks the values of Secrets in each part of a finding. */
 import { type SecretValues, secretMark } from '../checks/secrets.js'
+import { actionPaths } from './skipped-actions.js'
 import type { Evidence } from './types.js'
 
 const isSecretField = (object: string, path: string): boolean =>
-  object.startsWith('Secret ') && /^(data|metadata\.annotations)\./.test(path)
+  object.startsWith('Secret ') && /^(data|metadata\.annotations)\./.test(path) && !path.endsWith(actionPaths.renewed)
 const namePath = /(\.(name|namespace|kind|instance)|Name)$/
 /** The other fields of an Explanation hold names and keywords. */
 const causeTexts = ['message', 'reason', 'value']
 
-export function maskEvidence(secrets: SecretValues, { differences, failures, causes, timeline, output }: Evidence): Evidence {
+export function maskEvidence(secrets: SecretValues, { differences, failures, causes, timeline, output, diagnostics }: Evidence): Evidence {
   return {
     differences: differences.map((difference) => ({
       ...difference,
@@ -31,6 +32,8 @@ export function maskEvidence(secrets: SecretValues, { differences, failures, cau
       ...(entry.subject && { subject: secrets.mask(entry.subject, true) }),
       message: secrets.mask(entry.message, entry.kind === 'request'),
     })),
+    // These were masked when they were collected.
+    ...(diagnostics && { diagnostics }),
     output: output.map((line) => secrets.mask(line)),
   }
 }

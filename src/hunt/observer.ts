@@ -59,6 +59,11 @@ export class Observer {
       }
   }
 
+  /** That of the last write that was observed. */
+  get revision(): number {
+    return this.#revision
+  }
+
   objects(): KubeObject[] {
     return [...this.#objects.values()].map(({ object }) => object)
   }

@@ -6,6 +6,7 @@ import type { Started } from '../cluster/lifecycle.js'
 import { controlPlaneThread } from '../cluster/topology/placement.js'
 import type { Cluster } from '../cluster/types.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import type { Dated } from './cut-off.js'
 import type { ExternalProtocol } from './external/protocol.js'
 import type { Observer } from './observer.js'
 import type { OperatorHost } from './operator/host.js'
@@ -46,7 +47,7 @@ const webhookAttemptsMax = 5
 
 export class Operator {
   /** The last lines of this run. */
-  output: string[] = []
+  lines: Dated[] = []
   hasWatched = false
   /** Requests that RBAC refused. */
   readonly forbidden = new Set<string>()
@@ -116,10 +117,14 @@ export class Operator {
     })
   }
 
+  get output(): string[] {
+    return this.lines.map(({ text }) => text)
+  }
+
   async start(listener: OperatorListener): Promise<void> {
     const { supervisor } = this.#system
     this.#listener = listener
-    this.output = []
+    this.lines = []
     if (supervisor.names().includes(operatorName)) await supervisor.restart('external')
     else await supervisor.startChild('troupe', supervisorSpec(this.#settings))
   }
@@ -249,7 +254,7 @@ export class Operator {
     const prefix = this.replicas.length > 1 ? `[${replica.index + 1}] ` : ''
     const onOutput = (own: readonly string[]): void => {
       const lines = own.map((line) => prefix + line)
-      this.output = [...this.output, ...lines].slice(-outputLinesMax)
+      this.lines = [...this.lines, ...lines.map((text) => ({ text, revision: this.#observer.revision }))].slice(-outputLinesMax)
       if (incarnation.isReady) actor.cast('output', { lines })
     }
     const child = await this.#host.start(replica.index, onOutput, signal)

@@ -1,15 +1,17 @@
 /** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
 
-import { order as builtInDiscovery } from '../api/generated/disabled.js'
 import type { KubeObject } from '../api/meta/object.js'
+import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
+import type { Unanswered } from './cut-off.js'
 import { type Detour, leftoversOf } from './detour.js'
-import { exceptions, excuseFor } from './exceptions.js'
+import { excuseFor } from './exceptions.js'
 import { type FieldReader, type Fields, orderKey } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
-import { type Creation, isRetry } from './lifetimes.js'
+import { type Creation, isRetry, nameOf } from './lifetimes.js'
 import { isOfCheck } from './outside-state.js'
+import { type Actions, skippedActions } from './skipped-actions.js'
 import type { Difference } from './types.js'
 
 export interface State {
@@ -26,8 +28,10 @@ export interface State {
   readonly driftedKinds?: readonly string[]
   /** See connectionErrorsOf(). */
   readonly connectionErrors?: readonly string[]
-  /** See Loopback. Not every operator logs the address that it failed to reach. */
-  readonly unansweredName?: string | undefined
+  /** Absent if all of the operator's connections to its application are answered. */
+  readonly unanswered?: Unanswered | undefined
+  /** Absent after drift, which makes the operator take other actions. */
+  readonly actions?: Actions
   /** The operator's updates so far. Absent if generated values may change. */
   readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
 }
@@ -35,9 +39,7 @@ export interface State {
 const absent: Group = { count: 0, fields: new Map() }
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
 const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
-const groupOf = (apiVersion: string): string => apiVersion.replace(/\/?[^/]*$/, '')
-const builtInGroups = new Set(builtInDiscovery.split(' ').map(groupOf))
-const isCustom = ({ apiVersion }: KubeObject): boolean => !builtInGroups.has(groupOf(apiVersion))
+
 /** Such a value can agree by chance at one stage, although it is random at all of them. */
 const mayRace = (id: string, path: string): boolean => id.startsWith('Pod ') || path.startsWith('status.') || path.endsWith(orderKey)
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
@@ -84,32 +86,38 @@ export class Oracle {
 
   /** Whether the operator cannot reach its application even without faults. */
   get missesApplication(): boolean {
-    return this.#runs.some((states) => states.some((state) => state.connectionErrors?.length || state.unansweredName))
+    return this.#runs.some((states) => states.some((state) => state.unanswered))
   }
 
-  /** `excuses` receives the reasons of the exceptions that applied. */
-  compare(stage: number, state: State, excuses?: Set<string>): Difference[] {
+  /** `hidden` counts the differences that are excused. */
+  compare(stage: number, state: State, hidden = new Hidden()): Difference[] {
     const actual = this.#group(state.objects)
     return [
-      ...this.#compareGroups(stage, state, actual, excuses),
-      ...this.#transients(stage, state),
+      ...this.#compareGroups(stage, state, actual, hidden),
+      ...this.#transients(stage, state, hidden),
       ...this.#generated.regenerated(this.#updates(state), assignedValues(state)),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
     ]
   }
 
-  #transients(stage: number, { transient = [] }: State): Difference[] {
+  skippedActions(stage: number, state: State, hidden: Hidden): Difference[] {
+    return skippedActions(this.#runs, stage, state, hidden)
+  }
+
+  #transients(stage: number, { transient = [] }: State, hidden: Hidden): Difference[] {
     const references = this.#runs.map((states) => states[stage]?.created ?? [])
-    const ids = transient.filter((one) => !isRetry(one, references)).map(({ object }) => this.#identify(object, new Map()))
+    const ids = transient
+      .filter((one) => !hidden.hides('retried-creation', nameOf(one.object), isRetry(one, references)))
+      .map(({ object }) => this.#identify(object, new Map()))
     return [...new Set(ids)].sort().map((object) => ({ object, type: 'transient', fields: [] }))
   }
 
   /** What each run had at this stage, without what only a state that `state` skipped leaves behind. */
-  #expected(stage: number, state: State, excuses?: Set<string>): Map<string, Group>[] {
+  #expected(stage: number, state: State, hidden: Hidden): Map<string, Group>[] {
     return (this.#samples[stage] ?? []).map((sample, run) => {
       const reference = this.#runs[run]?.[stage] ?? state
       const leftovers = leftoversOf(reference, state)
-      if (leftovers.length > 0) excuses?.add(exceptions.retainedClaim.reason)
+      for (const claim of leftovers) if (claim.kind === 'PersistentVolumeClaim') hidden.add('retained-claim', nameOf(claim))
       return leftovers.length === 0 ? sample : this.#group(reference.objects.filter((object) => !leftovers.includes(object)))
     })
   }
@@ -121,16 +129,20 @@ export class Oracle {
     })
   }
 
-  #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>, excuses?: Set<string>): Difference[] {
-    const samples = this.#expected(stage, state, excuses)
-    const isUnlogged = this.#runs.some((states) => states[stage]?.unansweredName && states.every((one) => !one.connectionErrors?.length))
-    const cutOff =
-      isUnlogged || (state.connectionErrors?.length && this.missesApplication) ? state.objects.filter(isCustom).map(describeObject) : []
+  #compareGroups(stage: number, state: State, actual: ReadonlyMap<string, Group>, hidden: Hidden): Difference[] {
+    const samples = this.#expected(stage, state, hidden)
+    const isCutOff = (id: string): boolean =>
+      this.#runs.some((states) =>
+        // Only jobs with a network of their own see lookups, so for an operator that logs nothing, the runs without faults decide.
+        states.some((one) => one.connectionErrors?.length)
+          ? state.unanswered?.cutOff.includes(id) && states.some((one) => one.unanswered?.cutOff.includes(id))
+          : states[stage]?.unanswered?.cutOff.includes(id),
+      )
     const isExcused = (id: string, field: Difference['fields'][number]): boolean => {
       const hasHad = (value: string): boolean => this.#samples.flat().some((sample) => sample.get(id)?.fields.get(field.path) === value)
-      const reason = excuseFor({ ...field, ...state.detour, isCutOff: cutOff.includes(id), hasHad })
-      if (reason) excuses?.add(reason)
-      return reason !== undefined
+      const filter = excuseFor({ ...field, ...state.detour, isCutOff: isCutOff(id), hasHad })
+      if (filter) hidden.add(filter, `${id}: ${field.path}`)
+      return filter !== undefined
     }
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])

@@ -58,8 +58,6 @@ export interface Loopback {
   /** The words to put before the command. */
   readonly prefix: readonly string[]
   failedConnections(): FailedConnections
-  /** The first name of a simulated pod or its Service that the command has looked up in vain. */
-  unansweredName(): string | undefined
   readonly standIns?: {
     /** Resolves when they answer for the pods that have been observed. */
     sync(): Promise<void>

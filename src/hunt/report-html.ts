@@ -4,12 +4,13 @@ import { toYaml } from '../api/codec/yaml-text.js'
 import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
-import { table, text } from '../checks/report/parts.js'
-import { style } from '../checks/report/style.js'
+import { diagnosticsHtml, diagnosticsLinks } from '../checks/report/diagnostics.js'
+import { page } from '../checks/report/page.js'
+import { limited, table, text } from '../checks/report/parts.js'
 import { harmTitles } from './harm.js'
 import { acceptEntry, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
 import { failsHunt } from './search/findings.js'
-import type { Difference, Finding, PointResult, ReportedResult, TimelineEntry } from './types.js'
+import type { Difference, Evidence, Finding, PointKind, PointResult, ReportedResult, TimelineEntry } from './types.js'
 
 const ownStyle = `
 section{margin-top:28px;padding:0 20px 16px;border:1px solid var(--line);border-radius:8px}
@@ -58,21 +59,32 @@ function timelineHtml(timeline: readonly TimelineEntry[]): string {
   return rowsTable(['Time', 'Source', 'Event'], rows)
 }
 
-function findingHtml(finding: Numbered): string {
-  const { number, id, accepted, fault, description, differences, failures, causes, timeline, output, plan } = finding
+/** `anchor` is the id of its section. */
+function evidenceHtml(evidence: Evidence, fault: PointKind, anchor: string, hints: readonly string[] = []): string {
+  const { differences, failures, causes, timeline, output, diagnostics } = evidence
   const faultIndex = timeline.findIndex(({ source }) => source === 'fault')
   const nearFault = timeline.slice(faultIndex < 0 ? -entriesShown : Math.max(0, faultIndex - entriesBeforeFault)).slice(0, entriesShown)
   const [expected, actual] = fault === 'explore' ? ['expected', 'actual'] : ['without faults', 'with the fault']
   const legend = `<p><span class="expected">- ${expected}</span>, <span class="actual">+ ${actual}</span></p>`
-  return `<section id="finding-${number}"><h2>Finding ${number}: ${text(description)}</h2>
-<p class="meta">Confirmed by a second run${labels(finding)}</p>
-<h3>Causes</h3>${timelineHtml(nearFault)}${causes ? `<pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}
+  return `<h3>Causes</h3>${timelineHtml(nearFault)}${diagnosticsLinks(diagnostics, `${anchor}-`)}${causes ? `<pre>${text(causeLines(causes).join('\n'))}</pre>` : ''}
 ${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
 ${differences.length > 0 ? `<h3>Differences</h3>${legend}${differences.map(differenceHtml).join('')}` : ''}
-${hintsFor(finding)
-  .map((hint) => `<p>${text(hint)}</p>`)
-  .join('')}
+${hints.map((hint) => `<p>${text(hint)}</p>`).join('')}
 <h3>Details</h3>${details('Timeline', timelineHtml(timeline))}${folded('Operator output', output)}
+${diagnosticsHtml(diagnostics, `${anchor}-`)}`
+}
+
+function unconfirmedHtml({ outcome, fault, description, symptoms = [], evidence }: PointResult, i: number): string {
+  if (outcome !== 'unconfirmed') return ''
+  const run = evidence ? details('The failed run', evidenceHtml(evidence, fault, `point-${i + 1}`)) : ''
+  return `<section><h2>Unconfirmed: ${text(description)}</h2><p>${text(limited(symptoms).join('; '))}</p>${run}</section>`
+}
+
+function findingHtml(finding: Numbered): string {
+  const { number, id, accepted, fault, description, plan } = finding
+  return `<section id="finding-${number}"><h2>Finding ${number}: ${text(description)}</h2>
+<p class="meta">Confirmed by a second run${labels(finding)}</p>
+${evidenceHtml(finding, fault, `finding-${number}`, hintsFor(finding))}
 ${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}
 ${folded('Entry for the --accepted file', id && !accepted ? [acceptEntry(finding)] : [])}</section>`
 }
@@ -97,25 +109,28 @@ function coverage(points: readonly PointResult[]): string {
 
 /** Formats a result as an HTML page. */
 export function htmlReport(result: ReportedResult): string {
-  const { verdict, command, points, findings, varying } = result
+  const { verdict, command, points, findings, varying, hidden = [] } = result
   const numbered = findings.map((finding, i) => ({ ...finding, number: i + 1 }))
   const ordered = [...numbered.filter(({ accepted }) => !accepted), ...numbered.filter(({ accepted }) => accepted)]
   const entries = unusedEntries(result).map((entry) => `<p class="entry">${text(entryLine(entry))}</p>`)
-  return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
-<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code> · ${text(producerOf(result))}</p>
+  return page(
+    `Troupe hunt: ${verdict}`,
+    `<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code> · ${text(producerOf(result))}</p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
 ${findingList(ordered, points)}${entries.join('')}
-${ordered.map(findingHtml).join('\n')}
+${ordered.map(findingHtml).join('\n')}${points.map(unconfirmedHtml).join('')}
 <h2>Coverage</h2>${scopeLines(result)
-    .map((note) => `<p>${text(note)}</p>`)
-    .join('')}${coverage(points)}
+      .map((note) => `<p>${text(note)}</p>`)
+      .join('')}${coverage(points)}
 <h2>All points</h2>${rowsTable(
-    ['Result', 'Point'],
-    points.map((point) => pointRow(point, findings)),
-  )}
+      ['Result', 'Point'],
+      points.map((point) => pointRow(point, findings)),
+    )}
 ${folded('Values that vary without faults and were not compared', varying)}
-</main></body></html>
-`
+${folded(
+  'What filters hid',
+  hidden.map(({ filter, count, examples }) => `${filter} (${count}): ${examples.join('; ')}`),
+)}`,
+    ownStyle,
+  )
 }

@@ -4,12 +4,13 @@ import { entryLine, unusedEntries } from '../base/accepted.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../checks/duration.js'
+import { count, limited } from '../checks/report/parts.js'
 import { harmTitles } from './harm.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
 import { failsHunt } from './search/findings.js'
+import { actionPaths } from './skipped-actions.js'
 import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
-const linesMax = 8
 const valueLengthMax = 200
 const effects: Readonly<Record<Difference['type'], string>> = {
   missing: 'is missing',
@@ -21,13 +22,18 @@ const effects: Readonly<Record<Difference['type'], string>> = {
   inconsistent: 'has a copy of a generated value that does not match',
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 const shortened = (value: string): string => (value.length > valueLengthMax ? `${value.slice(0, valueLengthMax)}...` : value)
-const limited = (lines: readonly string[], max = linesMax): string[] =>
-  lines.length > max ? [...lines.slice(0, max - 1), `(${lines.length - max + 1} more)`] : [...lines]
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
 
-export function headline({ object, type }: Difference): string {
+const skippedActions = [
+  [actionPaths.replaced, 'was not replaced'],
+  [actionPaths.ran, 'did not run'],
+  [actionPaths.renewed, 'was not renewed'],
+] as const
+
+export function headline({ object, type, fields }: Difference): string {
+  const skipped = skippedActions.find(([path]) => fields[0]?.path.endsWith(path))
+  if (skipped) return `${object} ${skipped[1]}`
   if (object.endsWith('*') && (type === 'extra' || type === 'missing')) return `${object}: too ${type === 'extra' ? 'many' : 'few'} objects`
   return `${object} ${effects[type]}`
 }
@@ -48,16 +54,20 @@ export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResu
   const [failing, ran] = [findings.filter(failsHunt).length, outcomes.filter((outcome) => outcome !== 'skipped').length]
   const milder = findings.length - failing - accepted
   const found = [
-    counted(failing, 'finding'),
+    count(failing, 'finding'),
     ...(accepted > 0 ? [`${accepted} accepted`] : []),
     ...(milder > 0 ? [`${milder} below --fail-on`] : []),
   ]
-  return `${found.join(' and ')} in ${ran < points.length ? `${ran} of ` : ''}${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
+  return `${found.join(' and ')} in ${ran < points.length ? `${ran} of ` : ''}${count(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
 }
 
 /** What is wrong, without the details. */
 export const effectLines = ({ failures, differences }: Finding): string[] =>
   limited([...new Set([...failures.map(({ check }) => check), ...differences.map(headline)])])
+
+/** One line, for the progress and the summary. */
+export const findingTitle = (finding: Finding): string =>
+  `${effectLines(finding)[0]} (${finding.accepted ? 'accepted' : (finding.harm ?? 'failed')}): ${finding.description}`
 
 /** An entry for the file of accepted findings. It is invalid until it has a reason. */
 export const acceptEntry = ({ id = '', fault }: Finding): string =>
@@ -138,6 +148,13 @@ export function textReport(result: ReportedResult): string {
     ...scopeLines(result),
     `Version: ${producerOf(result)}`,
     ...unusedEntries(result).map(entryLine),
+    // Several findings do not fit on a screen, so the report ends with a list of them.
+    ...(result.findings.length > 1
+      ? limited(
+          result.findings.map((finding, i) => `${i + 1}. ${findingTitle(finding)}`),
+          20,
+        )
+      : []),
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')
 }

@@ -2,6 +2,7 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { type RequestInfo, requestInfo } from '../apiserver/pipeline/router.js'
 import type { ApiRequest } from '../apiserver/protocol.js'
+import { filterOfResource, isWriteVerb, qualifiedResource } from '../checks/requests.js'
 
 export interface ClientRequest extends RequestInfo {
   /** Such as 'update widgets.example.com/status'. */
@@ -38,12 +39,10 @@ export function classify({ method, path, headers, body }: ApiRequest): ClientReq
   const [pathname = '', search] = path.split(/\?(.*)/)
   const query = new URLSearchParams(search)
   const info = requestInfo(method, pathname, query)
-  const { verb, group, resource, subresource } = info
-  const qualified = group ? `${resource}.${group}` : resource
-  const isIncidental =
-    info.type !== 'resource' ||
-    /^(events|events\.events\.k8s\.io|leases\.coordination\.k8s\.io|\w+reviews\.auth\w+\.k8s\.io)$/.test(qualified)
-  const isWrite = /^(create|update|patch|delete)/.test(verb) && !isIncidental && !query.has('dryRun')
+  const { verb, subresource } = info
+  const qualified = qualifiedResource(info)
+  const isIncidental = info.type !== 'resource' || filterOfResource(qualified) !== undefined
+  const isWrite = isWriteVerb(verb) && !isIncidental && !query.has('dryRun')
   const hasVersion = headers?.['content-type']?.includes('protobuf') ? verb === 'update' : decoder.decode(body).includes('resourceVersion')
   const timeoutSeconds = Number(query.get('timeoutSeconds'))
   return {

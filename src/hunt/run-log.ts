@@ -1,13 +1,17 @@
 /** Records one run: the operator's requests, the workload's changes and the timeline. It derives the states to compare from them. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
+import { Hidden } from '../checks/hidden.js'
+import { filterOfResource } from '../checks/requests.js'
 import { type DetourKind, skipOf } from './detour.js'
+import { exceptions } from './exceptions.js'
 import type { Hooks } from './faults/fault.js'
-import { type Creation, creationsOf, deletionsOf, transientsOf } from './lifetimes.js'
+import { type Creation, creationsOf, deletionsOf, nameOf, transientsOf } from './lifetimes.js'
 import type { StoredEvent } from './observer.js'
 import type { State } from './oracle.js'
 import { type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
 import { type ClientRequest, objectId, stableId } from './requests.js'
+import { actionsOf } from './skipped-actions.js'
 import type { Testbed } from './testbed.js'
 import type { TimelineEntry } from './types.js'
 
@@ -88,6 +92,8 @@ export class RunLog implements Recording {
 
   /** Passes a request through the injector's hooks. */
   protected async *relay(injector: Hooks, request: ClientRequest, raw: ApiRequest, send: Send): AsyncGenerator<ApiFrame> {
+    const filter = filterOfResource(request.qualified)
+    if (filter) this.#testbed.hidden.add(filter, request.label)
     if (request.isIncidental) return yield* send(raw)
     const exchange: Exchange = { change: this.changes.length, request }
     if (this.requests.length < requestsMax) this.requests.push(exchange)
@@ -117,32 +123,46 @@ export class RunLog implements Recording {
     return frames
   }
 
-  state(): State {
+  /** `hidden` counts what the state leaves out. */
+  state(hidden = new Hidden()): State {
     const rollback = this.#detours.find(({ kind }) => kind === 'rollback')
     const skipped = this.#detours.flatMap(({ kind, change }) => (kind === 'skip' ? change : []))
     const detour = { skip: skipOf(this, skipped, this.#testbed.read), hasRolledBack: rollback !== undefined }
-    const deleted = deletionsOf(this, this.faultOffset, rollback?.offset)
+    const deleted = deletionsOf(this, this.faultOffset, rollback?.offset, hidden)
     const objects = this.#testbed.observer.objects()
-    if (this.#excused.size > 0) return { objects, deleted: this.#withoutExcused(deleted), detour, driftedKinds: [...this.#driftedKinds] }
+    for (const job of objects.filter(exceptions['scheduled-job'])) hidden.add('scheduled-job', nameOf(job))
+    if (this.#excused.size > 0)
+      return { objects, deleted: this.#withoutExcused(deleted, hidden), detour, driftedKinds: [...this.#driftedKinds] }
     const updates = this.writes.flatMap(({ event: { type, previous, object } }) =>
       type === 'MODIFIED' && previous ? [{ before: previous, after: object }] : [],
     )
     const isOld = (uid: string | undefined): boolean =>
       !this.events.slice(this.faultOffset).some(({ type, object }) => type === 'ADDED' && object.metadata.uid === uid)
     const terminating = objects.filter(({ kind, metadata }) => metadata.deletionTimestamp && kind !== 'Pod' && isOld(metadata.uid))
-    return { objects, deleted, terminating, updates, detour, created: creationsOf(this), transient: this.#transients() }
+    return {
+      objects,
+      deleted,
+      terminating,
+      updates,
+      detour,
+      created: creationsOf(this),
+      transient: this.#transients(hidden),
+      actions: actionsOf(this, objects, this.#testbed.read),
+    }
   }
 
   /** An operator rightly creates what an outdated state asks for. After a skip, that work goes on in the next change. */
-  #transients(): Creation[] {
+  #transients(hidden: Hidden): Creation[] {
     const outdated = this.#detours.flatMap(({ kind, change }) => (kind === 'skip' ? [change, change + 1] : change))
-    return transientsOf(this, this.faultOffset).filter(({ change }) => !outdated.includes(change))
+    return transientsOf(this, this.faultOffset, hidden).filter(
+      ({ change, object }) => !hidden.hides('outdated-creation', nameOf(object), outdated.includes(change)),
+    )
   }
 
   /** An owner is deleted before its dependents, so one pass finds them all. */
-  #withoutExcused(deleted: readonly KubeObject[]): KubeObject[] {
+  #withoutExcused(deleted: readonly KubeObject[], hidden: Hidden): KubeObject[] {
     for (const object of deleted)
       if (object.metadata.ownerReferences?.some(({ uid }) => this.#excused.has(uid))) this.#excused.add(object.metadata.uid)
-    return deleted.filter(({ kind, metadata }) => kind !== 'Pod' && !this.#excused.has(metadata.uid))
+    return deleted.filter((one) => !hidden.hides('drifted-object', nameOf(one), one.kind === 'Pod' || this.#excused.has(one.metadata.uid)))
   }
 }

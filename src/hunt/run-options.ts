@@ -30,6 +30,8 @@ export interface RunOptions {
     readonly references: readonly Recording[]
     readonly recoveryMs: number
     /** The most that repairMs() returns. */
+    /** Called again and again while the run waits for a repair. */
+    onUnrepaired(symptoms: readonly Symptom[], waitedMs: number): void
     readonly repairTimeoutMs: number
     /** Idle time to wait for the request at which a fault is due. */
     readonly dueMs: number
@@ -46,6 +48,8 @@ export interface RunOptions {
     pauseMsIn(change?: number): number
     /** How much longer than `recoveryMs` to wait for a timer to repair these symptoms. */
     repairMs(symptoms: readonly Symptom[]): number
+    /** Called again and again while the run waits for a repair. */
+    onUnrepaired(symptoms: readonly Symptom[], waitedMs: number): void
     /** Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. */
     triesRestart(): boolean
   }

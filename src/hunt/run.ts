@@ -4,6 +4,7 @@ import type { Explanation } from '../api/causes/explanation.js'
 import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
+import type { Diagnostics } from '../checks/diagnostics/types.js'
 import { explainRun } from './causes.js'
 import type { RunCheckpoint } from './checkpoints.js'
 import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
@@ -15,7 +16,7 @@ import type { Oracle, State } from './oracle.js'
 import { resetOutsideState } from './outside-state.js'
 import type { Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
-import { referenceRunError, symptomCodes } from './run-errors.js'
+import { collectDiagnostics, referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
 import { isReference, type RunOptions } from './run-options.js'
 import { StateChecker } from './state-checker.js'
@@ -38,6 +39,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   readonly states: State[] = []
   readonly failures: Failure[] = []
   output: readonly string[] = []
+  /** Set if the run failed. */
+  diagnostics: Diagnostics | undefined
   /** By a Difference's object or a Failure's check. */
   causes = new Map<string, Explanation>()
   /** Set if it failed in a way that a slow machine can cause, and the machine was slow. */
@@ -86,6 +89,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
         .start(this)
         .then(() => this.workload.run())
         .catch((error: unknown) => this.#fail(this.signal.aborted ? this.signal.reason : error))
+        .catch((error: unknown) => throwWithDiagnostics(this.testbed, error))
+      if (this.checker.isWrong) this.diagnostics = await collectDiagnostics(this.testbed)
       if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart()) await this.#tryRestart()
     } finally {
       this.#ended.abort()
@@ -98,6 +103,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const violations = violationsOf(this.testbed.settings, initial, this.began, this.events.slice(this.start?.recording.events.length))
     for (const { invariant, objects, message } of violations) this.fail(invariant, `${objects.join(', ')}: ${message}`)
     for (const id of this.#faults) await cluster.chaos.heal(id)
+    if (this.failures.length > 0) this.diagnostics ??= await collectDiagnostics(this.testbed)
     const { test } = this.#options
     const differences = test && this.checker.isWrong ? this.judge(test.oracle).differences : []
     if (test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })
@@ -186,7 +192,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.record('exit', `Process ${message}`)
     if (isReference(this.#options)) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
     this.exits++
-    if (this.isFaultActive() || this.checker.holds.size > 0) return
+    if (this.testbed.hidden.hides('exit-under-fault', message, this.isFaultActive() || this.checker.holds.size > 0)) return
     this.checker.lifeToBeatMs = this.testbed.clock.monotonic() - this.#lifeBegan
     if (++this.#loopExits >= exitsMax) this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
   }

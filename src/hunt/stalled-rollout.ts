@@ -18,6 +18,6 @@ function isUpdated(id: string, objects: readonly KubeObject[]): boolean | undefi
 /** Whether all that differs is that pods are up to date in `actual` and outdated in `usual`. */
 export function isPastStalledRollout(symptoms: readonly Symptom[], usual: readonly KubeObject[], actual: readonly KubeObject[]): boolean {
   const isAhead = ({ subject }: Symptom): boolean =>
-    exceptions.stalledRollout.applies({ withoutFaults: isUpdated(subject, usual), withFault: isUpdated(subject, actual) })
+    exceptions['stalled-rollout']({ withoutFaults: isUpdated(subject, usual), withFault: isUpdated(subject, actual) })
   return symptoms.length > 0 && symptoms.every(({ type }) => type === 'changed') && rootsOf(symptoms).every(isAhead)
 }

@@ -1,7 +1,8 @@
 /** Waits until a run is at rest, gives the operator time to repair what is wrong, and compares the state with the oracle's. */
 
 import { sleep } from '../base/clock.js'
-import { connectionErrorsOf } from './connection-errors.js'
+import type { Hidden } from '../checks/hidden.js'
+import { connectionErrorsOf, unansweredOf } from './connection-errors.js'
 import { type Judgement, judge } from './judgement.js'
 import type { State } from './oracle.js'
 import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
@@ -40,8 +41,6 @@ export class StateChecker {
   readonly holds = new Set<Promise<unknown>>()
   /** The keys of the differences without effect since the fault. */
   readonly harmless = new Set<string>()
-  /** The reasons of the exceptions that applied. */
-  readonly excuses = new Set<string>()
   outside: OutsideState | undefined
   /** Why a wait for the operator's work was given up. A right state then shows nothing. */
   unfinished: string | undefined
@@ -108,6 +107,7 @@ export class StateChecker {
     const [symptoms, lastChange] = [this.symptoms(), observer.lastChange]
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
+      this.#options.test?.onUnrepaired(symptoms, clock.monotonic() - began)
       await sleep(clock, settings.settleMs, signal)
       if (settings.check) this.outside = await readOutsideState(this.#testbed, settings.check, signal)
       else if (seen === observer.lastChange) continue
@@ -201,8 +201,9 @@ export class StateChecker {
   }
 
   recordDifferences(): void {
-    this.compared = { stage: this.#run.states.length, afterMs: this.#testbed.clock.monotonic() - this.changedAt, state: this.state() }
-    const { symptoms } = this.#judge(this.compared.state, this.excuses)
+    const { hidden } = this.#testbed
+    this.compared = { stage: this.#run.states.length, afterMs: this.#testbed.clock.monotonic() - this.changedAt, state: this.state(hidden) }
+    const { symptoms } = this.#judge(this.compared.state, hidden)
     this.isWrong = matter(symptoms, this.#testbed.settings.failOn)
     if (!this.isWrong && this.#run.faultOffset !== undefined) for (const symptom of symptoms) this.harmless.add(keyOf(symptom))
   }
@@ -218,17 +219,17 @@ export class StateChecker {
     return matter(symptoms, this.#testbed.settings.failOn) ? symptoms : []
   }
 
-  #judge(state: State, excuses?: Set<string>): Judgement {
+  #judge(state: State, hidden?: Hidden): Judgement {
     const { test } = this.#options
     if (!test) return { differences: [], symptoms: [] }
-    return judge(this.#run, this.#testbed.read, test.oracle, { stage: this.#run.states.length, state }, excuses)
+    return judge(this.#run, this.#testbed.read, test.oracle, { stage: this.#run.states.length, state }, hidden)
   }
 
-  state(): State {
+  state(hidden?: Hidden): State {
     const state = {
-      ...this.#run.state(),
+      ...this.#run.state(hidden),
       connectionErrors: connectionErrorsOf(this.#testbed),
-      unansweredName: this.#testbed.network?.unansweredName(),
+      unanswered: unansweredOf(this.#testbed),
     }
     return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
   }

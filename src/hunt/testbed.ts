@@ -3,6 +3,7 @@
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../checks/duration.js'
+import type { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Checkpoint } from '../cluster/handle/types.js'
 import type { Started } from '../cluster/lifecycle.js'
@@ -34,6 +35,7 @@ export interface Testbed {
   readonly read: FieldReader
   /** For the report. */
   readonly notes: Set<string>
+  readonly hidden: Hidden
   /** Waits for Troupe's own actors. False if they are still busy after some seconds, although no fault hinders them. */
   settle(signal: AbortSignal): Promise<boolean>
 }

@@ -1,6 +1,7 @@
 /** The public types of troupe/hunt; see docs/guides/hunt.md. */
 import type { Explanation } from '../api/causes/explanation.js'
 import type { Assessment } from '../base/obligations.js'
+import type { Diagnostics } from '../checks/diagnostics/types.js'
 import type { ClusterOptions } from '../cluster/config/options.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
@@ -111,7 +112,7 @@ export interface HuntOptions {
   readonly resume?: string | ReportedResult
   /** Runs only this: a finding's plan or a chaos plan, or the path of either. */
   readonly plan?: string | object
-  /** No new point starts after this time. Default: no limit. */
+  /** No new point starts after this time, and those that are still running are stopped 10 s later. Default: no limit. */
   readonly budgetMs?: number
   /** Lets a hunt with a budget pass although some points are untested. It needs one tested point, and no unconfirmed failure. */
   readonly allowPartial?: boolean
@@ -144,7 +145,7 @@ export interface HuntOptions {
   readonly onCluster?: (cluster: Cluster, stopped: AbortSignal) => unknown
   /** Called when the hunt moves on to another run or step. */
   readonly onProgress?: (progress: HuntProgress) => void
-  /** Called with the result so far, once the points are known and after each one. It can be saved for `resume`. */
+  /** Called with the result so far, once the points are known, when one shows a failure, and after each. It can be saved for `resume`. */
   readonly onResult?: (result: HuntResult) => unknown
 }
 
@@ -163,7 +164,7 @@ export interface HuntProgress {
   readonly description: string
   /** While learning, the workload's current step. */
   readonly step?: string
-  /** Lines to show once, such as why a step is waiting. */
+  /** Lines to show once, such as why a step is waiting, or a new finding. */
   readonly notice?: string
 }
 
@@ -322,6 +323,8 @@ export interface Evidence {
   readonly timeline: readonly TimelineEntry[]
   /** The operator's last lines of output. */
   readonly output: readonly string[]
+  /** The pods' states, the Events and the containers' logs at the end of the run. */
+  readonly diagnostics?: Diagnostics | undefined
 }
 
 /** 'plan' is a chaos plan, and 'random' a run with several faults. */
@@ -393,6 +396,8 @@ export interface PointResult {
   readonly isShort?: boolean
   /** It is unconfirmed, but would be accepted or below `failOn`. So it does not prevent a pass. */
   readonly isTolerated?: boolean
+  /** For the first ten unconfirmed points: their failed run, if it had ended. */
+  readonly evidence?: Evidence
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]
 }

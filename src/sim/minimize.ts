@@ -1,4 +1,4 @@
-/** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same kind of message. */
+/** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same symptom. */
 
 import { shrink } from '../base/shrink.js'
 import type { Plan } from '../chaos/plan/plan.js'
@@ -49,7 +49,8 @@ export async function minimize(
   return { ...smallest, tries }
 }
 
-/** Classifies a failure by the start of its message, usually the invariant's name, with numbers masked. */
-function kindOf({ message }: RunResult): string {
-  return (/^[^:(]*/.exec(message.split('\n')[0] ?? '')?.[0] ?? '').replace(/\d+/g, 'N')
+/** An exception or a crash has no symptom. Its first line stands for it, without the numbers and the lists of values. */
+function kindOf({ symptom, message }: RunResult): string {
+  const [line = ''] = message.split('\n')
+  return symptom ?? line.replace(/\[.*\]|\{.*\}/g, '').replace(/[\w-]+/g, (word) => (/\d/.test(word) ? 'N' : word))
 }

@@ -83,7 +83,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
   const workloadField = own.play ? 'play' : 'run'
   const workload = defined(own[workloadField], 'a checked scenario has a workload')
   const allInvariants = own.finally ? [...invariants, finalCheck(own.finally)] : invariants
-  const endMask: Partial<EndStateMask> = mask ? { kinds: new Set(mask.kinds ?? []), paths: mask.paths ?? [] } : {}
+  const endMask: EndStateMask = mask ? { kinds: mask.kinds ?? [], paths: mask.paths ?? [] } : {}
   return {
     name,
     description: `${Object.keys(controllers).join(', ') || 'no controllers'}, ${where}`,

@@ -8,7 +8,7 @@ import { type Plan, summarize } from '../chaos/plan/plan.js'
 import { byVariety } from '../checks/search/variety.js'
 import { type Coverage, recordCoverage } from './coverage.js'
 import { injectionPoints, runPoint } from './directed/explore.js'
-import type { Point } from './directed/points.js'
+import type { Prepared } from './directed/prepare.js'
 import type { RehearsalReport, RehearsalSpec } from './manifests/rehearsal-spec.js'
 import { manifestsScenario } from './manifests/scenario.js'
 import { mutantOf } from './mutants/catalog.js'
@@ -184,10 +184,11 @@ export function checkSpec(spec: RunSpec, own?: Scenario): Scenario {
  * or a target matches no writer, 'ReferenceFailed' if the run fails without faults, 'NotDeterministic' if two runs with the same seed
  * differ, and 'NoPoints' if there is nothing to test.
  */
-export async function directedPoints(spec: RunSpec, environment: RunEnvironment): Promise<readonly Point[]> {
+export async function directedPoints(spec: RunSpec, environment: RunEnvironment): Promise<Prepared> {
   const scenario = checkSpec(spec, environment.scenario)
   const { seed, targets, mutants } = spec
-  const { points, hash } = await injectionPoints({ seed, scenario, targets, mutants }, environment)
+  const prepared = await injectionPoints({ seed, scenario, targets, mutants }, environment)
+  const { points, hash } = prepared
   const again = await runPoint({ seed, scenario, mutants, number: 0 }, environment)
   if (again.result.hash !== hash)
     throw new CodedError(
@@ -199,7 +200,7 @@ export async function directedPoints(spec: RunSpec, environment: RunEnvironment)
       'NoPoints',
       `Scenario "${scenario.name}" has no fault injection points: its controllers neither wrote nor observed a change in the run without faults`,
     )
-  return byVariety(points)
+  return { ...prepared, points: byVariety(points) }
 }
 
 /** Returns N for `directed:N`, and undefined for another strategy. */

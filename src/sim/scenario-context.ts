@@ -122,7 +122,9 @@ export async function createScenarioContext(
         last = messageOf(error)
       }
       if (context.clock.monotonic() > deadline)
-        throw new CodedError('StartFailed', `Timed out after ${untilTimeoutMs / 1000} s waiting until ${what}${last ? `: ${last}` : ''}`)
+        throw new CodedError('StartFailed', `Timed out after ${untilTimeoutMs / 1000} s waiting until ${what}${last ? `: ${last}` : ''}`, {
+          details: { symptom: `waiting until ${what}` },
+        })
       await sleep(context.clock, pollMs)
     }
   }

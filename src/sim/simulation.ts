@@ -1,10 +1,11 @@
 /** Starts a simulated cluster on one thread, under one seed, and runs a scenario against it. */
 
 import { refusedStatusOf } from '../base/crash-report.js'
-import { messageOf } from '../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { createRandom } from '../base/random.js'
 import { troupeVersion } from '../base/version.js'
+import type { Violation } from '../checks/invariants/violation.js'
 import { replicaNames } from '../cluster/topology/topology.js'
 import type { StartSpec } from '../kernel/host.js'
 import type { HostObserver } from '../kernel/recording.js'
@@ -66,7 +67,7 @@ export interface SimulateOptions extends TreeOptions {
 /** The simulation as `monitor` sees it. */
 export interface MonitoredRun {
   /** Ends the run as a failure. `actor` is the column of the violation in the trace. */
-  fail(message: string, actor: string): void
+  fail(message: string, actor: string, symptom?: string): void
   /** Lets the run go on past the limit of virtual time. The limit of events still applies. */
   liftTimeLimit(): void
   /** Records an actor's state in the trace. Absent without a trace. */
@@ -90,6 +91,8 @@ export interface SimulationResult {
   readonly ok: boolean
   /** The reason for the failure. Empty if the run passed. */
   readonly message: string
+  /** If one of Troupe's checks failed: a short name that is the same in every run that fails in this way. */
+  readonly symptom?: string
   /** A hash of every event. Within one version of Troupe, the same seed gives the same hash. */
   readonly hash: string
   /** The number of events that the simulator ran. */
@@ -118,8 +121,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   const { onLog, trace, limits = defaultLimits } = options
   const watch = createCrashWatch(options.expectedCrashes)
   const warnings = new Set<string>()
-  const fail = (message: string): void => {
-    over ??= { ok: false, message }
+  const fail = (message: string, symptom?: string): void => {
+    over ??= { ok: false, message, symptom }
   }
   let refused: ReturnType<typeof refusedStatusOf>
   const host = createSimHost({
@@ -147,14 +150,14 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
     ...(!trace && options.observer ? { trace: options.observer } : {}),
   })
-  let over: { readonly ok: boolean; readonly message: string } | undefined
+  let over: { readonly ok: boolean; readonly message: string; readonly symptom?: string | undefined } | undefined
   let sim: ScenarioContext | undefined
   let hasTimeLimit = true
   const afterEvent = options.monitor?.({
     liftTimeLimit: () => void (hasTimeLimit = false),
-    fail(message, actor) {
+    fail(message, actor, symptom) {
       if (!over) trace?.mark('violation', timeline.clock.monotonic(), actor, message)
-      fail(message)
+      fail(message, symptom)
     },
     recordState: trace && ((actor, json) => (over ? undefined : trace.state(timeline.clock.monotonic(), actor, json))),
   })
@@ -163,7 +166,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     () => {
       over ??= { ok: true, message: '' }
     },
-    (error) => fail(messageOf(error)),
+    (error) => fail(messageOf(error), symptomOf(error)),
   )
   /** A controller goes on after its status was refused, so that fails the run only at its end. It often causes another failure. */
   const conclude = ({ ok, message }: NonNullable<typeof over>): RunEnd => {
@@ -188,6 +191,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     seed: options.seed,
     ok,
     message,
+    ...(over.symptom && { symptom: over.symptom }),
     hash: timeline.hash(),
     events: timeline.events,
     virtualMs: Math.round(timeline.clock.monotonic()),
@@ -247,4 +251,13 @@ async function start(
       mark: (kind, name, detail, at = timeline.clock.monotonic()) => options.trace?.mark(kind, at, name, detail),
     }),
   )
+}
+
+/** A check gives its error either a symptom or violations. One invariant can be about several kinds of object, which are different failures. */
+function symptomOf(error: unknown): string | undefined {
+  const details: { readonly symptom?: string; readonly violations?: readonly Violation[] } = Object(
+    error instanceof CodedError && error.details,
+  )
+  const [first] = details.violations ?? []
+  return first ? [first.invariant, ...(/^[A-Z]\w+/.exec(first.objects?.[0] ?? '') ?? [])].join(' ') : details.symptom
 }

@@ -1,6 +1,8 @@
 /** The obligations of one run, and of a search of many. */
-import { type Assessment, decide, type Obligation, type Outcome, outOfScope } from '../base/obligations.js'
+import { type Assessment, decide, type Obligation, type Outcome, outOfScope, unmeasured } from '../base/obligations.js'
+import { hiddenLine } from '../checks/hidden.js'
 import type { Crash } from './crash-watch.js'
+import type { Prepared } from './directed/prepare.js'
 
 interface Run extends Partial<Assessment> {
   readonly ok: boolean
@@ -100,6 +102,35 @@ export class Tally {
   }
 }
 
-/** The points that a directed search left out. A whole cluster has thousands, so a limit does not prevent a pass. */
-export const pointsLeft = (runs: number, all: number): Obligation[] =>
-  runs < all ? [outOfScope(`${all - runs} of ${all} points did not run`)] : []
+/** Counts the runs of a directed search, which come in the order of its points. */
+export class DirectedTally extends Tally {
+  readonly #prepared: Prepared
+  /** The actors that have a conclusive point. */
+  readonly #tested = new Set<string | undefined>()
+  #runs = 0
+
+  constructor(prepared: Prepared) {
+    super()
+    this.#prepared = prepared
+  }
+
+  override add(group: string, run: Run & RunAssessment): void {
+    const point = this.#prepared.points[this.#runs++]
+    if (run.outcome !== 'inconclusive') this.#tested.add(point?.actor)
+    super.add(`${point?.pattern} ${group}`, run)
+  }
+
+  /** A whole cluster has thousands of points, so a limit prevents a pass only if it leaves a named target untested. */
+  override assess(bounds: readonly Obligation[] = []): Assessment {
+    const { points, targets, hidden } = this.#prepared
+    const left = this.#runs < points.length ? [outOfScope(`${points.length - this.#runs} of ${points.length} points did not run`)] : []
+    const untested = targets
+      .filter(({ actors }) => !actors.some((actor) => this.#tested.has(actor)))
+      .map(({ name, isNamed }) =>
+        isNamed
+          ? unmeasured(`no fault was tested on the target "${name}". Raise --points, or leave it out of --target`)
+          : outOfScope(`no fault was tested on "${name}"`),
+      )
+    return { ...super.assess([...left, ...untested, ...bounds, ...hiddenLine(hidden)]), hidden }
+  }
+}

@@ -65,7 +65,7 @@ export class StateWatch {
 
   #checkInvariants(actor: string): void {
     const broken = this.properties.broken(this.#states())
-    if (broken) this.#run?.fail(broken.message, actor)
+    if (broken) this.#run?.fail(broken.message, actor, broken.property)
   }
 
   #states(): States {

@@ -27,6 +27,7 @@ const foreign: Readonly<Record<string, readonly string[]>> = {
   ],
   "an operator's output and CRDs": [
     'hunt/connection-errors.ts',
+    'hunt/cut-off.ts',
     'hunt/explore/changes.ts',
     'hunt/explore/field.ts',
     'hunt/explore/shapes.ts',

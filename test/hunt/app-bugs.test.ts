@@ -27,8 +27,8 @@ for (const [command, steps, bugs] of [
   [app(), [withPod, repaint], ['cached-count', 'logged-error', 'final-429', 'error-as-absent', 'late-generation', 'split-password']],
 ])
   t.test(`a hunt does not leave out the points of ${bugs.join(', ')}`, { ...needsPython }, async (t) => {
-    const { points, notes } = await hunt({ ...base, command, workload: steps, budgetMs: 1 })
-    t.match(notes.join('\n'), /Left out \d+ of/)
+    const { points, hidden } = await hunt({ ...base, command, workload: steps, budgetMs: 1 })
+    t.ok(hidden.some(({ filter, count }) => filter === 'second-server-error' && count > 0))
     for (const bug of bugs) t.ok(points.map(({ id }) => id).includes(titleOf(savedPlan(bug)).id), bug)
   })
 

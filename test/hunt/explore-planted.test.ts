@@ -72,7 +72,7 @@ async function start(t, bugs, { repairTimeoutMs = 150, learned = {} } = {}) {
   }
 }
 
-t.test('planted bugs', { ...needsPython }, async (t) => {
+t.test('planted bugs [filter: update-trace, refused-update]', { ...needsPython }, async (t) => {
   const test = await start(
     t,
     planted.map(({ bug }) => bug),

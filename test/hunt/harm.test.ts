@@ -149,7 +149,7 @@ t.test('the worst finding comes first, and fits on a screen', async (t) => {
   t.ok(findingLines(large, 0).join('\n').split('\n').length <= 24)
 })
 
-t.test('a setting that varies only at a later stage is compared before it', async (t) => {
+t.test('a setting that varies only at a later stage is compared before it [filter: varying-value]', async (t) => {
   const state = (note) => ({ objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { note } }], deleted: [] })
   const oracle = new Oracle(
     ['x', 'y'].map((note) => ['same', note, 'same'].map(state)),

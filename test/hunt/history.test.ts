@@ -3,6 +3,7 @@ import t from 'tap'
 import { missedEvent } from '../../src/hunt/faults/missed-event.js'
 import { staleView } from '../../src/hunt/faults/stale-view.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
+import { judge } from '../../src/hunt/judgement.js'
 import { Oracle } from '../../src/hunt/oracle.js'
 import { survivorsOf } from '../../src/hunt/recording.js'
 import { classify } from '../../src/hunt/requests.js'
@@ -23,12 +24,12 @@ function record(...steps) {
 const keyOf = (id) => `/registry/${id.toLowerCase().replace(' ', 's/')}`
 const find = (log, id) => log.events.findLast(({ key }) => key === keyOf(id))
 const put =
-  (id, { owner, annotations, ...fields } = {}) =>
+  (id, { owner, namespace, annotations, ...fields } = {}) =>
   (log) => {
     const [kind, name] = id.split(' ')
     const previous = find(log, id)?.type === 'DELETED' ? undefined : find(log, id)?.object
     const ownerReferences = owner && [{ apiVersion: 'apps/v1', uid: find(log, owner).object.metadata.uid }]
-    const metadata = { name, uid: previous?.metadata.uid ?? `uid${serial++}`, ownerReferences, annotations }
+    const metadata = { name, namespace, uid: previous?.metadata.uid ?? `uid${serial++}`, ownerReferences, annotations }
     log.events.push({
       type: previous ? 'MODIFIED' : 'ADDED',
       key: keyOf(id),
@@ -73,16 +74,21 @@ const generated = (log) => {
 for (const [title, reference, actual, symptoms] of [
   ['the claim of a member that never existed', scaled, [start, large, fault('skip'), small], []],
   ['that claim, if no state was skipped', scaled, [start, large, fault(), small], lost],
-  ['that claim, if it was deleted', scaled, [start, large, fault('skip'), put(claim), small, remove(claim)], lost],
+  ['that claim, if it was deleted [filter: retained-claim]', scaled, [start, large, fault('skip'), put(claim), small, remove(claim)], lost],
   ['the claim of a member that should exist', [scaled, pod], [start, large, fault('skip'), small], [...lost, 'Pod db-1: missing']],
   ['no restart for a change that was undone', [start, large, stamp, small], [start, large, fault('skip'), small], []],
-  ['no restart for a change that stays', [start, large, stamp, large], [start, large, fault('skip'), large], stamped],
+  [
+    'no restart for a change that stays [filter: missing-stamp]',
+    [start, large, stamp, large],
+    [start, large, fault('skip'), large],
+    stamped,
+  ],
   ['a restart for a stale view', start, [start, fault('rollback'), stamp], []],
-  ['a restart after a crash', start, [start, fault(), stamp], stamped],
+  ['a restart after a crash [filter: added-stamp]', start, [start, fault(), stamp], stamped],
   ['pods that roll for a stale view', [start, pod], [start, pod, fault('rollback'), rolled], []],
   ['pods that roll after a crash', [start, pod], [start, pod, fault(), rolled], ['Pod db-1: recreated']],
   [
-    'a pod that a stale operator deletes',
+    'a pod that a stale operator deletes [filter: rolled-pod]',
     [start, pod],
     [start, pod, fault('rollback'), remove('Pod db-1'), byOperator('delete'), pod],
     ['Pod db-1: recreated'],
@@ -95,10 +101,29 @@ for (const [title, reference, actual, symptoms] of [
   ],
   ['an object that comes and goes', start, [start, fault(), brief('Secret s')], ['Secret s: transient']],
   [
-    'a deleted object that returns briefly',
+    'a deleted object that returns briefly [filter: retried-creation]',
     [start, large, remove(set)],
     [start, large, remove(set), fault(), brief(set)],
     [`${set}: transient`],
+  ],
+  ['a Job that comes and goes', start, [start, fault(), brief('Job j')], []],
+  [
+    'a custom resource called Job [filter: repeated-task]',
+    start,
+    [start, fault(), brief('Job j', { apiVersion: 'example.com/v1' })],
+    ['Job j: transient'],
+  ],
+  [
+    'an object in a change after the stale view [filter: outdated-creation]',
+    [start, large],
+    [start, fault('rollback'), large, brief('Secret s')],
+    ['Secret s: transient'],
+  ],
+  [
+    'another object than the one that drifted [filter: drifted-object]',
+    owned,
+    [owned, fault(), (log) => log.excuse(find(log, 'Secret s').object), raced, remove(set), create(set)],
+    [`${set}: recreated`],
   ],
   ['a retry', start, [small, fault(), brief(set), create(set)], []],
   ['a retry with a generated name', [start, generated], [start, fault(), generated, generated], []],
@@ -107,7 +132,7 @@ for (const [title, reference, actual, symptoms] of [
   ['a race with the garbage collector', [start, remove(set)], [start, fault(), remove(set), brief('Secret s', { owner: set })], []],
   ['that race before the fault', [owned, remove(set), again], [owned, remove(set), raced, again, fault()], []],
   [
-    'a lost object, although that race happens without faults',
+    'a lost object, although that race happens without faults [filter: late-dependent]',
     [owned, remove(set), raced, again],
     [owned, remove(set), again, fault(), raced],
     ['Secret s: recreated'],
@@ -131,7 +156,7 @@ const observed = (observedGeneration) => ({
 for (const [title, reference, actual, detour, differs] of [
   ['a generation that only the faulted run observes', [2, 1], 2, {}, false],
   ['an outdated generation after a skip, if that also happens without faults', [1, 2], 1, { skip: { change: 1 } }, false],
-  ['that generation without a skip', [1, 2], 1, {}, true],
+  ['that generation without a skip [filter: lazy-generation]', [1, 2], 1, {}, true],
   ['that generation, if it is always current without faults', [2, 2], 1, { skip: { change: 1 } }, true],
   ['a generation that is lost', [1, 1], undefined, { skip: { change: 1 } }, true],
 ])
@@ -157,3 +182,48 @@ t.equal(
   '1-1 1-2 2-2 2-3 2-4 3-3 3-4 4-4',
   'a span reaches the next change of the same field',
 )
+
+t.test('an action that never happens', async (t) => {
+  const namespace = 'n'
+  const settings = (color) => put('ConfigMap c', { namespace, data: { color } })
+  const server = (containers) => create('Pod p', { namespace, spec: { containers }, status: { phase: 'Running' } })
+  const [reader, plain] = [server([{ envFrom: [{ configMapRef: { name: 'c' } }] }]), server([])]
+  const restart = (one) => [remove('Pod p'), one]
+  const job = (name?) => (log) => {
+    for (const step of brief(`Job ${name ?? `j${serial++}`}`, { namespace, apiVersion: 'batch/v1' }).flat()) step(log)
+  }
+  const password = [(log) => put('Secret s', { data: { password: `p${serial++}` } })(log), byOperator('update')]
+  const red = [settings('red'), reader]
+  const blue = [settings('blue'), restart(reader)]
+  const stale = ['Pod n/p: <replaced>']
+  function play(changes) {
+    const log = record()
+    const states = [log.state()]
+    for (const steps of changes) {
+      for (const step of [begin(), steps].flat(Infinity)) step(log)
+      states.push(log.state())
+    }
+    return { log, states }
+  }
+  // Title, what happens in each change without faults and with one, and the symptoms.
+  for (const [title, usual, actual, symptoms] of [
+    ['a restart for new settings', [red, blue], [red, settings('blue')], stale],
+    ['the same restart', [red, blue], [red, blue], []],
+    ['a restart before the new settings', [red, blue], [red, [restart(reader), settings('blue')]], stale],
+    ['a program that reloads its settings', [red, settings('blue')], [red, settings('blue')], []],
+    ['a restart for no visible reason', [plain, restart(plain)], [plain, []], stale],
+    ['the second of two restarts', [plain, restart(plain), restart(plain)], [plain, restart(plain), []], stale],
+    ['a restart that came sooner', [plain, [], restart(plain)], [plain, restart(plain), []], []],
+    ['settings that were undone unseen', [red, blue, [settings('red'), restart(reader)]], [red, fault('skip'), []], []],
+    ['settings that arrived late [filter: missed-change-action]', [red, blue, []], [red, fault('skip'), settings('blue')], stale],
+    ['a migration', [job('m'), job('m')], [job('m'), []], ['Job n/m: <ran>']],
+    ['a Job with a generated name', [[], job()], [[], []], ['Job n/*: <ran>']],
+    ['that Job under another name', [[], job()], [[], job()], []],
+    ['a rotation', [password, password], [password, []], ['Secret s: data.password.<renewed>']],
+    ['the same rotation', [password, password], [password, password], []],
+  ]) {
+    const oracle = new Oracle([play(usual).states, play(usual).states], read)
+    const { log, states } = play(actual)
+    t.strictSame(judge(log, read, oracle, { stage: actual.length, state: states.at(-1) }).symptoms.map(symptomKey), symptoms, title)
+  }
+})

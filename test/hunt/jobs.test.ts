@@ -6,6 +6,7 @@ import { readlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
+import { Budget } from '../../src/checks/search/budget.js'
 import { hunt, textReport } from '../../src/entry/hunt.js'
 import { readMachine } from '../../src/hunt/drivers/machine.js'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
@@ -45,7 +46,10 @@ async function openSearch(t, settings, steps) {
     createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
   })
   t.teardown(() => pool.close())
-  const search = new Search(pool, { settings, clock, began: clock.monotonic(), accepted: [], choices: [] })
+  const budget = new Budget(clock, Number.POSITIVE_INFINITY)
+  Object.assign(budget, { isOutOfTime: () => settings.budgetMs === 0 })
+  t.teardown(() => budget.stop())
+  const search = new Search(pool, { settings, clock, budget, accepted: [], choices: [] })
   return { search, testbeds }
 }
 

@@ -25,7 +25,6 @@ function assess(facts, options = {}) {
     inOtherShards: 0,
     broken: [],
     kinds: [],
-    varying: 0,
   }
   return assessHunt({ settings, workload: { steps: [] }, cluster: { runtime: {} } }, { ...usual, ...facts })
 }

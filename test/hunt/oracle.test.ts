@@ -1,5 +1,6 @@
 import t from 'tap'
 import { connectionErrorsOf } from '../../src/hunt/connection-errors.js'
+import { cutOffResources, isAnswered } from '../../src/hunt/cut-off.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { Oracle } from '../../src/hunt/oracle.js'
 
@@ -129,6 +130,7 @@ t.test('a status is excused only while the operator misses its application, as i
     objects: [{ ...thing({ ready }), spec: { size: ready } }, job({ ready })],
     deleted: [],
     connectionErrors: missesApplication ? ['connection refused'] : [],
+    unanswered: missesApplication ? { cutOff: ['Thing a'] } : undefined,
   })
   const differing = (inReference, inRun) =>
     new Oracle([[state(1, inReference)]], createFieldReader([]))
@@ -162,10 +164,38 @@ t.test("a pod's new name in a status is not a regenerated value", async (t) => {
 })
 
 t.test('only the status of a custom resource is excused, whatever its group is called', async (t) => {
-  const isExcused = (apiVersion) => {
-    const state = (ready) => ({ objects: [{ ...thing({ ready }), apiVersion }], deleted: [], connectionErrors: ['connection refused'] })
-    return new Oracle([[state(1)]], createFieldReader([])).compare(0, state(2)).length === 0
-  }
+  const isExcused = (apiVersion) => cutOffResources([{ text: 'refused', revision: 1 }], [{ ...thing({}), apiVersion }], []).length > 0
   const custom = ['gateway.networking.k8s.io/v1', 'cluster.x-k8s.io/v1']
   t.same([...custom, 'networking.k8s.io/v1', 'apps/v1', 'v1'].filter(isExcused), custom)
+})
+
+t.test(
+  'a failed connection excuses only its own resource, until the operator gets past it [filter: status-without-application]',
+  async (t) => {
+    const [a, b] = ['a', 'b'].map((name) => thing({}, name, { uid: name }))
+    const db = { ...builtin('Service', 'db', { namespace: 'default', ...ownedBy(a) }), spec: { clusterIP: '10.96.0.7' } }
+    const cutOff = (text, status?, resourceVersion?) => {
+      const events = status ? [{ type: 'MODIFIED', previous: a, object: thing(status, 'a', { uid: 'a', resourceVersion }) }] : []
+      return cutOffResources([{ text, revision: 5 }], [a, b, db], events)
+    }
+    const line = 'dial tcp db.default.svc:80: connection refused'
+    t.strictSame(cutOff(line), ['Thing a'])
+    t.strictSame(cutOff('dial tcp 10.96.0.70:80'), ['Thing a', 'Thing b'], 'an address of nobody')
+    t.strictSame(cutOff(line, { started: true }, '5'), ['Thing a'], 'a status from before it')
+    t.strictSame(cutOff(line, conditions(['Failed', 'False']), '6'), [], 'a later status')
+    t.strictSame(cutOff(line, { message: line }, '6'), ['Thing a'], 'a later status that reports it')
+    t.strictSame(
+      ['10.96.0.7:80', '10.96.0.7:8080', '10.96.0.70:80'].map((address) => isAnswered({ text: line }, [db], [address])),
+      [true, false, false],
+    )
+  },
+)
+
+t.test("a Job that is not a CronJob's, or not Kubernetes' own, is compared [filter: scheduled-job]", async (t) => {
+  const others = [
+    builtin('Job', 'a-29500000'),
+    builtin('Job', 'a-manual', ownedBy(cronJob({}))),
+    { ...scheduledJob, apiVersion: 'example.com/v1' },
+  ]
+  t.strictSame([scheduledJob, ...others].filter(createFieldReader([])), others)
 })

@@ -1,5 +1,6 @@
 /** Which points a recording gives, and in which order, without a cluster. */
 import t from 'tap'
+import { Hidden } from '../../src/checks/hidden.js'
 import { candidatesOf, faults } from '../../src/hunt/faults/catalog.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { resolveSettings } from '../../src/hunt/options.js'
@@ -58,29 +59,32 @@ function derive(runs: Script | Script[], names: string[], { runtime = 'sim', ...
   const testbed = {
     settings,
     read,
+    hidden: new Hidden(),
     workload: { steps: [] },
     cluster: { runtime: { name: runtime } },
     operator: { locks: {}, replicas: [] },
   }
-  const notes = []
-  const all = candidatesOf(names, { testbed, runs: [runs].flat(), varying: new Set(), note: (text) => notes.push(text) })
-  return { notes, points: all.map(({ point }) => point), texts: all.map(({ description }) => description).sort() }
+  const all = candidatesOf(names, { testbed, runs: [runs].flat(), varying: new Set(), note() {} })
+  return { hidden: testbed.hidden.counts(), points: all.map(({ point }) => point), texts: all.map(({ description }) => description).sort() }
 }
 
-t.test('a crash before a write is left out only if the crash after the previous one leaves the same state', async (t) => {
-  const first = () => new Script().change({}).write('Secret/a')
-  const run = first().write('Secret/b')
-  const both = ['crash-after', 'crash-before']
-  const before = (...args) => derive(...args).points.flatMap(({ fault, occurrence }) => (fault === 'crash-before' ? occurrence : []))
-  t.same(before(run, both), [1])
-  t.match(derive(run, both).notes, [/^Left out 1 of 4 points: 1 with a crash that leaves the same state/])
-  t.same(before(run, ['crash-before']), [1, 2], 'the other fault is not selected')
-  for (const options of [{ check: ['ls'] }, { runtime: 'oci' }, { random: 1 }])
-    t.same(before(run, both, options), [1, 2], JSON.stringify(options))
-  t.same(before([run, first().store('Pod/p').write('Secret/b')], both), [1, 2], 'Kubernetes acted in between, in one run')
-})
+t.test(
+  'a crash before a write is left out only if the crash after the previous one leaves the same state [filter: same-crash-state]',
+  async (t) => {
+    const first = () => new Script().change({}).write('Secret/a')
+    const run = first().write('Secret/b')
+    const both = ['crash-after', 'crash-before']
+    const before = (...args) => derive(...args).points.flatMap(({ fault, occurrence }) => (fault === 'crash-before' ? occurrence : []))
+    t.same(before(run, both), [1])
+    t.match(derive(run, both).hidden, [{ filter: 'same-crash-state', count: 1 }])
+    t.same(before(run, ['crash-before']), [1, 2], 'the other fault is not selected')
+    for (const options of [{ check: ['ls'] }, { runtime: 'oci' }, { random: 1 }])
+      t.same(before(run, both, options), [1, 2], JSON.stringify(options))
+    t.same(before([run, first().store('Pod/p').write('Secret/b')], both), [1, 2], 'Kubernetes acted in between, in one run')
+  },
+)
 
-t.test('a repeated change is left out only if it starts and ends in the same state', async (t) => {
+t.test('a repeated change is left out only if it starts and ends in the same state [filter: repeated-change]', async (t) => {
   const create = (run, size) => run.change({ size }).write('Secret/a')
   const deleted = () => create(new Script().send('widgets').send('pods'), 1).change(null).store('Secret/a', null)
   const changes = (run, options) => derive(run, ['lost-response'], options).points.map(({ change }) => change)
@@ -90,7 +94,7 @@ t.test('a repeated change is left out only if it starts and ends in the same sta
   t.same(changes(create(deleted(), 1), { wholeRuns: true }), [1, 3], 'the operator remembers the first')
 })
 
-t.test('repeated writes', async (t) => {
+t.test('repeated writes [filter: repeated-write]', async (t) => {
   function kept(fieldsOf) {
     const run = new Script().change({})
     for (const i of [1, 2, 3, 4]) run.write('Widget/demo', fieldsOf(i))
@@ -110,7 +114,7 @@ t.test('repeated writes', async (t) => {
     t.equal(kept(fieldsOf), expected, title)
 })
 
-t.test('housekeeping gets no points, and other work at the start does', async (t) => {
+t.test('housekeeping gets no points, and other work at the start does [filter: housekeeping]', async (t) => {
   const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ kind: uid.split('/')[0], uid }] } })
   const lock = { metadata: { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } } }
   const run = new Script().write('ConfigMap/lock', lock).write('ConfigMap/for-life', ownedBy('Pod/operator'))
@@ -135,7 +139,7 @@ t.test('housekeeping gets no points, and other work at the start does', async (t
   t.match(texts.join(), /429 on "create configmaps registry.*500 on "create configmaps registry/, 'a lock does not use up the codes')
 })
 
-t.test("errors go to the requests that return them to the operator's code", async (t) => {
+t.test("errors go to the requests that return them to the operator's code [filter: informer-retry, second-server-error]", async (t) => {
   const run = new Script().send('pods?resourceVersion=0').send(`pods?${informerQuery}`).send('secrets?watch=1').change({}).send('pods')
   t.same(
     derive(run, ['api-error']).points.map(({ change, request, code }) => `${change} ${request} ${code}`),
@@ -176,4 +180,31 @@ t.test('a crash between two creations comes early, wherever they are in the pass
   for (let i = 0; i < 20; i++) run.write('ConfigMap/progress', { data: { i } })
   run.write('Secret/tls').write('Secret/internal-tls')
   t.has(derive(run, Object.keys(faults)).points[0], { fault: 'crash-after', request: 'create secrets', occurrence: 1 })
+})
+
+t.test('a request keeps its points beside those that depend on timing [filter: unsteady-request, repeated-request]', async (t) => {
+  const run = () =>
+    new Script()
+      .change({})
+      .send('pods/a')
+      .send('pods/a')
+      .write('Widget/demo', { spec: { n: 'x' } })
+      .write('Widget/demo', { spec: { n: 'y' } })
+  const { points, hidden } = derive([run().send('pods/rare').send('nodes'), run().send('pods/rare')], ['api-error'])
+  t.strictSame([...new Set(points.map(({ object, occurrence }) => `${object} ${occurrence}`))].sort(), [
+    'default/a 1',
+    'default/demo 1',
+    'default/demo 2',
+    'default/rare 1',
+  ])
+  t.match(hidden, [
+    { filter: 'unsteady-request', count: 1 },
+    { filter: 'repeated-request', count: 1 },
+  ])
+})
+
+t.test('a custom resource called Job drifts [filter: unrepairable-drift]', async (t) => {
+  const job = (apiVersion) => ({ apiVersion, metadata: { ownerReferences: [{ uid: 'Widget/demo' }] } })
+  const run = new Script().change({}).write('Job/batch', job('batch/v1')).write('Job/custom', job('example.com/v1'))
+  t.strictSame(derive(run, ['drift']).texts, ['Delete Job default/custom (after change 1)'])
 })

@@ -86,7 +86,7 @@ t.test('a rejected way back is noted, and the workload goes on', async (t) => {
   t.match(resultOf(workload, []).notes, [/set spec.size to 1" was rejected.*self >= oldSelf/])
 })
 
-t.test('no fault defers another change until one that the operator refuses', async (t) => {
+t.test('no fault defers another change until one that the operator refuses [filter: refused-change]', async (t) => {
   const workload = await sampleWorkload(app, cluster)
   const states = Array.from({ length: 11 }, (_, change) => ({
     objects: [{ ...app.objects[0], status: { phase: [3, 8].includes(change) ? 'Refused' : 'Ready' } }],

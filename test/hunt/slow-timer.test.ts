@@ -38,7 +38,14 @@ for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note] of 
     Object.assign(baseline.timer, { slowTimeoutMs })
     const job = new Job({ ...testbed, workload: await readWorkload(steps, { readManifests: (objects) => objects }) }, baseline, undefined)
     baseline.add(await job.runner.record())
-    const context = { begun: new Set(), isKnown: () => false, claim: () => true, onConfirming() {}, budgetLeftMs: () => budgetMs }
+    const context = {
+      begun: new Set(),
+      isKnown: () => false,
+      claim: () => true,
+      onSuspect() {},
+      onConfirming() {},
+      budgetLeftMs: () => budgetMs,
+    }
     const tested = await job.test(plan, context)
     t.equal(tested.outcome, outcome)
     t.match([...tested.notes, ...baseline.timer.notes()].join('\n'), note)

@@ -33,11 +33,11 @@ t.test('the traces of an unseen change are a note', async (t) => {
   t.match(textReport(await huntFor('writes-defaults', missed)), /without effect .*unseen change.*data.mode; Secret default.kept.*\npassed/s)
 })
 
-t.test('the same symptom is a finding if only the fault causes it', async (t) => {
+t.test('the same symptom is a finding if only the fault causes it [filter: harmless-difference]', async (t) => {
   t.match(await huntFor('ignores-relists', missed), { verdict: 'failed', findings: [{ symptoms: ['Secret default/kept: missing'] }] })
 })
 
-t.test('pods that are never updated are a finding, unless the operator lacks its application', async (t) => {
+t.test('pods that are never updated are a finding, unless the operator lacks its application [filter: stalled-rollout]', async (t) => {
   const [cutOff, wrong] = await Promise.all([
     huntFor('never-rolls-and-dials', { faults: ['missed-event'] }),
     huntFor('never-rolls', missed),

@@ -32,7 +32,9 @@ test('a failure that does not repeat is inconclusive', 'fails-once', (t, report)
 
 test('a fault that never acts is inconclusive', 'unreached', (t, report) => t.match(report, /^not-reached: .*\ninconclusive/s))
 
-test('a crash loop is found although the state is right', 'crash-loop', (t, report) => t.match(report, /is in a crash loop.*\nfailed/s))
+test('a crash loop is found although the state is right [filter: exit-under-fault]', 'crash-loop', (t, report) =>
+  t.match(report, /is in a crash loop.*\nfailed/s),
+)
 
 test(
   'a crash loop that is slower than the settle time is found',

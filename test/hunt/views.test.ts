@@ -54,6 +54,7 @@ for (const mode of ['buggy', 'correct'])
         begun: new Set(['missed-event']),
         isKnown: () => false,
         claim: () => true,
+        onSuspect() {},
         onConfirming() {},
         budgetLeftMs: () => 1e9,
       }

@@ -1,16 +1,17 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
 
 import { once } from 'node:events'
-import { access, constants } from 'node:fs/promises'
+import { access, constants, rm } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { failedStartHtml } from '../../checks/report/diagnostics.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
 import { makeDirectory } from '../../kernel/drivers/make-directory.js'
-import { writeText } from '../../trace/drivers/save.js'
+import { ifRewritable, writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { print } from '../output.js'
@@ -35,8 +36,9 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     const unpublish = await publishHunt(cluster, flags.name !== undefined, () => stopped.abort(exitCodes.inconclusive))
     unpublished.set(cluster.name, Promise.allSettled([ended.aborted ? unpublish() : once(ended, 'abort').then(unpublish)]))
   }
-  // A replay must not overwrite the files of the hunt that it came from.
-  const onResult = async (result: HuntResult): Promise<void> => (flags.plan ? undefined : writeText(resultFile, JSON.stringify(result)))
+  const save = resultWriter(flags.plan ? undefined : resultFile)
+  const [earlyReport, earlyJunit] = await Promise.all([report, junit].map(ifRewritable))
+  const onResult = (result: HuntResult): Promise<unknown> => save(result, earlyReport, earlyJunit)
   let result: HuntResult | undefined
   try {
     result = await hunt({
@@ -47,6 +49,9 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
       ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
     })
   } catch (error) {
+    const [html, file] = [failedStartHtml(error), join(out, 'failed-start.html')]
+    if (html) await writeText(file, html)
+    if (html && !quiet) process.stderr.write(`${process.stderr.isTTY ? '\r\x1b[2K' : ''}The pods, events and logs are in ${file}\n`)
     if (!stopped.signal.aborted) throw error
     result = Object(error).details?.result
   } finally {
@@ -55,16 +60,31 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   }
   if (!result) return stopped.signal.reason
   print(result, json, textReport)
-  await onResult(result)
-  for (const [i, { plan }] of flags.plan ? [] : result.findings.entries()) {
-    const file = join(out, `finding-${i + 1}.yaml`)
-    await writeText(file, toYaml(plan))
+  for (const [i, file] of (await save(result, report, junit)).entries())
     process.stderr.write(`Reproduce finding ${i + 1} with --plan ${shellOf(process).word(file)}\n`)
-  }
-  await writeText(report, htmlReport(result))
-  if (junit) await writeText(junit, junitReport(result))
   if (!quiet) process.stderr.write(`Report: ${report}\n`)
   return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.verdict]
+}
+
+/**
+ * The function writes the reports, and resolves with the findings' plan files. A replay has no `resultFile` and writes no plans, so that
+ * the files of the hunt that it came from stay.
+ */
+function resultWriter(resultFile: string | undefined) {
+  let plans: string[] = []
+  return async (result: HuntResult, report: string | undefined, junit: string | undefined): Promise<string[]> => {
+    if (resultFile) {
+      const fileOf = (i: number): string => join(dirname(resultFile), `finding-${i + 1}.yaml`)
+      await writeText(resultFile, JSON.stringify(result))
+      for (const [i, { plan }] of result.findings.entries()) await writeText(fileOf(i), toYaml(plan))
+      // Two findings can turn out to be one.
+      for (const file of plans.slice(result.findings.length)) await rm(file, { force: true })
+      plans = result.findings.map((_, i) => fileOf(i))
+    }
+    if (report) await writeText(report, htmlReport(result))
+    if (junit) await writeText(junit, junitReport(result))
+    return plans
+  }
 }
 
 async function freeName(name: string | undefined): Promise<string> {

@@ -37,14 +37,14 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
 export const versionLine = `Version: Troupe ${troupeVersion}`
 
 /** Prints what a run or a search covered. It goes to stderr, because stdout has one entry for each run. */
-export function showAssessment({ outcome, checked, notChecked }: Assessment, json: boolean): void {
+export function showAssessment({ outcome, checked, notChecked, hidden }: Assessment, json: boolean): void {
   const lines = [
     ...checked.map((line) => `Checked: ${line}`),
     ...notChecked.map((line) => `Not checked: ${line}`),
     versionLine,
     `Outcome: ${outcome}`,
   ]
-  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked, troupeVersion }) : lines.join('\n')}\n`)
+  process.stderr.write(`${json ? JSON.stringify({ outcome, checked, notChecked, hidden, troupeVersion }) : lines.join('\n')}\n`)
 }
 
 export const numbered = (steps: readonly string[]): string[] => steps.map((text, index) => `${String(index + 1).padStart(4)}. ${text}`)

@@ -1,6 +1,7 @@
 /** Runs many simulations on all cores, and reports them in the order of their specs. */
 import { availableParallelism } from 'node:os'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { inOrder } from '../../base/in-order.js'
 import { shellOf } from '../../base/shell.js'
 import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
@@ -39,7 +40,6 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   const threads = Math.min(availableParallelism(), of ?? Number.POSITIVE_INFINITY)
   const pool = createJobPool({ entry: jobsEntry, threadsMax: threads, queueMax: aheadMax * threads })
   const cancel = new AbortController()
-  const ended = new Promise<undefined>((resolve) => cancel.signal.addEventListener('abort', () => resolve(undefined), { once: true }))
   let interrupted = false
   // The listener runs once, so a second Ctrl-C ends the process.
   const interrupt = (): void => {
@@ -54,18 +54,10 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   let [runs, inconclusive, crashed, events, virtualMs] = [0, 0, 0, 0, 0]
   let judged: number | undefined
   try {
-    const inFlight: Promise<CompletedRun>[] = []
-    const next = specs[Symbol.iterator]()
-    for (let more = true; ; ) {
-      while (more && inFlight.length < aheadMax * threads) {
-        const { done, value: spec } = next.next()
-        if (done) more = false
-        else inFlight.push(pool.run<RunResult>('simulate', spec, cancel.signal).then((result) => ({ spec, result }), lost(spec)))
-        // Only the first error is reported. Later ones must not become unhandled rejections.
-        inFlight.at(-1)?.catch(() => {})
-      }
-      const completed = await Promise.race([ended, inFlight.shift()])
-      if (!completed) break
+    const start = (spec: RunSpec): Promise<CompletedRun> =>
+      pool.run<RunResult>('simulate', spec, cancel.signal).then((result) => ({ spec, result }), lost(spec))
+    for await (const completed of inOrder(specs, aheadMax * threads, start)) {
+      if (interrupted) break
       const { result } = completed
       runs++
       if (result.outcome === 'inconclusive') inconclusive++
@@ -80,10 +72,11 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       progress.show(runs, failed.length)
       if (failed.length > 0 && untilFail) break
     }
+  } catch (error) {
+    if (!interrupted) throw error
+  } finally {
     // Cancel the runs that are still in flight.
     cancel.abort()
-    await Promise.allSettled(inFlight)
-  } finally {
     process.off('SIGINT', interrupt)
     progress.clear()
     await pool.close()

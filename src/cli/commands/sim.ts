@@ -16,7 +16,7 @@ import type { Coverage } from '../../sim/coverage.js'
 import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { seedAt } from '../../sim/seeds.js'
-import { isNotable, pointsLeft, Tally } from '../../sim/tally.js'
+import { DirectedTally, isNotable, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
@@ -201,20 +201,20 @@ const pointsDefault = 250
 async function directed(options: SimOptions, spec: RunSpec, own: Scenario | undefined): Promise<number> {
   const { directedPoints } = await import('../../sim/run.js')
   const { json = false, untilFail = false, points: most = pointsDefault } = options
-  const all = await directedPoints(spec, { turn: nextTurn, scenario: own })
+  const prepared = await directedPoints(spec, { turn: nextTurn, scenario: own })
+  const all = prepared.points
   const points = all.slice(0, most)
   const kinds = new Set(all.map(({ kind }) => kind)).size
   const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
   process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
-  const tally = new Tally()
-  const byStrategy = new Map(points.map((point) => [`directed:${point.number}`, point]))
-  const { failed, runs, coverage, interrupted } = await sweep({
+  const tally = new DirectedTally(prepared)
+  const { failed, coverage, interrupted } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),
     of: points.length,
     what: 'points',
     untilFail,
     onRun(completed) {
-      tally.add(`${byStrategy.get(completed.spec.strategy ?? '')?.pattern} points`, completed.result)
+      tally.add('points', completed.result)
       if (isNotable(completed.result) || completed.result.warnings || json) show(completed, json)
     },
   })
@@ -226,7 +226,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   ])
   process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await reportCoverage(options, coverage)
-  const assessment = tally.assess([...pointsLeft(runs, all.length), ...(interrupted ? [interruption] : [])])
+  const assessment = tally.assess(interrupted ? [interruption] : [])
   showAssessment(assessment, json)
   return finish(failed, options, own, { ...assessment, interrupted })
 }

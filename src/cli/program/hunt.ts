@@ -44,7 +44,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--shard <i/n>', 'Test only the Ith of N parts of the points')
     .option('--resume', 'Continue the hunt whose hunt-result.json is in the --out folder')
     .option('--plan <file>', "Run only this plan: a finding's plan file or a chaos plan")
-    .option('--budget <duration>', 'Start no new point after this time', duration)
+    .option('--budget <duration>', 'Start no new point after this time, and stop the running ones 10s later', duration)
     .option('--allow-partial', 'With --budget, exit with 0 if the points that were tested show no failure')
     .option('--accepted <file>', 'YAML list of findings that do not fail the hunt, each with an id and a reason')
     .addOption(new Option('--fail-on <harm>', 'The mildest harm that fails the hunt (default: unrepaired-edit)').choices(harms))

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import { Hidden } from '../../checks/hidden.js'
 import { SecretValues } from '../../checks/secrets.js'
 import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
@@ -18,9 +19,11 @@ import { accountOf, checkOperatorOptions, runsInPods } from '../operator/options
 import { OwnPods, type PodIdentity } from '../operator/own-pods.js'
 import { PodHost } from '../operator/pod-host.js'
 import { isOfInstallation } from '../operator/release.js'
+import { awaitJobs } from '../operator/set-up-jobs.js'
 import { Operator, operatorName } from '../operator.js'
 import { type Settings, simulatesPods } from '../options.js'
 import type { Launcher } from '../ports.js'
+import { throwWithDiagnostics } from '../run-errors.js'
 import type { Testbed } from '../testbed.js'
 import { WorkQueues } from '../work-queues.js'
 import { openGateway } from './gateway.js'
@@ -71,6 +74,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
       ...base,
       ...installed,
       notes: new Set(),
+      hidden: new Hidden(),
       queues: openQueues(base, installed),
       settle,
       checkpoint: await cluster.checkpoint({ timeoutMs: system.startTimeoutMs }),
@@ -114,6 +118,8 @@ async function installCommand(base: Base): Promise<Installed> {
   const { settings, cluster, system } = base
   const pods = new OwnPods(cluster, settings, inheritedVariables())
   const { observer, read } = observe(base, (object) => pods.includes(object))
+  // A simulated Job runs nothing that the operator could need.
+  if (!simulatesPods(settings)) await observer.catchUp().then(() => awaitJobs({ ...base, observer }, observer.objects()))
   await settings.setup?.(cluster)
   const { account, home, namespace } = accountOf(settings)
   if (account) await cluster.client.get(`serviceaccount/${account}`, { namespace: home })
@@ -139,6 +145,6 @@ async function installPods(base: Base, port: number): Promise<Installed> {
   const host = new PodHost(parts)
   const operator = new Operator(cluster, system, settings, observer, host)
   await operator.install()
-  await new Installer({ ...parts, operator, host }).run()
+  await new Installer({ ...parts, operator, host }).run().catch((error: unknown) => throwWithDiagnostics(parts, error))
   return { observer, operator, read }
 }

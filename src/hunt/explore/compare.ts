@@ -1,5 +1,6 @@
 /** The two comparisons of --explore: whether a change had an effect, and whether the path to a spec left a trace. */
 import type { KubeObject } from '../../api/meta/object.js'
+import type { Hidden } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type FieldReader, orderKey } from '../fields.js'
@@ -68,18 +69,22 @@ export class Comparer {
   }
 
   /** How `reached` differs from a creation with the same spec. `origin` is a creation with the spec that it had before. */
-  traces(created: readonly Snapshot[], reached: Snapshot, origin: Snapshot | undefined): Difference[] {
+  traces(created: readonly Snapshot[], reached: Snapshot, origin: Snapshot | undefined, hidden: Hidden): Difference[] {
     const bySpec = new Set(
       (origin ? this.#differences(created, origin) : []).flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path}`)),
     )
     // A pass that cannot reach the application may end before it writes the status.
-    const isStatusStale = [...created, reached].some(({ connectionErrors }) => connectionErrors.length > 0)
+    const stale = [...created, reached].flatMap(({ cutOff = [] }) => cutOff)
     const all = withFields(
       this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)),
       (field, of) =>
-        !(isStatusStale && this.#isOwn(of) && field.path.startsWith('status.')) &&
-        isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
-    ).filter((one) => kindOf(one) !== 'PersistentVolumeClaim' || one.type === 'missing')
+        !(stale.includes(of.object) && this.#isOwn(of) && field.path.startsWith('status.')) &&
+        !hidden.hides(
+          'update-trace',
+          `${of.object}: ${field.path}`,
+          !isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
+        ),
+    ).filter((one) => !hidden.hides('update-trace', one.object, kindOf(one) === 'PersistentVolumeClaim' && one.type !== 'missing'))
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
   }

@@ -1,6 +1,6 @@
 /** Checks that a field has an effect. It is reported only if no value has one, in any context, at any time in the object's life. */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import { keyOf, symptomsOf } from '../symptoms.js'
+import { checkSymptom, keyOf, symptomsOf } from '../symptoms.js'
 import { whyUnobservable } from './changes.js'
 import { widerContexts } from './contexts.js'
 import { describeEdit, type Edit, edited, overlap } from './edits.js'
@@ -26,6 +26,7 @@ export async function checkEffect(experiment: Experiment): Promise<ExploreOutcom
   if (await actsDuringLife(experiment, edits.slice(0, 2))) return passed
   const reason = whyUnobservable(field)
   if (reason) return notReached(`the effect of ${name}`, reason)
+  bench.onSuspect([checkSymptom('NoEffect', name)])
   const last = await experiment.round({ stages: ['ab'], isFinal: true, isEnough: (at) => hasUpdateActed(experiment, at) })
   if (showsEffect(experiment, last)) return passed
   if (!last.at.b) return notReached(`the effect of ${name}`, 'a run did not finish')
@@ -109,6 +110,7 @@ async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
     return scales(a).includes(effectiveValue(field)) && scales(b).length >= scales(a).length && !scales(b).includes(0)
   }
   if (!experiment.rounds.every(({ at }) => isIgnored(at))) return passed
+  bench.onSuspect([checkSymptom('ZeroIgnored', name)])
   const last = await experiment.round({ stages: ['b'], isFinal: true, isEnough: (at) => !isIgnored(at) })
   const message = `The schema allows 0 for ${name}, but with it no Deployment or StatefulSet has 0 replicas`
   return isIgnored(last.at) ? failed(fieldProblem(name, { check: 'ZeroIgnored', message }, last.backward ?? last.forward)) : passed

@@ -1,6 +1,7 @@
 /** The runs of one point. A is the sample in the point's context, and B is A with the point's change. */
 
 import type { Unstructured } from '../../cluster/handle/kinds.js'
+import { collectDiagnostics } from '../run-errors.js'
 import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
 import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
@@ -30,6 +31,8 @@ interface Bench {
   readonly timer: RepairTimer
   /** Whether a finding has these symptoms. */
   isKnown(symptoms: readonly Symptom[]): boolean
+  /** Called before a problem is confirmed. */
+  onSuspect(symptoms: readonly Symptom[]): void
 }
 
 /** More time at some stages of a round. */
@@ -87,10 +90,14 @@ export class Experiment {
 
   async trial(versions: readonly Version[]): Promise<Trial> {
     const trial = await runTrial(this.bench.testbed, this.bench.subject, this.bench.settleMs, versions)
+    // The evidence of a finding comes from a repeat.
+    if (this.rounds.length > 0) trial.run.diagnostics ??= await collectDiagnostics(this.bench.testbed)
     if (trial.hasForcedRollback)
       this.notes.add("Hunt deleted pods that blocked a StatefulSet's rollback, which Kubernetes leaves to the user.")
     if (trial.isUnfinished) this.notes.add('Some pods were still starting or stopping at the time limit. Raise --timeout.')
-    if (trial.snapshots.some(({ connectionErrors }) => connectionErrors.length > 0))
+    const stale = trial.snapshots.flatMap(({ cutOff = [] }) => cutOff)
+    for (const id of stale) this.bench.testbed.hidden.add('status-without-application', `${id}: status`)
+    if (stale.length > 0)
       this.notes.add("Where the operator logged failed connections, its resource's status was not compared: simulated pods do not answer.")
     return trial
   }

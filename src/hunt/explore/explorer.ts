@@ -39,11 +39,15 @@ export class Explorer {
   }
 
   /** A failure is confirmed by further runs. Rejects with 'WorkloadFailed' if the unchanged sample does not work. */
-  async test(point: ExplorePoint, isKnown: (symptoms: readonly Symptom[]) => boolean = () => false): Promise<ExploreOutcome> {
+  async test(
+    point: ExplorePoint,
+    isKnown: (symptoms: readonly Symptom[]) => boolean = () => false,
+    onSuspect: (symptoms: readonly Symptom[]) => void = () => {},
+  ): Promise<ExploreOutcome> {
     const subject = await this.#findSubject()
     const { settleMs, timer, ofSample } = this.#shared
     const baseline = await ofSample.get(this.#testbed, subject, settleMs)
-    const experiment = new Experiment({ testbed: this.#testbed, subject, baseline, settleMs, timer, isKnown }, point)
+    const experiment = new Experiment({ testbed: this.#testbed, subject, baseline, settleMs, timer, isKnown, onSuspect }, point)
     const result = await decide(experiment)
     return { ...result, notes: [...(result.notes ?? []), ...experiment.notes] }
   }

@@ -1,12 +1,12 @@
 /** The result of one point. */
 import { checkSymptom, type Symptom } from '../symptoms.js'
-import type { Difference, Failure, Finding } from '../types.js'
+import type { Difference, Evidence, Failure } from '../types.js'
 import type { Trial } from './trial.js'
 
 export interface ExploreOutcome {
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached'
   readonly symptoms?: Symptom[]
-  readonly evidence?: Pick<Finding, 'differences' | 'failures' | 'timeline' | 'output'>
+  readonly evidence?: Evidence
   readonly notes?: string[]
 }
 
@@ -24,9 +24,9 @@ export function fieldProblem(name: string, failure: Failure, trial: Trial): Prob
 
 /** For a problem that has repeated. A time limit that was reached may still explain it. */
 export function failed({ failure, differences, symptoms, trial }: Problem): ExploreOutcome {
-  const { timeline, output } = trial.run
+  const { timeline, output, diagnostics } = trial.run
   if (trial.isUnfinished || trial.isStarved) return { outcome: 'unconfirmed', symptoms }
-  return { outcome: 'failed', symptoms, evidence: { differences, failures: [failure], timeline, output } }
+  return { outcome: 'failed', symptoms, evidence: { differences, failures: [failure], timeline, output, diagnostics } }
 }
 
 export const notReached = (what: string, reason: string): ExploreOutcome => ({

@@ -4,7 +4,7 @@ import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { NamespaceOptions } from '../../cluster/handle/options.js'
-import { connectionErrorsOf } from '../connection-errors.js'
+import { connectionErrorsOf, unansweredOf } from '../connection-errors.js'
 import { Run } from '../run.js'
 import { type Testbed, untilIdle } from '../testbed.js'
 import type { Step } from '../workload.js'
@@ -27,6 +27,8 @@ export interface Snapshot {
   readonly hasInvalidWrite: boolean
   /** In the operator's last lines of output, if pods are simulated. */
   readonly connectionErrors: readonly string[]
+  /** See Unanswered. */
+  readonly cutOff?: readonly string[] | undefined
 }
 
 export interface Trial {
@@ -90,7 +92,12 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     result.isUnfinished ||= outcome.isUnfinished
     result.hasForcedRollback ||= outcome.hasForcedRollback
     const hasInvalidWrite = run.timeline.slice(offset).some(({ status }) => status === 400 || status === 422)
-    return { objects: observer.objects(), hasInvalidWrite, connectionErrors: connectionErrorsOf(testbed) }
+    return {
+      objects: observer.objects(),
+      hasInvalidWrite,
+      connectionErrors: connectionErrorsOf(testbed),
+      cutOff: unansweredOf(testbed)?.cutOff,
+    }
   }
   const steps = versions.map(
     (version, i): Step => ({

@@ -16,6 +16,7 @@ type Mismatch = Omit<Problem, 'trial'>
 export async function checkUpdates(experiment: Experiment, first: Round): Promise<ExploreOutcome | undefined> {
   const crash = crashIn(experiment, first)
   if (crash) {
+    experiment.bench.onSuspect(crash.symptoms)
     const again = crashIn(experiment, await experiment.round())
     return again ? failed(again) : { outcome: 'unconfirmed', symptoms: crash.symptoms }
   }
@@ -33,6 +34,7 @@ async function checkUpdate(experiment: Experiment, first: Round, stage: Update):
   for (const isFinal of [false, true]) {
     if (!problem) return undefined
     if (experiment.bench.isKnown(problem.symptoms)) return failed(problem)
+    experiment.bench.onSuspect(problem.symptoms)
     // The creation gets as much time as the update, to rule out what time alone changes.
     const round = await experiment.round({ stages: [stage, modelOf(stage)], isFinal, isEnough })
     const crash = crashIn(experiment, round)
@@ -99,7 +101,12 @@ function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | 
   const check = checkAt(experiment, at, stage)
   if (!reached || !model || !check) return undefined
   const created = [...experiment.created(modelOf(stage)), model]
-  const differences = experiment.bench.baseline.comparer.traces(created, reached, stage === 'ab' ? at.a : at.b)
+  const differences = experiment.bench.baseline.comparer.traces(
+    created,
+    reached,
+    stage === 'ab' ? at.a : at.b,
+    experiment.bench.testbed.hidden,
+  )
   if (differences.length === 0) return undefined
   const message = {
     UpdateDiffers: `An update of ${experiment.name} does not end like a creation with the new value`,
@@ -125,7 +132,8 @@ function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiff
     if (!newSpecWorks) return undefined
   }
   if (refusal) experiment.notes.add(`The operator refused a change of ${experiment.name}: ${refusal.slice(0, 200)}`)
-  if (refusal || isCreateOnly(experiment.field)) return undefined
+  if (experiment.bench.testbed.hidden.hides('refused-update', experiment.name, Boolean(refusal) || isCreateOnly(experiment.field)))
+    return undefined
   return stage === 'ab' ? 'UpdateDiffers' : 'NotReverted'
 }
 

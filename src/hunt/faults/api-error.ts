@@ -23,12 +23,13 @@ export const apiError: Fault<ErrorPoint> = {
 
 /** The first place of each kind of request gets every status code. The others take turns. */
 function points(learned: Learned): Candidate<ErrorPoint>[] {
-  const { runs } = learned
+  const { runs, testbed } = learned
   const written = new Map(runs[0].writes.map(({ request, object }) => [request, object]))
   const all = commonPlaces(
     runs,
     ({ requests }) => requests,
     ({ request }) => written.get(request) ?? request.object,
+    testbed.hidden,
   )
   // How often a request is repeated depends on timing, so a repetition gets a point only if it has an effect or a new status.
   const seen = new Set<string>()
@@ -38,7 +39,14 @@ function points(learned: Learned): Candidate<ErrorPoint>[] {
   const housekeeping = housekeepingOf(learned)
   const turns = new Map<string, number>()
   return all
-    .filter((placed) => isNew(placed) || written.has(placed.exchange.request))
+    .filter(
+      (placed) =>
+        !testbed.hidden.hides(
+          'repeated-request',
+          `${placed.place.request} (change ${placed.place.change})`,
+          !isNew(placed) && !written.has(placed.exchange.request),
+        ),
+    )
     .flatMap(({ place, textDuring, exchange: { request } }) => {
       const kind = `${place.request} ${housekeeping.has(request) || isOfInformer(request, runs[0])}`
       const turn = turns.get(kind) ?? 0

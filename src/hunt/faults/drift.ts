@@ -1,8 +1,10 @@
 /** Another client deletes or edits an object that the operator created and owns. The operator must put it back. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { isCustom } from '../../checks/custom-resources.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { matchesGlob } from '../../kernel/faults.js'
+import { nameOf } from '../lifetimes.js'
 import { type Recording, survivorsOf } from '../recording.js'
 import { stableId } from '../requests.js'
 import type { DriftPoint } from '../types.js'
@@ -16,7 +18,6 @@ export const drift: Fault<DriftPoint> = {
   inject,
 }
 
-/** A Job may rightly run only once, and a claim that is in use cannot be deleted. */
 const alwaysAllowed = ['Job', 'PersistentVolumeClaim']
 
 /** By 'Kind namespace/name', the owned objects that the operator has created and that exist at the end of a change. */
@@ -42,12 +43,12 @@ function allows(rule: string, { kind, metadata }: KubeObject, field: string | un
 }
 
 /** Each object drifts once, after the first change that leaves it in place. */
-function points({ runs, testbed: { settings, read }, varying, note }: Learned): Candidate<DriftPoint>[] {
+function points({ runs, testbed: { settings, read, hidden }, varying, note }: Learned): Candidate<DriftPoint>[] {
   const used = new Set<string>()
   const isAllowed = (object: KubeObject, field: string | undefined): boolean => {
-    const rules = [...alwaysAllowed, ...settings.allowDrift].filter((rule) => allows(rule, object, field))
+    const rules = settings.allowDrift.filter((rule) => allows(rule, object, field))
     for (const rule of rules) used.add(rule)
-    return rules.length > 0
+    return rules.length > 0 || hidden.hides('unrepairable-drift', nameOf(object), alwaysAllowed.includes(object.kind) && !isCustom(object))
   }
   const seen = new Set<string>()
   const found = runs[0].changes.flatMap((_, i) => {

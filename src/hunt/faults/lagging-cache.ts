@@ -16,10 +16,10 @@ function watchesOf(run: Recording): ClientRequest[] {
 }
 
 /** A cache stalls at the first write of each kind to its own resource, or else at the first write of a change that affects it. */
-function points({ runs, note }: Learned): Candidate<LagPoint>[] {
+function points({ runs, testbed, note }: Learned): Candidate<LagPoint>[] {
   const watches = watchesOf(runs[0])
   if (watches.length === 0) note('No lagging-cache points: the operator opened no watch.')
-  const writes = commonWrites(runs)
+  const writes = commonWrites({ runs, testbed })
   return runs[0].changes.flatMap((_, i) => {
     const inChange = writes.filter(({ place }) => place.change === i + 1)
     const firsts = inChange.filter((one) => one === inChange.find(({ place }) => place.request === one.place.request))

@@ -1,4 +1,6 @@
 /** Places in the operator's sequence of requests: which ones all fault-free runs reach, and when a run has reached one. */
+
+import type { Hidden } from '../../checks/hidden.js'
 import type { Exchange, Recording, Write } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
 import type { Point, RequestPosition } from '../types.js'
@@ -46,6 +48,7 @@ export function commonPlaces<E extends Exchange>(
   runs: Learned['runs'],
   listOf: (run: Recording) => readonly E[],
   objectOf: (exchange: E) => string,
+  hidden: Hidden,
 ): Placed<E>[] {
   const lists = runs.map(listOf)
   const names = lists.map((list) => new Set(list.map(({ request }) => request.object)))
@@ -57,7 +60,10 @@ export function commonPlaces<E extends Exchange>(
     const countIn = (some: readonly E[]): number => some.filter((one) => selects(selector, one)).length
     seen.push(exchange)
     const occurrence = countIn(seen)
-    if (lists.some((list) => countIn(list) < occurrence)) return []
+    if (lists.some((list) => countIn(list) < occurrence)) {
+      hidden.add('unsteady-request', `${request.label} (${describeTime(change)})`)
+      return []
+    }
     const object = objectOf(exchange)
     const isAmbiguous = occurrence > 1 && (isStable || !object)
     const textDuring = (during: number): string =>
@@ -66,11 +72,12 @@ export function commonPlaces<E extends Exchange>(
   })
 }
 
-export const commonWrites = (runs: Learned['runs']): Placed<Write>[] =>
+export const commonWrites = ({ runs, testbed: { hidden } }: Pick<Learned, 'runs' | 'testbed'>): Placed<Write>[] =>
   commonPlaces(
     runs,
     ({ writes }) => writes,
     ({ object }) => object,
+    hidden,
   )
 
 /** Hooks that call `reached` once, before the write at this place is sent. */

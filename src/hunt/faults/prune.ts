@@ -1,4 +1,6 @@
 /** Leaves out the points that another point stands for, and those that do not reach the operator's own code. */
+
+import type { FilterName } from '../../checks/filters.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { createFieldReader } from '../fields.js'
 import { isOfResource } from '../observer.js'
@@ -14,31 +16,29 @@ import { exchangeAt, type RequestPoint, writeAt } from './places.js'
 /** `points` are those that earlier rules have kept. The returned function is true for a point to leave out. */
 type Rule = (learned: Learned, points: readonly RequestPoint[]) => (point: RequestPoint) => boolean
 
-const rules: readonly (readonly [reason: string, rule: Rule])[] = [
-  ['on leader locks, heartbeats and metrics Services', onHousekeeping],
-  ['with an error that an informer retries by itself', onInformer],
-  ['in a change that repeats an earlier one from the same state', inRepeatedChange],
-  ['with 503 on a request that also gets 500', withSecondServerError],
-  ['on a repeated write that changes nothing, or only times and status counters', onRepeatedWrite],
-  ['with a crash that leaves the same state as the crash after the previous write', betweenSameWrites],
+const rules: readonly (readonly [FilterName, Rule])[] = [
+  ['housekeeping', onHousekeeping],
+  ['informer-retry', onInformer],
+  ['repeated-change', inRepeatedChange],
+  ['second-server-error', withSecondServerError],
+  ['repeated-write', onRepeatedWrite],
+  ['same-crash-state', betweenSameWrites],
 ]
 
 const hasRequest = (point: Point): point is RequestPoint => 'request' in point
 
 /**
- * Applies the rules in order, and notes how many points each left out. Random runs get only the first rule, because points that are alike
+ * Applies the rules in order, and counts the points that each left out. Random runs get only the first rule, because points that are alike
  * on their own can differ beside another fault.
  */
 export function prune(candidates: readonly Candidate[], learned: Learned): Candidate[] {
   let kept = [...candidates]
-  const reasons: string[] = []
-  for (const [reason, rule] of learned.testbed.settings.random ? rules.slice(0, 1) : rules) {
+  for (const [filter, rule] of learned.testbed.settings.random ? rules.slice(0, 1) : rules) {
     const isLeftOut = rule(learned, kept.map(({ point }) => point).filter(hasRequest))
-    const rest = kept.filter(({ point }) => !hasRequest(point) || !isLeftOut(point))
-    if (rest.length < kept.length) reasons.push(`${kept.length - rest.length} ${reason}`)
-    kept = rest
+    kept = kept.filter(
+      ({ point, description }) => !learned.testbed.hidden.hides(filter, description, hasRequest(point) && isLeftOut(point)),
+    )
   }
-  if (reasons.length > 0) learned.note(`Left out ${candidates.length - kept.length} of ${candidates.length} points: ${reasons.join('; ')}.`)
   return kept
 }
 

@@ -14,8 +14,8 @@ const tickMs = 20
 export const slowResponse: Fault<SlowPoint> = {
   fields: placeFields,
   effect: 'responses delayed',
-  points: ({ runs }) =>
-    commonWrites(runs)
+  points: ({ runs, testbed }) =>
+    commonWrites({ runs, testbed })
       .filter(({ exchange }) => removesLastFinalizer(exchange))
       .map(({ place, text }) => ({ description: `Slow response to ${text}`, point: { fault: 'slow-response', ...place } })),
   inject,

@@ -59,7 +59,7 @@ export const earlyChange: Fault<EarlyPoint> = {
   fields: { ...placeFields, change: isAtLeast(1) },
   effect: 'writes overtaken by a change',
   points: (learned) =>
-    (hasSteps(learned, 'early-change') ? commonWrites(learned.runs) : [])
+    (hasSteps(learned, 'early-change') ? commonWrites(learned) : [])
       .filter(({ place }) => canHurryAfter(learned.runs[0], place.change))
       .map(({ place, text }) => ({
         description: `Change ${place.change + 1} arrives before ${text}`,

@@ -15,8 +15,8 @@ const kinds: Readonly<Record<WritePoint['fault'], { readonly opening: string; re
 export const writeFault = (fault: WritePoint['fault']): Fault<WritePoint> => ({
   fields: placeFields,
   effect: kinds[fault].effect,
-  points: ({ runs }) =>
-    commonWrites(runs)
+  points: ({ runs, testbed }) =>
+    commonWrites({ runs, testbed })
       .filter(({ exchange }) => fault !== 'conflict' || exchange.request.isConditional)
       .map(({ place, text }) => ({ description: `${kinds[fault].opening} ${text}`, point: { fault, ...place } })),
   inject: fault === 'conflict' ? injectConflict : injectDrop,

@@ -4,6 +4,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { ClusterSettings } from '../../cluster/config/options.js'
 import { type DnsResponse, emptyResponse, type Question } from '../../node/dns/message.js'
 import { lookUp, serviceNameLabel, type ZoneSource } from '../../node/dns/zone.js'
+import type { Dated } from '../cut-off.js'
 import type { Observer } from '../observer.js'
 
 const simulatedPodRange = '10.244.0.0/16'
@@ -13,6 +14,8 @@ export class ClusterView {
   readonly ranges: readonly string[]
   readonly searches: readonly string[]
   readonly zone: ZoneSource
+  /** The latest lookup of each name at which nothing answers. Not every operator logs the address that it failed to reach. */
+  readonly unansweredNames = new Map<string, Dated>()
   readonly #observer: Observer
   readonly #domain: string
   readonly #namespace: string
@@ -49,6 +52,10 @@ export class ClusterView {
 
   list<T>(apiVersion: string, kind: string): T[] {
     return this.#observer.objects().filter((one) => one.kind === kind && one.apiVersion === apiVersion) as T[]
+  }
+
+  noteUnanswered(name: string): void {
+    this.unansweredNames.set(name, { text: name, revision: this.#observer.revision })
   }
 
   /** A client sends many queries at once, which share one read of the store. */

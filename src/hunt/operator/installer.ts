@@ -1,8 +1,10 @@
 /** Installs a release and lets the operator set itself up, so that every run starts from a working installation. */
 
+import type { KubeObject } from '../../api/meta/object.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { formatDuration } from '../../checks/duration.js'
+import { refusalsIn } from '../../checks/set-up.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Operator } from '../operator.js'
 import type { Settings } from '../options.js'
@@ -11,6 +13,7 @@ import { isWebhookDown } from '../webhook-errors.js'
 import type { PodHost, PodParts } from './pod-host.js'
 import { gatewayService, onOperatorNode, operatorNode, podSpecOf, redirected, selects, webhookPorts } from './pod-template.js'
 import { hookList } from './release.js'
+import { awaitJobs, eventsIn } from './set-up-jobs.js'
 
 interface Parts extends PodParts {
   readonly settings: Settings
@@ -123,12 +126,14 @@ export class Installer {
   }
 
   /** One ready pod is enough, because a standby need not be ready. */
-  #untilReady(objects: readonly Unstructured[]): Promise<void> {
+  async #untilReady(objects: readonly Unstructured[]): Promise<void> {
     const servers = objects.filter((one) => podSpecOf(one) && ['Deployment', 'StatefulSet'].includes(one.kind) && one.spec.replicas > 0)
-    return this.#until(() => {
+    await this.#until(() => {
       const pending = servers.find((object) => !this.#current(object)?.status?.readyReplicas)
-      return pending && `${nameOf(pending)} to be ready`
+      const [refusal] = refusalsIn(eventsIn(this.#parts.observer))
+      return pending && `${nameOf(pending)} to be ready${refusal ? ` (${this.#parts.observer.secrets.mask(refusal.message ?? '')})` : ''}`
     })
+    await awaitJobs(this.#parts, objects as readonly KubeObject[])
   }
 
   /** The operator may still be creating certificates and webhook configurations. */

@@ -2,8 +2,10 @@
 
 import { messageOf } from '../../base/errors.js'
 import type { RunningStandIns } from '../../cluster/stand-ins/types.js'
+import type { Dated } from '../cut-off.js'
 import { invalidOption } from '../options.js'
 import type { FailedConnections, Gateway, Loopback, SimulatedNetwork } from '../ports.js'
+import { standInRoutes } from './stand-in-routes.js'
 
 /** Stand-ins for exec alone need no network. */
 export const hasPorts = (standIns: RunningStandIns | undefined): standIns is RunningStandIns =>
@@ -83,9 +85,15 @@ export class OperatorNetwork {
     ]
   }
 
-  /** See Loopback. On the machine's network, hunt does not see lookups. */
-  unansweredName(): string | undefined {
-    return this.#loopbacks.map((loopback) => loopback.unansweredName()).find(Boolean)
+  /** On the machine's network, hunt does not see lookups. */
+  unansweredNames(): Dated[] {
+    return [...(this.#simulated?.view.unansweredNames.values() ?? [])]
+  }
+
+  /** Each IP:PORT at which a stand-in answers now. */
+  answeredAddresses(): string[] {
+    const { view, standIns } = this.#simulated ?? {}
+    return view && hasPorts(standIns) ? [...standInRoutes(view, standIns.config.list).keys()] : []
   }
 
   /** The command of an exec in a simulated pod, unless the user has stand-ins for those. */

@@ -144,6 +144,13 @@ export class Baseline {
     const [differences, failures] = [run.judge(this.oracle).differences, this.failures(run)]
     const keys = [...failures.map(({ check }) => check), ...differences.map(({ object }) => object)]
     const causes = [...new Set(keys.flatMap((key) => run.causes.get(key) ?? []))]
-    return { differences, failures, ...(causes.length > 0 && { causes }), timeline: run.timeline, output: run.output }
+    return {
+      differences,
+      failures,
+      ...(causes.length > 0 && { causes }),
+      timeline: run.timeline,
+      output: run.output,
+      diagnostics: run.diagnostics,
+    }
   }
 }

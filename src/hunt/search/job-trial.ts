@@ -113,7 +113,9 @@ async function recordTogether(runners: Runners, record: (runner: Runner) => Prom
   const { clock, system } = runners[0].testbed
   for (let attempt = 1; ; attempt++) {
     let [isOver, haveMet] = [false, false]
-    const settled = Promise.allSettled(runners.map(record)).finally(() => (isOver = true))
+    const recordings = runners.map(record)
+    Promise.all(recordings).catch((error: unknown) => isReferenceFailure(error) && announceRetry(runners[0].testbed, error))
+    const settled = Promise.allSettled(recordings).finally(() => (isOver = true))
     for (; !isOver && !haveMet; await sleep(clock, pollMs))
       haveMet = runners.filter(({ testbed }) => testbed.operator.isConnected).length > 1
     const results = await settled
@@ -124,6 +126,12 @@ async function recordTogether(runners: Runners, record: (runner: Runner) => Prom
     const isCertain = runs.length === 0 || runners.some(({ testbed }) => testbed.network?.hasFailed('refused'))
     if (isCertain || attempt === attemptsMax.failure) return failure ?? 'the operator waits until its other processes have ended'
   }
+}
+
+/** The next attempt can take as long again, and the user may be able to mend the cause meanwhile. */
+function announceRetry({ settings }: Testbed, error: unknown): void {
+  const notice = `A run without faults failed. Hunt will try again, in case its parallel jobs are the cause.\n  ${messageOf(error).replaceAll('\n', '\n  ')}`
+  settings.onProgress?.({ phase: 'learning', done: 0, of: referenceRuns, findings: 0, description: 'Run without faults', notice })
 }
 
 function describeFailure(error: unknown): string {

@@ -47,7 +47,10 @@ export class Job {
     const { testbed, baseline } = this.runner
     const [first, ...others] = baseline.references
     const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: baseline.oracle.varying, note }) : []
-    return all.filter(({ point }) => !endsAtRefusal(testbed.workload, first?.states ?? [], point))
+    return all.filter(
+      ({ point, description }) =>
+        !testbed.hidden.hides('refused-change', description, endsAtRefusal(testbed.workload, first?.states ?? [], point)),
+    )
   }
 
   /** Explored changes and faults take turns, so that a short budget covers both. */
@@ -82,7 +85,7 @@ export class Job {
     const { secrets } = this.runner.testbed.observer
     try {
       const tested = await (isExplorePlan(plan)
-        ? this.#explore.test(plan.point, context.isKnown)
+        ? this.#explore.test(plan.point, context.isKnown, context.onSuspect)
         : new Tester(this.runner, plan, context).test())
       return {
         ...tested,

@@ -4,8 +4,9 @@ import { blockerLines, formatExplanation } from '../../api/causes/format.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import { applicationAdvice } from '../connection-errors.js'
+import { applicationAdvice, connectionAdvice } from '../connection-errors.js'
 import { checkNodes } from '../node-count.js'
+import { hasPorts } from '../operator/network.js'
 import type { Testbed } from '../testbed.js'
 import type { HuntProgress } from '../types.js'
 import type { Step } from '../workload.js'
@@ -38,6 +39,9 @@ export async function watchLearning(
       if (place) report(place)
     }
     for (const adviceFor of ungiven) {
+      // A stand-in answers only once its pod runs, so a failure counts only if it has lasted until the cluster was at rest.
+      const mayBeEarly = hasPorts(testbed.system.standIns) && !firstRunner().reference?.states.slice(1).at(-1)?.unanswered
+      if (adviceFor === connectionAdvice && mayBeEarly) continue
       const notice = pool.jobs.map(({ runner }) => adviceFor(runner.testbed)).find(Boolean)
       if (!notice) continue
       ungiven.delete(adviceFor)

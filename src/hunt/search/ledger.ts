@@ -8,6 +8,9 @@ import type { Tested } from './tested.js'
 
 export const isSettled = ({ outcome }: Pick<PointResult, 'outcome'>): boolean => outcome === 'passed' || outcome === 'failed'
 
+/** Only this many unconfirmed points keep their evidence, which can be large. */
+const unconfirmedEvidenceMax = 10
+
 export class Ledger {
   readonly found: Findings
   readonly notes = new Set<string>()
@@ -45,6 +48,12 @@ export class Ledger {
     })
   }
 
+  /** Lists a point that has no result yet as unconfirmed, so that a hunt which ends early cannot pass over its symptoms. */
+  suspect(plan: AnyPlan, tested: Tested): void {
+    const known = this.#points.get(titleOf(plan).id)
+    if (known && !isSettled(known)) this.add(plan, { ...tested, outcome: 'unconfirmed' })
+  }
+
   /** Removes a derived point that has nothing to act on, which fault-free runs cannot always show. */
   drop(plan: AnyPlan, { outcome, reasons = [] }: Tested): void {
     const title = titleOf(plan)
@@ -58,8 +67,11 @@ export class Ledger {
     if (outcome === 'failed') return void this.#points.set(point.id, { ...point, findingId: this.found.add(plan, symptoms, evidence) })
     const lines = [...new Set([...reasons, ...symptoms.map(keyOf)])]
     const isTolerated = outcome === 'unconfirmed' && symptoms.length > 0 && this.found.tolerates(plan, symptoms)
+    const kept = outcome === 'unconfirmed' && (evidence ?? this.#points.get(point.id)?.evidence)
+    const hasRoom = this.points.filter((one) => one.evidence && one.id !== point.id).length < unconfirmedEvidenceMax
     this.#points.set(point.id, {
       ...point,
+      ...(kept && hasRoom && { evidence: kept }),
       ...(lines.length > 0 && { symptoms: lines }),
       ...(effects && { effects }),
       ...(isShort && { isShort }),

@@ -1,6 +1,7 @@
 /** Makes runs on one cluster, against a baseline that all clusters share. */
 
 import { codeOf, messageOf } from '../../base/errors.js'
+import { Hidden } from '../../checks/hidden.js'
 import type { ActorCrash } from '../../cluster/handle/crashes.js'
 import { RunCheckpoints } from '../checkpoints.js'
 import { Run } from '../run.js'
@@ -31,6 +32,8 @@ export interface AttemptOptions {
   readonly repairTimeoutMs?: number
   /** See RunOptions. */
   triesRestart?(): boolean
+  /** Called when a wrong state has outlasted the operator's known period, and the wait for a repair goes on. */
+  onOverdue?(symptoms: readonly Symptom[]): void
 }
 
 /** Whether the operator or the workload, and not hunt, made a run without faults fail. */
@@ -141,7 +144,9 @@ export class Runner {
     const testbed = { ...this.testbed, workload: { ...this.testbed.workload, steps } }
     const run = await new Run(testbed, { ...options, settleMs: this.baseline.settleMs, isTolerant: true }).execute()
     const state = run.states[stage]
-    return state && this.baseline.failures(run).length === 0 ? symptomsOf(this.baseline.oracle.compare(stage, state)) : undefined
+    if (!state || this.baseline.failures(run).length > 0) return undefined
+    const { oracle } = this.baseline
+    return symptomsOf([...oracle.compare(stage, state), ...oracle.skippedActions(stage, state, new Hidden())])
   }
 
   /** A run with the plan's faults. */
@@ -160,6 +165,7 @@ export class Runner {
       recoveryMs,
       repairTimeoutMs,
       triesRestart,
+      onUnrepaired: (symptoms: readonly Symptom[], waitedMs: number) => waitedMs >= timer.waitMs && options.onOverdue?.(symptoms),
       watchMs,
       isShort,
       harmless: this.baseline.harmless,

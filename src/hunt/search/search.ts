@@ -1,8 +1,13 @@
 /** Spreads the points over the jobs, and then the findings to shrink. It can report its result at any time. */
 import type { Clock } from '../../base/clock.js'
+import { decide, unmeasured } from '../../base/obligations.js'
+import { Hidden, highestCounts } from '../../checks/hidden.js'
+import type { Budget } from '../../checks/search/budget.js'
+import { SearchLoop } from '../../checks/search/loop.js'
 import { withSampleChanges } from '../explore/sample-result.js'
 import { maskEvidence } from '../mask-evidence.js'
 import type { Settings } from '../options.js'
+import { findingTitle } from '../report-text.js'
 import { keyOf, type Symptom } from '../symptoms.js'
 import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { reviewAccepted } from './accepted.js'
@@ -22,8 +27,7 @@ import { assessHunt, timerAdvice } from './verdict.js'
 export interface SearchOptions {
   readonly settings: Settings
   readonly clock: Clock
-  /** When the hunt began. */
-  readonly began: number
+  readonly budget: Budget
   readonly fingerprint: string
   readonly only: AnyPlan | undefined
   readonly earlier: HuntResult | undefined
@@ -38,7 +42,7 @@ export class Search {
   readonly #options: SearchOptions
   readonly #pool: JobPool
   readonly #suspects = new Suspects()
-  readonly #running = new Set<Promise<void>>()
+  readonly #loop: SearchLoop
   readonly #ledger: Ledger
   readonly #begun = new Set<PointKind>()
   #queue: AnyPlan[] = []
@@ -51,17 +55,31 @@ export class Search {
   #inOtherShards = 0
   #testingBegan: number | undefined
   #testingEnded: number | undefined
-  #saved: Promise<unknown> = Promise.resolve()
+  /** The failures that points showed during the learning, before the ledger had any points. */
+  readonly #earlySuspects = new Map<AnyPlan, Tested>()
 
   constructor(pool: JobPool, options: SearchOptions) {
     this.#pool = pool
     this.#options = options
     const varies = (symptom: Symptom): boolean => pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
     this.#ledger = new Ledger(options.earlier, { accepted: options.accepted, failOn: options.settings.failOn, varies })
+    this.#loop = new SearchLoop(options.budget, {
+      save: () => options.settings.onResult?.(this.result()),
+      findings: () => this.#ledger.findings.map((finding) => ({ id: finding.id ?? '', title: findingTitle(finding) })),
+      announce: (title) => this.#progress('testing', title, Math.max(0, this.#tested - 1), this.#total, { notice: `Found: ${title}` }),
+    })
   }
 
+  /** At the deadline it resolves with what it has. The caller must then stop the clusters, which ends the points that are still running. */
   async run(): Promise<HuntResult> {
-    const { settings, clock, only } = this.#options
+    const { deadline } = this.#options.budget
+    const ended = new Promise<void>((resolve) => deadline.addEventListener('abort', () => resolve(), { once: true }))
+    if (!deadline.aborted) await Promise.race([this.#search(), ended]).finally(() => this.#loop.close())
+    return this.hasPoints ? this.result() : this.#resultWithoutPoints()
+  }
+
+  async #search(): Promise<void> {
+    const { settings, clock, only, budget } = this.#options
     const early = await this.#learn()
     const all = only ? [only] : await this.#pool.jobs[0].plans((text) => this.#ledger.notes.add(text))
     const plans = all.filter((plan) => !settings.shard || isInShard(plan, settings.shard))
@@ -70,21 +88,32 @@ export class Search {
     this.#queue = this.#ledger.open(plans)
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
+    budget.onFirstResult()
+    for (const [plan, seen] of this.#earlySuspects) this.#ledger.suspect(plan, seen)
     const adopted = this.#adopt(early)
     const waiting = (): number => (this.#isOver() ? 0 : this.#queue.length)
-    await Promise.all([adopted, this.#save().then(() => this.#pool.each((job) => this.#testPoints(job), waiting))])
+    await Promise.all([adopted, this.#loop.publish().then(() => this.#pool.each((job) => this.#testPoints(job), waiting))])
     this.#testingEnded = clock.monotonic()
     const unshrunk =
       settings.shrink && !only ? [...this.#ledger.findings.entries()].filter(([, one]) => !one.isShrunk && failsHunt(one)) : []
     await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
-    return this.result()
   }
 
   async #learn(): Promise<EarlyPoints> {
     const { settings, mayAddNodes } = this.#options
     await this.#pool.open()
     const learned = new AbortController()
-    const early = new EarlyPoints(this.#pool, settings, (plan) => this.#contextOf(plan, () => {}))
+    const early = new EarlyPoints(this.#pool, settings, (plan) =>
+      this.#contextOf(
+        plan,
+        () => {},
+        async (seen) => {
+          if (!this.hasPoints) return void this.#earlySuspects.set(plan, seen)
+          this.#ledger.suspect(plan, seen)
+          await this.#loop.publish()
+        },
+      ),
+    )
     let done = 0
     const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void =>
       this.#progress('learning', 'Run without faults', done, referenceRuns, news)
@@ -99,12 +128,18 @@ export class Search {
 
   /** Takes the points that began during the learning out of the queue. Resolves when each has a result or is back in it. */
   #adopt(early: EarlyPoints): Promise<unknown> {
-    for (const { plan: begun, result } of early.results(this.#pool.jobs[0].runner.baseline)) {
+    const adopted = early.results(this.#pool.jobs[0].runner.baseline).map(({ plan: begun, result }) => {
       const plan = this.#queue.find((one) => titleOf(one).id === titleOf(begun).id)
       this.#queue = this.#queue.filter((one) => one !== plan)
-      void this.#track(result.then((tested) => plan && this.#recordEarly(plan, tested)).then(() => this.#release(begun)))
-    }
-    return Promise.all(this.#running)
+      return this.#loop.track(
+        result.then((tested) => {
+          if (plan) this.#recordEarly(plan, tested)
+          this.#release(begun)
+          return this.#loop.publish()
+        }),
+      )
+    })
+    return Promise.all(adopted)
   }
 
   /** Symptoms stay listed until the point is tested again, so that a partial hunt cannot pass over them. */
@@ -115,19 +150,15 @@ export class Search {
     this.#queue.unshift(plan)
   }
 
-  #track(work: Promise<void>): Promise<void> {
-    const running: Promise<void> = work.finally(() => this.#running.delete(running))
-    this.#running.add(running)
-    return running
-  }
-
-  #contextOf(plan: AnyPlan, onConfirming: () => void): TestContext {
+  #contextOf(plan: AnyPlan, onConfirming: () => void, suspect: (seen: Tested) => Promise<void>): TestContext {
     return {
       begun: this.#begun,
       isKnown: (symptoms) => this.#ledger.found.has(plan, symptoms),
       claim: (symptoms) => this.#suspects.claim(plan, symptoms),
       onConfirming,
-      budgetLeftMs: () => this.#budgetLeftMs(),
+      // If the result cannot be saved, the end of the point reports that.
+      onSuspect: (symptoms, evidence) => void suspect({ outcome: 'unconfirmed', symptoms, ...(evidence && { evidence }) }).catch(() => {}),
+      budgetLeftMs: () => this.#options.budget.leftMs(),
     }
   }
 
@@ -137,12 +168,18 @@ export class Search {
   }
 
   result(): HuntResult {
-    const { settings, clock, began, fingerprint, accepted, choices } = this.#options
+    const { settings, clock, budget, fingerprint, accepted, choices, earlier } = this.#options
     const { points, findings, notes, idle } = this.#ledger
     const { testbed, baseline } = this.#pool.jobs[0].runner
     const { oracle, broken, timer } = baseline
     const crashes = this.#pool.jobs.flatMap(({ runner }) => runner.testbed.cluster.crashes())
     const varying = [...oracle.varying].sort()
+    const own = this.#pool.jobs.reduce((all, { runner }) => all.include(runner.testbed.hidden), new Hidden())
+    for (const value of varying) own.add('varying-value', value)
+    const hidden = highestCounts([...(earlier?.hidden ?? []), ...own.counts()]).map((one) => ({
+      ...one,
+      examples: one.examples.map((text) => testbed.observer.secrets.mask(text, true)),
+    }))
     const { reasons, ...assessment } = assessHunt(testbed, {
       points,
       findings,
@@ -150,14 +187,13 @@ export class Search {
       derived: this.#pool.jobs[0].derived,
       inOtherShards: this.#inOtherShards,
       isOutOfTime: this.#isOver(),
-      isFinished: this.#testingEnded !== undefined && !settings.signal?.aborted,
+      isFinished: (this.#testingEnded !== undefined || budget.deadline.aborted) && !settings.signal?.aborted,
       broken: [...broken.values()].map((text) => testbed.observer.secrets.mask(text)),
       kinds: oracle.kinds(),
-      varying: varying.length,
-      missesApplication: oracle.missesApplication,
+      hidden,
     })
     const deployed = settings.chart ?? settings.deployment
-    const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? began)
+    const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? 0)
     return withSampleChanges(testbed, {
       verdict: assessment.outcome,
       ...assessment,
@@ -169,6 +205,7 @@ export class Search {
       }),
       points,
       varying,
+      hidden,
       notes: [
         ...choices,
         ...testbed.operator.notes,
@@ -183,40 +220,61 @@ export class Search {
       ],
       fingerprint,
       jobs: this.#pool.jobs.length,
-      durationMs: Math.round(clock.monotonic() - began),
+      durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
     })
   }
 
-  #isOver(): boolean {
-    return this.#budgetLeftMs() <= 0
-  }
-
-  #budgetLeftMs(): number {
-    const { clock, began, settings } = this.#options
-    return began + settings.budgetMs - clock.monotonic()
-  }
-
-  /** A job stays while others work, because the points that wait for those may return to the queue. */
-  async #testPoints(job: Job): Promise<void> {
-    const own = job === this.#pool.jobs[0] ? this.#forFirstJob : []
-    // A point that began within the budget is finished, also if another job hands it over.
-    const queue = (): AnyPlan[] => (own.length > 0 || this.#isOver() ? own : this.#queue)
-    const hasWork = (): boolean => this.#pool.isUsable(job) && queue().length + this.#running.size > 0
-    for (; hasWork(); await this.#pool.untilRoom(() => (hasWork() ? this.#running.size : 0))) {
-      const plan = queue().shift()
-      await (plan ? this.#track(this.#testPoint(job, plan)) : Promise.race(this.#running))
+  /** The deadline came during the learning. What an earlier hunt has tested is kept, so that this result can be resumed too. */
+  #resultWithoutPoints(): HuntResult {
+    const { settings, budget, fingerprint, choices, earlier } = this.#options
+    const { points, findings } = this.#ledger
+    const reason = 'The time budget ran out before the runs without faults had finished. Raise --budget.'
+    const { reasons: _, ...assessment } = decide(findings.filter(failsHunt).map(findingTitle), [unmeasured(reason)])
+    const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, reason], fingerprint }
+    return {
+      ...earlier,
+      ...assessment,
+      ...facts,
+      verdict: assessment.outcome,
+      durationMs: Math.round(budget.spentMs()),
+      pointsPerMinute: 0,
     }
   }
 
-  async #testPoint(job: Job, plan: AnyPlan): Promise<void> {
+  #isOver(): boolean {
+    return this.#options.budget.isOutOfTime()
+  }
+
+  #testPoints(job: Job): Promise<void> {
+    // A point that began within the budget is finished, also if another job hands it over.
+    const own = job === this.#pool.jobs[0] ? this.#forFirstJob : []
+    const isUsable = (): boolean => this.#pool.isUsable(job)
+    return this.#loop.work<AnyPlan, Tested>({
+      owed: () => own.shift(),
+      next: () => (isUsable() ? this.#queue.shift() : undefined),
+      test: (plan, suspect) => this.#testPoint(job, plan, suspect),
+      record: (plan, tested, isFinal) => (isFinal ? this.#conclude(job, plan, tested) : this.#ledger.suspect(plan, tested)),
+      rest: () => this.#pool.untilRoom(() => (isUsable() ? this.#loop.running : 0)).then(isUsable),
+    })
+  }
+
+  async #testPoint(job: Job, plan: AnyPlan, suspect: (seen: Tested) => Promise<void>): Promise<Tested> {
     const { description } = titleOf(plan)
+    const { signal } = job.runner.testbed.system
     const position = this.#total - this.#queue.length - 1
     this.#progress('testing', description, position, this.#total)
     const onConfirming = (): void => this.#progress('confirming', description, position, this.#total)
-    const tested = await job.test(plan, this.#contextOf(plan, onConfirming))
     // Stopping the cluster can look like any outcome.
-    job.runner.testbed.system.signal.throwIfAborted()
+    const tested = await job.test(
+      plan,
+      this.#contextOf(plan, onConfirming, async (seen) => (signal.aborted ? undefined : suspect(seen))),
+    )
+    signal.throwIfAborted()
+    return tested
+  }
+
+  #conclude(job: Job, plan: AnyPlan, tested: Tested): void {
     if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
     if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
       this.#ledger.notes.add(
@@ -230,13 +288,12 @@ export class Search {
     if (isInDoubt)
       this.#ledger.notes.add('A point failed while the operator tried to reach a host. Free its port, so that job 1 has a network.')
     this.#record(plan, isInDoubt ? { ...tested, outcome: 'unconfirmed' } : tested)
-    await this.#release(plan)
+    this.#release(plan)
   }
 
-  /** Decides the points that waited for this one, and saves the result. */
-  async #release(plan: AnyPlan): Promise<void> {
+  /** Decides the points that waited for this one. */
+  #release(plan: AnyPlan): void {
     for (const other of this.#suspects.release(plan)) this.#joinOrRequeue(other)
-    await this.#save()
   }
 
   #joinOrRequeue({ plan, symptoms }: Waiting): void {
@@ -268,15 +325,8 @@ export class Search {
       } catch (error) {
         if (!isObstacle(error)) throw error
       }
-      await this.#save()
+      await this.#loop.publish()
     }
-  }
-
-  /** One call at a time, so that a file is never overwritten by an older result. */
-  async #save(): Promise<void> {
-    const { onResult } = this.#options.settings
-    if (onResult) this.#saved = this.#saved.then(() => onResult(this.result()))
-    await this.#saved
   }
 
   #progress(phase: HuntProgress['phase'], description: string, done: number, of: number, news?: Partial<HuntProgress>): void {
@@ -297,10 +347,10 @@ export class Search {
   #remainingMs(): number {
     const now = this.#options.clock.monotonic()
     const hasRate = this.#tested > this.#testedEarly && this.#testingEnded === undefined
-    const done = this.#tested + this.#running.size / 2
+    const done = this.#tested + this.#loop.running / 2
     const byRate = hasRate
       ? ((now - (this.#testingBegan ?? now)) / (done - this.#testedEarly)) * (this.#total - done)
       : Number.POSITIVE_INFINITY
-    return Math.max(0, Math.round(Math.min(byRate, this.#budgetLeftMs())))
+    return Math.max(0, Math.round(Math.min(byRate, this.#options.budget.leftMs())))
   }
 }

@@ -27,6 +27,8 @@ export interface TestContext {
   isKnown(symptoms: readonly Symptom[]): boolean
   /** See Suspects.claim(). */
   claim(symptoms: readonly Symptom[]): boolean
+  /** Called when the point shows a failure that is still to be confirmed. The evidence exists once its run has ended. */
+  onSuspect(symptoms: readonly Symptom[], evidence?: Evidence): void
   onConfirming(): void
   budgetLeftMs(): number
 }

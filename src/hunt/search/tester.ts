@@ -18,10 +18,11 @@
 
 import { decide } from '../../base/obligations.js'
 import { formatDuration } from '../../checks/duration.js'
-import { exceptions } from '../exceptions.js'
+import type { Hidden } from '../../checks/hidden.js'
 import { effectName } from '../faults/catalog.js'
 import { orderKey } from '../fields.js'
 import { kindOf } from '../harm.js'
+import { maskEvidence } from '../mask-evidence.js'
 import type { Run } from '../run.js'
 import { isAmong, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type FaultPlan, titleOf } from './plans.js'
@@ -34,6 +35,7 @@ import { areTraces } from './unseen-changes.js'
 const attemptsMax = 3
 const randomRounds = 5
 const namesShown = 3
+const stalledRollout = 'pods got an update that stalls without faults, because the operator cannot reach its application (see --stand-ins)'
 
 /** The order of a Go map, or the choice among pods with generated names. */
 const mayBeRandom = ({ subject, detail }: Symptom): boolean =>
@@ -41,7 +43,8 @@ const mayBeRandom = ({ subject, detail }: Symptom): boolean =>
 
 const shorterOf = (first: Run, second: Run): Run => ((first.compared?.afterMs ?? 0) < (second.compared?.afterMs ?? 0) ? first : second)
 
-function harmlessNote(keys: readonly string[], why: string): string {
+function harmlessNote(keys: readonly string[], why: string, hidden: Hidden): string {
+  for (const key of keys) hidden.add('harmless-difference', key)
   const more = keys.length > namesShown ? `; and ${keys.length - namesShown} more` : ''
   return `Difference without effect (${why}): ${keys.slice(0, namesShown).join('; ')}${more}.`
 }
@@ -52,10 +55,7 @@ export function outcomeByEffects({ effects, testbed, workload, checker }: Run): 
   const optional = testbed.settings.random !== undefined
   const obligations = effects.map(({ fault, measured }) => ({ measured, unmet: `no ${effectName(fault)}`, optional }))
   const { outcome, reasons } = decide([], obligations)
-  const notes = [
-    ...(checker.harmless.size > 0 ? [harmlessNote([...checker.harmless], 'the later changes ended right')] : []),
-    ...[...checker.excuses].map((reason) => `Excused at some points: ${reason}.`),
-  ]
+  const notes = checker.harmless.size > 0 ? [harmlessNote([...checker.harmless], 'the later changes ended right', testbed.hidden)] : []
   return outcome === 'passed' ? { outcome, effects, isShort: workload.isShortened, notes } : { outcome: 'not-reached', reasons }
 }
 
@@ -67,6 +67,7 @@ export class Tester {
   readonly #notes: string[] = []
   /** Whether the latest wrong state was given the whole repair timeout. */
   #hasAwaitedRepair = false
+  #suspected: readonly Symptom[] | undefined
 
   constructor(runner: Runner, plan: FaultPlan, context: TestContext) {
     const { fault } = titleOf(plan)
@@ -96,8 +97,9 @@ export class Tester {
         if (!first.doubt) await this.#learnFromEarlyFailure(first)
         continue
       }
-      if (first.compared && this.#runner.baseline.isOvertaken(symptoms, first.compared))
-        return { outcome: 'not-reached', reasons: [exceptions.stalledRollout.reason], isInapplicable: true }
+      const isOvertaken = first.compared !== undefined && this.#runner.baseline.isOvertaken(symptoms, first.compared)
+      if (first.testbed.hidden.hides('stalled-rollout', titleOf(this.#plan).description, isOvertaken))
+        return { outcome: 'not-reached', reasons: [stalledRollout], isInapplicable: true }
       const result =
         symptoms.length === 0
           ? outcomeByEffects(first)
@@ -138,7 +140,13 @@ export class Tester {
       watchMs,
       isNew,
       triesRestart,
+      onOverdue: (symptoms) => this.#hasAwaitedRepair && this.#suspect(symptoms),
     })
+  }
+
+  #suspect(symptoms: readonly Symptom[]): void {
+    if (symptoms !== this.#suspected) this.#context.onSuspect(symptoms)
+    this.#suspected = symptoms
   }
 
   /** Undefined unless the symptoms are harmless traces of a change that the operator did not see. */
@@ -149,7 +157,7 @@ export class Tester {
     if (!(await this.#runner.isReachedWithoutFault(run))) return undefined
     if (testbed.settings.failOn === 'no-effect')
       return { outcome: 'failed', evidence, symptoms: symptoms.map((one) => ({ ...one, harm: 'no-effect' })) }
-    this.#notes.push(harmlessNote(symptoms.map(keyOf), 'the same happens without faults if the unseen change is left out'))
+    this.#notes.push(harmlessNote(symptoms.map(keyOf), 'the same happens without faults if the unseen change is left out', testbed.hidden))
     return { ...outcomeByEffects(run), isShort: true, notes: [] }
   }
 
@@ -163,6 +171,7 @@ export class Tester {
   /** Repeats the failure. Undefined if the symptoms are explained, but the point still has to be run to its end. */
   async #confirm(first: Run): Promise<Tested | undefined> {
     const { baseline, testbed } = this.#runner
+    this.#context.onSuspect(baseline.symptoms(first), maskEvidence(testbed.observer.secrets, baseline.evidence(first)))
     this.#context.onConfirming()
     const usualMs = repairTimeoutOf(testbed.settings)
     const neededMs = first.isRepairedByRestart ? baseline.timer.slowTimeoutMs : this.#hasAwaitedRepair ? 0 : usualMs

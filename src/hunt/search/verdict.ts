@@ -1,7 +1,8 @@
 /** The obligations of a hunt, from which its verdict follows. */
 
-import { type Decision, decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatDuration } from '../../checks/duration.js'
+import { hiddenLine } from '../../checks/hidden.js'
 import { effectName } from '../faults/catalog.js'
 import { invariantsOf } from '../invariants.js'
 import { namedFaults, type Settings } from '../options.js'
@@ -26,10 +27,7 @@ export interface HuntFacts {
   readonly broken: readonly string[]
   /** The kinds of the objects that the workload changed. */
   readonly kinds: readonly string[]
-  /** The number of values that vary without faults. */
-  readonly varying: number
-  /** See Oracle.missesApplication. */
-  readonly missesApplication: boolean
+  readonly hidden?: readonly HiddenCount[]
 }
 
 /** `reasons` are the required obligations that are unmet, also in a hunt that failed. */
@@ -46,6 +44,7 @@ export function assessHunt(testbed: Testbed, facts: HuntFacts): Decision {
     ...ofChosenKinds(testbed.settings, facts),
     ...ofEffects(testbed.settings, facts),
     ...limitsOf(testbed, facts).map(outOfScope),
+    ...hiddenLine(facts.hidden ?? []),
   ]
   return { ...decide(failures, obligations), reasons: decide([], obligations).reasons }
 }
@@ -65,7 +64,8 @@ function ofPoints({ points, inOtherShards, isOutOfTime }: HuntFacts, excused: re
     ...none('not-reached', (share) => `The fault never acted, or the run could not be made or checked, at ${share}.`),
     ...none(
       'unconfirmed',
-      (share) => `A failure was not confirmed at ${share}. It may depend on a race or a slow timer. --resume tests them again.`,
+      (share) =>
+        `A failure was not confirmed at ${share}. It may depend on a race or a slow timer${isOutOfTime ? ', or the time budget ran out first' : ''}. --resume tests them again.`,
     ),
   ]
 }
@@ -135,7 +135,7 @@ function ofEffects(settings: Settings, { points, derived }: HuntFacts): Obligati
   })
 }
 
-function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards, varying, missesApplication }: HuntFacts): string[] {
+function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards }: HuntFacts): string[] {
   const inherited = points.filter(({ outcome, fault, effects }) => outcome === 'passed' && fault !== 'explore' && !effects).length
   const short = points.filter(({ isShort }) => isShort).length
   const tolerated = points.filter(({ isTolerated }) => isTolerated).length
@@ -150,8 +150,6 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards,
     settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
     ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
-    ...(missesApplication ? ['the status of custom resources while the operator fails to reach those pods'] : []),
-    ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
     ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
   ]
 }

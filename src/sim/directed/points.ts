@@ -8,6 +8,9 @@
 import type { Fault } from '../../chaos/catalog.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import type { Plan, Step, Trigger } from '../../chaos/plan/plan.js'
+import type { FilterName } from '../../checks/filters.js'
+import type { Hidden } from '../../checks/hidden.js'
+import { filterOfResource, hasSystemLeases } from '../../checks/requests.js'
 import { matchesActor } from '../../kernel/faults.js'
 import { type Reference, selects, type WatchNotice, type WriteRequest } from './reference.js'
 
@@ -40,24 +43,29 @@ const holdMs = 50
 const staleMs = 2_000
 /** Delays between the hidden change and the restart: immediately, and after the actor has handled the change. */
 const staleDelaysMs = [20, 1_000] as const
-/** A missed-event point is generated only for a state that lasted at most this long. */
-const missedEventMsMax = 20_000
-
-/** Heartbeats and reports, which are not part of a controller's work. */
-const uninteresting: ReadonlySet<string> = new Set(['leases.coordination.k8s.io', 'events', 'events.events.k8s.io', 'nodes'])
 
 type Draft = Omit<Point, 'number' | 'plan'> & { readonly steps: readonly Omit<Step, 'name'>[] }
 
 /** Returns all points: first those about writes, then those about watch events, each in order of occurrence. */
-export function pointsOf({ writes, notices }: Reference, { seed, targets, durationMs }: PointOptions): Point[] {
-  const effective = writes.filter(isEffective(writes))
+export function pointsOf({ writes, notices }: Reference, { seed, targets, durationMs }: PointOptions, hidden: Hidden): Point[] {
+  const filterOf = writeFilter(writes)
+  const ofWrite = (write: WriteRequest): Draft[] => {
+    const filter = filterOf(write)
+    if (filter) hidden.add(filter, `${write.actor} ${describeWrite(write)}`)
+    return filter ? [] : writePoints(write, writes)
+  }
   const drafts = [
-    ...effective
-      .filter((write) => matchesActor(targets, { name: write.actor, role: write.role }))
-      .flatMap((write) => writePoints(write, writes)),
-    ...changesOf(notices, writes, targets).flatMap((change) => eventPoints(change, writes)),
+    ...writes.filter((write) => matchesActor(targets, { name: write.actor, role: write.role })).flatMap(ofWrite),
+    ...changesOf(notices, writes, targets, hidden).flatMap((change) => eventPoints(change, writes)),
   ]
-  const reachable = drafts.filter(({ steps }) => steps.every(({ atMs }) => atMs < durationMs))
+  const reachable = drafts.filter(
+    ({ steps, about }) =>
+      !hidden.hides(
+        'long-state',
+        about,
+        steps.some(({ atMs }) => atMs >= durationMs),
+      ),
+  )
   return reachable.map(({ steps, ...draft }, at) => ({
     ...draft,
     number: at + 1,
@@ -75,21 +83,26 @@ export function pointsOf({ writes, notices }: Reference, { seed, targets, durati
 
 /** Returns the names of the actors that made an effective write. */
 export function writersOf({ writes }: Reference): string[] {
-  return [...new Set(writes.filter(isEffective(writes)).map(({ actor }) => actor))].sort()
+  const filterOf = writeFilter(writes)
+  return [...new Set(writes.filter((write) => !filterOf(write)).map(({ actor }) => actor))].sort()
 }
 
-/**
- * A write is effective if it succeeded, concerns a relevant resource, and was the first to return its revision. This excludes no-op writes.
- */
-function isEffective(writes: readonly WriteRequest[]): (write: WriteRequest) => boolean {
+/** The filter for a write that is no part of a controller's work. */
+function backgroundFilter({ resource, role, verb, namespace }: WriteRequest): FilterName | undefined {
+  if (resource === 'nodes' && role === 'kubelet') return 'node-heartbeat'
+  const filter = filterOfResource(resource)
+  const isOwnLease = filter === 'lease-request' && !hasSystemLeases(namespace) && verb !== 'update' && verb !== 'patch'
+  return isOwnLease ? undefined : filter
+}
+
+/** Returns a function that gives the filter which hides a write. A write has stored something if it was the first to return its revision. */
+function writeFilter(writes: readonly WriteRequest[]): (write: WriteRequest) => FilterName | undefined {
   const first = new Map<number, WriteRequest>()
   for (const write of writes) if (write.revision !== undefined && !first.has(write.revision)) first.set(write.revision, write)
-  return (write) =>
-    write.done &&
-    !uninteresting.has(write.resource) &&
-    write.subresource !== 'token' &&
-    !write.resource.includes('reviews.') &&
-    (write.revision === undefined || first.get(write.revision) === write)
+  return (write) => {
+    const hasStored = write.done && write.subresource !== 'token' && (write.revision === undefined || first.get(write.revision) === write)
+    return backgroundFilter(write) ?? (hasStored ? undefined : 'idle-write')
+  }
 }
 
 function selectorOf({ actor, verb, resource, subresource, namespace, name }: WriteRequest): RequestSelector {
@@ -175,18 +188,25 @@ interface Change {
   readonly cause: WriteRequest
 }
 
-function changesOf(notices: readonly WatchNotice[], writes: readonly WriteRequest[], targets: readonly string[]): Change[] {
+function changesOf(notices: readonly WatchNotice[], writes: readonly WriteRequest[], targets: readonly string[], hidden: Hidden): Change[] {
   const last = new Map<string, WatchNotice>()
   const open = new Map<string, { notice: WatchNotice; cause: WriteRequest; next: WatchNotice | undefined }>()
   const found: Change[] = []
   for (const notice of notices) {
-    if (!matchesActor(targets, { name: notice.actor, role: notice.role }) || uninteresting.has(notice.resource)) continue
+    if (!matchesActor(targets, { name: notice.actor, role: notice.role })) continue
+    const cause = causeOf(notice, writes)
+    const subject = `${notice.actor} sees ${notice.resource} ${notice.namespace && `${notice.namespace}/`}${notice.name}`
+    const filter = cause && backgroundFilter(cause)
+    if (filter) {
+      hidden.add(filter, subject)
+      continue
+    }
     const key = `${notice.actor} ${notice.resource} ${notice.namespace}/${notice.name}`
     const before = open.get(key)
     if (before && !before.next) before.next = notice
-    const cause = requiresAction(last.get(key), notice) ? causeOf(notice, writes) : undefined
+    const isOfStatus = hidden.hides('status-event', subject, !requiresAction(last.get(key), notice))
     last.set(key, notice)
-    if (!cause) continue
+    if (!cause || isOfStatus) continue
     const change = { notice, cause, next: undefined }
     open.set(key, change)
     found.push(change)
@@ -245,7 +265,6 @@ function eventPoints({ notice, next, cause }: Change, writes: readonly WriteRequ
 function missedEvent(notice: WatchNotice, next: WatchNotice, cause: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
   const { actor, resource, namespace, name, type } = notice
   const lengthMs = Math.ceil(next.atMs - cause.atMs) + holdMs + 50
-  if (lengthMs > missedEventMsMax) return []
   // Only one step holds the request. Several holds would add up and shift the steps relative to each other.
   const first = triggerOf(cause, writes, 'before', 5)
   const when = triggerOf(cause, writes, 'before', 0)

@@ -4,8 +4,10 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
+import type { HiddenCount } from '../../base/obligations.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { canonicalActor } from '../../chaos/vocabulary.js'
+import { Hidden } from '../../checks/hidden.js'
 import { matchesActor } from '../../kernel/faults.js'
 import type { HostObserver } from '../../kernel/recording.js'
 import type { ScenarioOptions } from '../scenarios/scenario.js'
@@ -19,6 +21,9 @@ export interface Prepared {
   readonly objects: readonly KubeObject[]
   /** The possible targets: every actor that wrote something. */
   readonly writers: readonly string[]
+  readonly hidden: readonly HiddenCount[]
+  /** The actors that each named target, or else each of the scenario's own actors, stands for. */
+  readonly targets: readonly { readonly name: string; readonly actors: readonly string[]; readonly isNamed: boolean }[]
   /** The hash of the reference run. */
   readonly hash: string
 }
@@ -50,8 +55,9 @@ export async function prepare({ seed, targets: names, own, run }: PrepareOptions
   const reference = recorder.reference()
   const writers = writersOf(reference)
   const roles = new Map(reference.writes.map(({ actor, role }) => [actor, role]))
+  const actorsOf = (target: string): string[] => writers.filter((name) => matchesActor([target], { name, role: roles.get(name) ?? '' }))
   for (const target of targets ?? [])
-    if (!writers.some((name) => matchesActor([target], { name, role: roles.get(name) ?? '' })))
+    if (actorsOf(target).length === 0)
       throw new CodedError(
         'InvalidOption',
         `Cannot target "${target}": it makes no writes in this run; actors that do: ${writers.join(', ')}`,
@@ -60,5 +66,8 @@ export async function prepare({ seed, targets: names, own, run }: PrepareOptions
         },
       )
   const chosen = targets ?? (own.length > 0 ? own : writers.filter((name) => name !== 'cluster'))
-  return { points: pointsOf(reference, { seed, targets: chosen, durationMs }), objects: reference.objects, writers, hash }
+  const hidden = new Hidden()
+  const points = pointsOf(reference, { seed, targets: chosen, durationMs }, hidden)
+  const wanted = (targets ?? own).map((name) => ({ name, actors: [name, ...actorsOf(name)], isNamed: targets !== undefined }))
+  return { points, hidden: hidden.counts(), targets: wanted, objects: reference.objects, writers, hash }
 }

@@ -5,6 +5,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import { type RequestInfo, requestInfo } from '../../apiserver/pipeline/router.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
+import { isWriteVerb, qualifiedResource } from '../../checks/requests.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import type { HostObserver } from '../../kernel/recording.js'
 import { createObserver, type ObservedMessage } from '../observer.js'
@@ -65,7 +66,6 @@ export interface ReferenceRecorder {
   reference(): Reference
 }
 
-const writingVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 const decoder = new TextDecoder()
 
 export function recordReference(): ReferenceRecorder {
@@ -128,9 +128,9 @@ function fieldsOf(value: unknown): Fields {
 
 function writeOf({ name: actor, role }: ObservedMessage['actor'], params: Fields, atMs: number): WriteRequest | undefined {
   const info = infoOf(params)
-  if (!info || !writingVerbs.has(info.verb)) return undefined
+  if (!info || !isWriteVerb(info.verb)) return undefined
   const { verb, subresource, namespace, name } = info
-  const known = { actor, role, verb, resource: qualified(info), subresource, namespace, name }
+  const known = { actor, role, verb, resource: qualifiedResource(info), subresource, namespace, name }
   return { ...known, atMs, respondedMs: undefined, done: false, revision: undefined, object: name }
 }
 
@@ -140,10 +140,6 @@ function infoOf({ method, path }: Fields): RequestInfo | undefined {
   const [plain = '', query = ''] = path.split('?')
   const info = requestInfo(method, plain, new URLSearchParams(query))
   return info.type === 'resource' ? info : undefined
-}
-
-function qualified({ resource, group }: RequestInfo): string {
-  return group ? `${resource}.${group}` : resource
 }
 
 function recordResponse(write: WriteRequest, result: Fields, atMs: number): void {
@@ -171,7 +167,7 @@ function noticesOf({ name: actor, role }: ObservedMessage['actor'], info: Reques
         {
           actor,
           role,
-          resource: qualified(info),
+          resource: qualifiedResource(info),
           type,
           namespace: String(namespace ?? ''),
           name: String(name),

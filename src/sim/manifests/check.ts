@@ -63,6 +63,7 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     trials,
     witnesses: await Promise.all(witnesses),
     accepted,
+    named: check.steps ?? [],
     isDefaultSearch: seed === '1' && seeds >= usualSeeds,
   })
 }

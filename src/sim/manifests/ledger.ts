@@ -1,6 +1,7 @@
 /** Records what a rehearsal did and found. */
 import type { Explanation } from '../../api/causes/explanation.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { Hidden } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { ignoreNotFound } from '../../client/status-error.js'
 import type { ScenarioContext } from '../scenario-context.js'
@@ -26,6 +27,7 @@ export interface Problem extends Pick<Sighting, 'rule' | 'message' | 'field' | '
 export class Ledger {
   readonly assumed = new Assumptions()
   readonly skipped = new Set<string>()
+  readonly hidden = new Hidden()
   readonly doubts = new Set<string>()
   /** Whether the manifests from before an upgrade are being applied. */
   isOld = false
@@ -76,7 +78,7 @@ export class Ledger {
   add({ object, why, fromMs = 0, toMs = this.now(), ...problem }: Problem): void {
     const { isOld } = this
     const { workloads = isWorkload(object) ? [describeObject(object)] : [], rule } = problem
-    const isNote = problem.isNote || isOld
+    const isNote = problem.isNote || this.hidden.hides('before-upgrade', `${describeObject(object)}: ${rule}`, isOld)
     const id = findingId({ rule, object: referenceOf(object) })
     const known = this.#sightings.get(id)
     if (known && (isNote || !known.isNote)) return
@@ -112,6 +114,7 @@ export class Ledger {
       assumed: this.assumed.lines(),
       broken,
       skipped: [...this.skipped],
+      hidden: this.hidden.counts(),
       doubts: [...this.doubts],
     }
   }

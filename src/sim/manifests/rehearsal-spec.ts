@@ -1,6 +1,7 @@
 /** What one run of the manifests scenario is given, and what it returns. Both are plain data, so that it can run on any thread. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Taint } from '../../api/types/core-v1.js'
+import type { HiddenCount } from '../../base/obligations.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
 export interface NodeModel {
@@ -60,6 +61,8 @@ export interface RehearsalReport {
   readonly broken: readonly string[]
   /** What was left out, and why. */
   readonly skipped: readonly string[]
+  /** What filters made a note, or left to another finding. */
+  readonly hidden?: readonly HiddenCount[]
   /** What prevents a pass. */
   readonly doubts: readonly string[]
 }

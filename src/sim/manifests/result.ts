@@ -2,6 +2,7 @@
 import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatPath } from '../../base/schema.js'
 import { zoneLabel } from '../../chaos/nodes/select.js'
+import { hiddenLine, highestCounts } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { count, some } from '../../checks/report/parts.js'
 import { findingId } from './finding-id.js'
@@ -9,7 +10,7 @@ import type { Prepared } from './input/prepare.js'
 import { isWorkload } from './objects.js'
 import type { Sighting } from './rehearsal-spec.js'
 import type { Trial, Witness } from './shorten.js'
-import { kindOfStep, nameSteps, type StepKind } from './steps.js'
+import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
 import type { AcceptedManifestFinding, ManifestFinding, ManifestResult, SourceLocation } from './types.js'
 
 interface Search {
@@ -19,6 +20,8 @@ interface Search {
   /** One for each id. */
   readonly witnesses: readonly Witness[]
   readonly accepted: readonly AcceptedManifestFinding[]
+  /** The steps, or kinds of step, that the user asked for. */
+  readonly named: readonly string[]
   /** Whether it had the default seeds, at least. */
   readonly isDefaultSearch: boolean
 }
@@ -47,10 +50,12 @@ export function resultOf(search: Search): ManifestResult {
     witnesses.filter(({ sighting }) => sighting.isNote === isNote).map(findingOf),
   )
   const failures = findings.filter((one) => one.accepted === undefined).map(({ message }) => message)
-  const { reasons: _, ...assessment } = decide(failures, obligationsOf(search))
+  const hidden = highestCounts(trials.flatMap(({ report }) => report.hidden ?? []))
+  const { reasons: _, ...assessment } = decide(failures, [...obligationsOf(search), ...ofNamedSteps(search), ...hiddenLine(hidden)])
   const gap = gapOf(search)
   return {
     ...assessment,
+    hidden,
     findings,
     notes,
     assumed: [...new Set([...prepared.assumed, ...(trials[0]?.report.assumed ?? [])])],
@@ -119,4 +124,25 @@ function obligationsOf({ prepared: { spec }, trials }: Search): Obligation[] {
     ...trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
     ...trials.flatMap((trial) => trial.report.skipped.map(outOfScope)),
   ]
+}
+
+/** The installation, the upgrade and the validation are missing here, because they always check all that there is. */
+const needs: Readonly<Record<string, string>> = {
+  reapply: 'a workload that is installed, and does not look up its own replicas',
+  restart: 'a workload that has ready pods and rolls out by itself',
+  scale: 'a workload that has ready pods and does not name its node',
+  drain: 'a pod to evict on the node',
+  'stop-node': 'two nodes, and a running pod',
+  'stop-zone': `Nodes with two values of the label ${zoneLabel}, and a running pod`,
+}
+
+/** A step that the user named must have acted on something in some run, or have shown why it cannot finish. */
+function ofNamedSteps({ named, trials }: Search): Obligation[] {
+  return named.flatMap((name) => {
+    const kind = kindOfStep(name)
+    const hasRun = ({ report: { hits, sightings } }: Trial): boolean =>
+      Object.entries(hits).some(([step, n]) => selects(name, step) && (n > 0 || sightings.some((one) => one.step === kind && !one.isNote)))
+    const unmet = `the step ${name} had nothing to act on. It needs ${needs[kind]}. Change the manifests, or leave it out of --steps`
+    return needs[kind] && !trials.some(hasRun) ? [unmeasured(unmet)] : []
+  })
 }

@@ -28,9 +28,10 @@ export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeMod
   ]
 }
 
+export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
+
 /** The steps that the names select. An upgrade always runs, because the later steps act on its objects. Throws 'InvalidOption'. */
 export function selectSteps(all: readonly string[], names: readonly string[]): string[] {
-  const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
   const unknown = names.find((name) => name !== 'install' && !all.some((step) => selects(name, step)))
   if (unknown === undefined) return all.filter((step) => step === 'upgrade' || names.some((name) => selects(name, step)))
   const similar = all.filter((step) => kindOfStep(step) === kindOfStep(unknown))

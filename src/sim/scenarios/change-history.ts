@@ -27,7 +27,7 @@ export class ChangeHistory {
   readonly #newPods = new Set<string>()
   #isEnding = false
 
-  constructor({ kinds = new Set(), paths = [] }: Partial<EndStateMask>) {
+  constructor({ kinds = [], paths = [] }: EndStateMask) {
     this.#ignoredKinds = new Set([...ignoredKinds, ...kinds])
     this.#ignoredPaths = [...bookkeeping, ...paths]
   }

@@ -13,7 +13,7 @@ import type { WorkloadOptions } from '../../chaos/workload.js'
 import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import type { Invariant } from '../../checks/invariants/invariant.js'
 import { kubernetesInvariants } from '../../checks/invariants/kubernetes/catalog.js'
-import { defaultMask, type EndStateMask, sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
+import { type EndStateMask, sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
 import { createMonitor, type Monitor } from '../../checks/invariants/monitor.js'
 import type { Observed } from '../../checks/invariants/observed.js'
 import type { ScenarioContext } from '../scenario-context.js'
@@ -34,7 +34,7 @@ export interface CheckedScenario {
   /** Invariants to check in addition to the Kubernetes catalog. */
   readonly invariants?: readonly Invariant[]
   /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
-  readonly mask?: Partial<EndStateMask>
+  readonly mask?: EndStateMask
   /** Whether the scenario injects a fault itself, so that a random plan need not act. */
   readonly hasOwnFault?: boolean
   /** Whether it has a user's code, which cannot say that it has finished. Such a run must become idle, as directed runs always must. */
@@ -52,12 +52,8 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   const { clock } = sim.context
   const { reference, onEnd } = options
   const { invariants = [], mask = {} } = scenario
-  const whole: EndStateMask = {
-    kinds: new Set([...defaultMask.kinds, ...(mask.kinds ?? [])]),
-    paths: [...defaultMask.paths, ...(mask.paths ?? [])],
-  }
   const history = new ChangeHistory(mask)
-  const comparison = reference ? [sameEndState(reference, whole, (object) => history.scheduled.strip(object))] : []
+  const comparison = reference ? [sameEndState(reference, mask, (object) => history.scheduled.strip(object))] : []
   const monitor = createMonitor({ invariants: [...kubernetesInvariants, ...invariants, ...comparison] })
   let stop = (): void => {}
   const violated = new Promise<void>((resolve) => (stop = resolve))

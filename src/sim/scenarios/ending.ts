@@ -25,7 +25,8 @@ const listedMax = 5
 
 const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`
 
-const notIdle = (why: string): CodedError => new CodedError('Violated', `the cluster did not become idle: ${why}`)
+const notIdle = (why: string): CodedError =>
+  new CodedError('Violated', `the cluster did not become idle: ${why}`, { details: { symptom: 'not idle' } })
 
 /** The caller passes time and changes to the monitor, and ends the run at a violation. */
 export class Ending {

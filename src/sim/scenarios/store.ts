@@ -103,7 +103,9 @@ async function recovered({ context, replicas }: ScenarioContext, { leader, views
       ]).then(() => undefined, messageOf)
       if (failure === undefined) break
       if (context.clock.monotonic() > deadline)
-        throw new CodedError('Violated', `Recovers: ${name} is not responding ${recoveryMs} ms after the faults ended: ${failure}`)
+        throw new CodedError('Violated', `Recovers: ${name} is not responding ${recoveryMs} ms after the faults ended: ${failure}`, {
+          details: { symptom: 'Recovers' },
+        })
       await sleep(context.clock, 50)
     }
 }

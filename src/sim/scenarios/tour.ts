@@ -8,7 +8,7 @@ import { CodedError } from '../../base/errors.js'
 import { runPlan } from '../../chaos/nemesis.js'
 import { injectsConflicts } from '../../chaos/plan/plan.js'
 import { kubernetesInvariants } from '../../checks/invariants/kubernetes/catalog.js'
-import { defaultMask, sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
+import { sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
 import { createMonitor } from '../../checks/invariants/monitor.js'
 import type { Observed } from '../../checks/invariants/observed.js'
 import { describeViolation } from '../../checks/invariants/violation.js'
@@ -26,7 +26,7 @@ import { createBudget, runDaemonSet, runStatefulSet } from './tour/workloads.js'
 const bounds = { reactionMs: 8_000, convergenceMs: 30_000 }
 const nodeNames = ['node-1', 'node-2']
 /** The clients write ConfigMaps at random, so the comparison with the reference run ignores them. */
-const mask = { ...defaultMask, kinds: new Set([...defaultMask.kinds, 'ConfigMap']) }
+const mask = { kinds: ['ConfigMap'] }
 /** Longer than `bounds.reactionMs`, so that any missing reaction is overdue. */
 const overdueMs = 12_000
 const quietMs = 5_000

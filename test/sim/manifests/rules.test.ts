@@ -36,7 +36,7 @@ t.test('rollouts', async (t) => {
   t.match(notChecked.join(), /not selected.*manual: it has the update strategy OnDelete/)
 })
 
-t.test('one blocked drain does not hide another, or cause an outage', async (t) => {
+t.test('one blocked drain does not hide another, or cause an outage [filter: follow-on-outage]', async (t) => {
   const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 400 } }
   const { found, noted } = await rehearse(
     [
@@ -75,7 +75,7 @@ t.test('a pass that rests on a quick start or a shared volume has a note', async
   t.same(noted, ['drain-outage quick', 'shared-claim surge', 'single-replica recreate', 'single-replica surge'])
 })
 
-t.test('losing a node or a zone', async (t) => {
+t.test('losing a node or a zone [filter: placement-outage, unserved-outage]', async (t) => {
   const { found, noted } = await rehearse(
     [
       ...[node('a1', 'a'), node('a2', 'a'), node('b1', 'b')],
@@ -171,7 +171,7 @@ t.test('volumes of the input tie pods to their zone', async (t) => {
   t.same((await rehearse([local, volume('a'), volume('b'), db, service('db')], { steps: ['stop-zone'] })).found, found)
 })
 
-t.test('an upgrade', async (t) => {
+t.test('an upgrade [filter: before-upgrade]', async (t) => {
   const claim = (storage) => [
     { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } },
   ]

@@ -179,3 +179,18 @@ t.test('a check without evidence does not pass', async (t) => {
 t.test('shrinking leaves one step', async (t) => {
   t.match((await rehearse(fixture('tight-budget'), { shrink: true })).findings[0].replay.steps.join(), /^drain:node-\d$/)
 })
+
+t.test('a named step that cannot run prevents a pass, even beside one that can', async (t) => {
+  const objects = [
+    node('a1', 'a'),
+    node('a2', 'a'),
+    workload('w', { kind: 'StatefulSet', updateStrategy: { type: 'OnDelete' }, pod: { nodeName: 'a1' } }),
+  ]
+  const { outcome, notChecked } = await rehearse(objects, { steps: ['reapply', 'restart', 'scale', 'drain:a2', 'stop-node', 'stop-zone'] })
+  t.equal(outcome, 'inconclusive')
+  t.strictSame(
+    notChecked.flatMap((line) => /^the step (\S+) had nothing/.exec(line)?.[1] ?? []),
+    ['restart', 'scale', 'drain:a2', 'stop-zone'],
+  )
+  t.match(await rehearse(objects, { steps: ['stop-node'] }), { outcome: 'passed', hidden: [{ filter: 'unserved-outage', count: 1 }] })
+})

@@ -6,71 +6,73 @@
  */
 
 import type { KubeObject } from '../../../api/meta/object.js'
+import type { Node } from '../../../api/types/core-v1.js'
 import type { IPAddress } from '../../../api/types/networking-v1.js'
+import { isCustom } from '../../custom-resources.js'
+import { hasSystemLeases } from '../../requests.js'
 import { groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { maskGenerated, withoutGenerated } from './generated-values.js'
 import { isSame } from './same.js'
 
+/** What a scenario leaves out of the comparison, beyond the values that differ in every run. */
 export interface EndStateMask {
   /** Kinds to ignore. */
-  readonly kinds: ReadonlySet<string>
+  readonly kinds?: readonly string[]
   /** Field paths to ignore in every kind, such as `spec.nodeName`. `*` matches any one segment. */
-  readonly paths: readonly string[]
+  readonly paths?: readonly string[]
 }
 
-export const defaultMask: EndStateMask = {
-  kinds: new Set(['Event', 'events.k8s.io/Event', 'coordination.k8s.io/Lease', 'Node', 'Endpoints', 'apps/ControllerRevision']),
-  paths: [
-    'metadata.uid',
-    'metadata.resourceVersion',
-    'metadata.generation',
-    'metadata.creationTimestamp',
-    'metadata.managedFields',
-    'metadata.name',
-    'metadata.ownerReferences.*.uid',
-    'metadata.ownerReferences.*.name',
-    // A Job selects its pods by its uid.
-    'metadata.labels.controller-uid',
-    'metadata.labels.batch.kubernetes.io/controller-uid',
-    'spec.selector.matchLabels.batch.kubernetes.io/controller-uid',
-    'spec.template.metadata.labels.controller-uid',
-    'spec.template.metadata.labels.batch.kubernetes.io/controller-uid',
-    'metadata.annotations.deployment.kubernetes.io/revision',
-    'metadata.annotations.endpoints.kubernetes.io/last-change-trigger-time',
-    'spec.nodeName',
-    // A pod gets it from its node.
-    'metadata.labels.topology.kubernetes.io/zone',
-    'spec.clusterIP',
-    'spec.clusterIPs',
-    'spec.ports.*.nodePort',
-    'spec.volumes.*.name',
-    'spec.containers.*.volumeMounts.*.name',
-    'spec.initContainers.*.volumeMounts.*.name',
-    'status.observedGeneration',
-    'status.conditions',
-    'status.hostIP',
-    'status.hostIPs',
-    'status.podIP',
-    'status.podIPs',
-    'status.startTime',
-    'status.completionTime',
-    'status.failed',
-    'status.containerStatuses.*.volumeMounts.*.name',
-    'status.containerStatuses.*.containerID',
-    'status.containerStatuses.*.imageID',
-    'status.containerStatuses.*.volumeMounts.*.name',
-    'status.containerStatuses.*.restartCount',
-    'status.containerStatuses.*.lastState',
-    'status.containerStatuses.*.state.*.startedAt',
-    'status.containerStatuses.*.state.*.finishedAt',
-    'status.containerStatuses.*.state.*.containerID',
-    'status.initContainerStatuses',
-    'status.collisionCount',
-    'endpoints',
-    'data.ca.crt',
-  ],
-}
+/** The fields that differ between any two runs. */
+export const unstablePaths: readonly string[] = [
+  'metadata.uid',
+  'metadata.resourceVersion',
+  'metadata.generation',
+  'metadata.creationTimestamp',
+  'metadata.managedFields',
+  'metadata.name',
+  'metadata.ownerReferences.*.uid',
+  'metadata.ownerReferences.*.name',
+  // A Job selects its pods by its uid.
+  'metadata.labels.controller-uid',
+  'metadata.labels.batch.kubernetes.io/controller-uid',
+  'spec.selector.matchLabels.batch.kubernetes.io/controller-uid',
+  'spec.template.metadata.labels.controller-uid',
+  'spec.template.metadata.labels.batch.kubernetes.io/controller-uid',
+  'metadata.annotations.deployment.kubernetes.io/revision',
+  'metadata.annotations.endpoints.kubernetes.io/last-change-trigger-time',
+  'spec.nodeName',
+  // A pod gets it from its node.
+  'metadata.labels.topology.kubernetes.io/zone',
+  'spec.clusterIP',
+  'spec.clusterIPs',
+  'spec.ports.*.nodePort',
+  'spec.volumes.*.name',
+  'spec.containers.*.volumeMounts.*.name',
+  'spec.initContainers.*.volumeMounts.*.name',
+  'status.observedGeneration',
+  'status.conditions',
+  'status.hostIP',
+  'status.hostIPs',
+  'status.podIP',
+  'status.podIPs',
+  'status.startTime',
+  'status.completionTime',
+  'status.failed',
+  'status.containerStatuses.*.volumeMounts.*.name',
+  'status.containerStatuses.*.containerID',
+  'status.containerStatuses.*.imageID',
+  'status.containerStatuses.*.volumeMounts.*.name',
+  'status.containerStatuses.*.restartCount',
+  'status.containerStatuses.*.lastState',
+  'status.containerStatuses.*.state.*.startedAt',
+  'status.containerStatuses.*.state.*.finishedAt',
+  'status.containerStatuses.*.state.*.containerID',
+  'status.initContainerStatuses',
+  'status.collisionCount',
+  'endpoints',
+  'data.ca.crt',
+]
 
 /**
  * Returns an invariant that compares the final state with `reference`, the final objects of the reference run. `partOf` selects what to
@@ -78,7 +80,7 @@ export const defaultMask: EndStateMask = {
  */
 export function sameEndState(
   reference: readonly KubeObject[],
-  mask: EndStateMask = defaultMask,
+  mask: EndStateMask = {},
   partOf = (object: KubeObject): KubeObject | undefined => object,
 ): Invariant {
   return {
@@ -101,11 +103,7 @@ export interface Difference {
 }
 
 /** Lists the objects whose count or content differs between two final states. */
-export function compareEndStates(
-  reference: readonly KubeObject[],
-  actual: readonly KubeObject[],
-  mask: EndStateMask = defaultMask,
-): Difference[] {
+export function compareEndStates(reference: readonly KubeObject[], actual: readonly KubeObject[], mask: EndStateMask = {}): Difference[] {
   const [wanted, found] = [groupByName(reference, mask), groupByName(actual, mask)]
   return [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
     const [want = [], have = []] = [wanted.get(object), found.get(object)]
@@ -127,14 +125,47 @@ export function maskObject(object: KubeObject, paths: readonly string[]): unknow
   return withoutGenerated(withoutPaths(object, paths.map(segments)))
 }
 
+/** The controller of a custom resource decides these itself. */
+const customPaths = unstablePaths.filter((path) => path !== 'status.conditions' && path !== 'status.failed')
+
+/** Leaves out reports, heartbeats, and what Kubernetes derives from other objects. */
+function comparedPart(object: KubeObject): KubeObject | undefined {
+  const { apiVersion, kind, metadata } = object
+  switch (groupKindOf(object)) {
+    case 'Event':
+    case 'events.k8s.io/Event':
+    case 'apps/ControllerRevision':
+      return undefined
+    case 'Endpoints':
+      return metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ? undefined : object
+    case 'coordination.k8s.io/Lease':
+      return hasSystemLeases(metadata.namespace) ? undefined : { apiVersion, kind, metadata }
+    case 'Node': {
+      const { spec: { taints = [], unschedulable = false } = {}, status: { capacity = {} } = {} } = object as Node
+      const chosen = taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/'))
+      return { apiVersion, kind, metadata, spec: { taints: chosen, unschedulable }, status: { capacity } }
+    }
+    default:
+      return isCustom(object) ? withConditionsByType(object) : object
+  }
+}
+
+/** The order of conditions, and their reasons and messages, depend on the way that led to them. */
+function withConditionsByType(object: KubeObject): KubeObject {
+  const { conditions, ...status } = Object(object['status'])
+  if (!Array.isArray(conditions)) return object
+  return { ...object, status: { ...status, conditions: Object.fromEntries(conditions.map((one) => [one?.type, { status: one?.status }])) } }
+}
+
 function groupByName(objects: readonly KubeObject[], mask: EndStateMask): Map<string, unknown[]> {
   const byUid = new Map(objects.map((object) => [object.metadata.uid ?? '', object]))
   const found = new Map<string, unknown[]>()
   for (const object of objects) {
-    if (mask.kinds.has(groupKindOf(object))) continue
+    const part = mask.kinds?.includes(groupKindOf(object)) ? undefined : comparedPart(object)
+    if (!part) continue
     const { namespace } = object.metadata
     const key = `${object.kind} ${namespace ? `${namespace}/` : ''}${maskGenerated(stableName(object, byUid))}`
-    const masked = maskObject(object, mask.paths)
+    const masked = maskObject(part, [...(isCustom(object) ? customPaths : unstablePaths), ...(mask.paths ?? [])])
     const known = found.get(key)
     if (known) known.push(masked)
     else found.set(key, [masked])

@@ -37,11 +37,10 @@ export async function openLoopback(port: number, gateway: Server, folder: string
   }
   let foreignNames = 0
   let hasNameServer = false
-  let unansweredName: string | undefined
   async function answer(question: Question): Promise<DnsResponse> {
     if (relay) await simulated?.view.catchUp()
     const response = simulated?.view.lookUp(question)
-    if (!relay && response?.answers.length && !question.name.startsWith('kubernetes.default')) unansweredName ??= question.name
+    if (!relay && response?.answers.length && !question.name.startsWith('kubernetes.default')) simulated?.view.noteUnanswered(question.name)
     if (!response) foreignNames++
     await relay?.sync()
     // Without stand-ins, a cluster name fails as it does on the machine's network.
@@ -83,7 +82,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
       const { refused, unreachable } = count()
       return { refused, unreachable: unreachable + foreignNames }
     }
-    return { prefix, failedConnections, unansweredName: () => unansweredName, close, ...(relay && { standIns: relay }) }
+    return { prefix, failedConnections, close, ...(relay && { standIns: relay }) }
   } catch (error) {
     close()
     throw error

@@ -93,6 +93,7 @@ export class AvailabilityWatch implements Watcher {
 
   /** Ignores what happens to these workloads from now on. */
   excuse(workloads: readonly string[]): void {
+    for (const workload of workloads) this.#run.ledger.hidden.add('follow-on-outage', workload)
     this.#groups = this.#groups.filter(({ members, dip }) => dip || !members.some(({ workload }) => workloads.includes(workload)))
   }
 
@@ -165,6 +166,7 @@ export class AvailabilityWatch implements Watcher {
         remedy: 'Use a selector that matches both the old and the new pods.',
       }
     }
+    if (members.length === 1) ledger.hidden.add('unserved-outage', name)
     if (workload.kind === 'Pod' && members.length === 1) return undefined
     if (members.length === 1) {
       // A Service can select one pod of a StatefulSet.
@@ -188,6 +190,7 @@ export class AvailabilityWatch implements Watcher {
     const reason =
       excuse ??
       (isServed ? (isReplicated ? undefined : 'Each is the only replica of its workload.') : 'No Service in the input selects them.')
+    if (reason) ledger.hidden.add(excuse ? 'placement-outage' : 'unserved-outage', name)
     return {
       rule: `${disruption}-outage`,
       object: workload,

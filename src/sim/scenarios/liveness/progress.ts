@@ -49,7 +49,9 @@ async function problemOf({ context: { clock } }: ScenarioContext, round: Round, 
 
 export function notServed({ broken }: Minority, problem: string): CodedError {
   const faults = broken.map(({ name, breakage }) => `${name} ${breakage}`).join(' and ')
-  return new CodedError('Violated', `MajorityServes: while ${faults || 'no replica is broken'}, ${problem}`)
+  return new CodedError('Violated', `MajorityServes: while ${faults || 'no replica is broken'}, ${problem}`, {
+    details: { symptom: 'MajorityServes' },
+  })
 }
 
 /** Reads a watch up to the first matching item, and leaves it open. */

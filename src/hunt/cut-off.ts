@@ -1,0 +1,79 @@
+/** Decides which custom resources may have an old status, because a reconcile ended at a connection that nothing answers. */
+import type { KubeObject } from '../api/meta/object.js'
+import { isCustom } from '../checks/custom-resources.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import { isSame } from '../checks/invariants/kubernetes/same.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
+import type { StoredEvent } from './observer.js'
+
+/** A line of output or a name that was looked up, with the store's revision at that time. */
+export interface Dated {
+  readonly text: string
+  readonly revision: number
+}
+
+export interface Unanswered {
+  /** The ids of the custom resources whose status may be old. */
+  readonly cutOff: readonly string[]
+}
+
+interface Target {
+  readonly object: Unstructured
+  readonly port: string | undefined
+}
+
+/** The pods and Services whose address or DNS name is in the text. */
+function targetsIn(text: string, objects: readonly Unstructured[]): Target[] {
+  const servers = objects.filter(({ apiVersion, kind }) => apiVersion === 'v1' && (kind === 'Pod' || kind === 'Service'))
+  return [...text.matchAll(/(lookup )?([\w.-]+)(?::(\d+))?/g)].flatMap(([, lookup, host = '', port]) => {
+    const [name, ...domain] = host.split('.')
+    const isNamed = ({ kind, metadata, spec }: Unstructured): boolean =>
+      kind === 'Pod'
+        ? name === spec?.hostname && domain[0] === spec?.subdomain
+        : name === metadata.name && (domain.length > 0 ? domain[0] === metadata.namespace : Boolean(port ?? lookup))
+    return servers.filter((one) => ipOf(one) === host || isNamed(one)).map((object) => ({ object, port }))
+  })
+}
+
+const ipOf = ({ kind, spec, status }: Unstructured): string | undefined => (kind === 'Pod' ? status?.podIP : spec?.clusterIP)
+
+/** Whether a stand-in now answers where this connection failed. `addresses` are IP:PORT. */
+export function isAnswered({ text }: Dated, objects: readonly KubeObject[], addresses: readonly string[]): boolean {
+  const all = objects as readonly Unstructured[]
+  return targetsIn(text, all).some(({ object, port }) => {
+    const isMember = ({ kind, metadata: { namespace, labels } }: Unstructured): boolean =>
+      kind === 'Pod' &&
+      namespace === object.metadata.namespace &&
+      Object.entries(object.spec.selector ?? {}).every(([key, value]) => labels?.[key] === value)
+    const ips = (ipOf(object) === 'None' ? all.filter(isMember) : [object]).map(ipOf)
+    return ips.some((ip) => addresses.some((address) => (port ? address === `${ip}:${port}` : address.startsWith(`${ip}:`))))
+  })
+}
+
+/** An operator that writes its error into the status has not got past it. A condition's type, such as Degraded, says nothing by itself. */
+function showsError(value: unknown): boolean {
+  if (typeof value === 'string') return /error|fail|refused|unreachable|unable to|cannot|no such host/i.test(value)
+  return typeof value === 'object' && Object.entries(value ?? {}).some(([key, item]) => key !== 'type' && showsError(item))
+}
+
+/** The custom resources for which a connection has failed since the operator last wrote a status without an error. */
+export function cutOffResources(failures: readonly Dated[], objects: readonly KubeObject[], events: readonly StoredEvent[]): string[] {
+  const byUid = new Map(objects.map((one) => [one.metadata.uid, one]))
+  const concerns = failures.map(({ text, revision }) => {
+    const owners = new Set(targetsIn(text, objects as readonly Unstructured[]).map(({ object }) => byUid.get(object.metadata.uid)))
+    for (const one of owners) for (const { uid } of one?.metadata.ownerReferences ?? []) owners.add(byUid.get(uid))
+    return { revision, owners: [...owners] }
+  })
+  function isCutOff(resource: KubeObject): boolean {
+    const written = events.findLast(
+      ({ type, object, previous }) =>
+        object.metadata.uid === resource.metadata.uid &&
+        (type === 'ADDED' || !(isSame(object['status'], previous?.['status']) || showsError(object['status']))),
+    )
+    const since = Number(written?.object.metadata.resourceVersion ?? 0)
+    return concerns.some(
+      ({ revision, owners }) => revision >= since && (owners.includes(resource) || !owners.some((one) => one?.kind === resource.kind)),
+    )
+  }
+  return objects.filter(isCustom).filter(isCutOff).map(describeObject)
+}

@@ -1,0 +1,51 @@
+/** What a failed run keeps of a live cluster. */
+import t from 'tap'
+import { reportHtml } from '../../src/chaos/report/html.js'
+import { LogExcerpt } from '../../src/checks/diagnostics/log-excerpt.js'
+import { startCluster } from '../support/cluster.js'
+
+t.setTimeout(120_000)
+
+t.test('an excerpt is bounded, joins reads that overlap, and is masked before it is cut', async (t) => {
+  const excerpt = new LogExcerpt()
+  await excerpt.read(['1 a\n2 ', 'b\n2 b\n'].map((text) => Buffer.from(text)))
+  await excerpt.read([Buffer.from('1 a\n2 b\n2 b\n2 b\n3 c')])
+  t.strictSame(excerpt.lines(String), ['1 a', '2 b', '2 b', '2 b', '3 c'])
+  await excerpt.read([Buffer.from(`${'4 more\n'.repeat(50_000)}5 ${'x'.repeat(1_994)}password${'x'.repeat(1e6)}\n6 end\n`)])
+  const text = excerpt.lines((line) => line.replace('password', '<secret>')).join('\n')
+  t.ok(text.length < 80_000)
+  t.match(text, /^1 a\n.*\(\d+ lines were left out\).*6 end$/s)
+  t.notMatch(text, 'pass')
+})
+
+t.test('a failure keeps the logs of a deleted pod and of an earlier run, without Secrets', async (t) => {
+  const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, replicas: 1 })
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' }, stringData: { password: 'hunter2-hunter2' } }
+  const pod = (name) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'app', image: 'nginx' }] } })
+  await cluster.apply([secret, pod('gone'), pod('crashed')])
+  for (const name of ['gone', 'crashed']) await cluster.pods.writeLog(name, `<b>${name}</b> uses hunter2-hunter2`)
+  const plan = { name: 'p', duration: '1s', stableFor: 0 }
+  t.equal((await cluster.chaos.run(plan).result).diagnostics, undefined)
+
+  const probes = [
+    { name: 'secret', phases: 'during', abort: true, check: { type: 'object', path: '/api/v1/namespaces/default/secrets/s' } },
+  ]
+  const run = cluster.chaos.run({ ...plan, duration: '2m', probes })
+  for await (const { type } of run) if (type === 'probe') break
+  await cluster.pods.crash('crashed', { exitCode: 3 })
+  await cluster.delete(pod('gone'))
+  await cluster.delete(secret)
+  const result = await run.result
+  const { logs, pods, events, gaps } = result.diagnostics
+  t.strictSame(gaps, [])
+  t.strictSame(logs.flatMap(({ lines }) => lines.flatMap((line) => /<b>.*/.exec(line)?.[0] ?? [])).sort(), [
+    '<b>crashed</b> uses <secret>',
+    '<b>gone</b> uses <secret>',
+  ])
+  t.match(pods, [/crashed: Running.*last exit code 3/, /gone \(deleted\)/])
+  t.match(events.join('\n'), 'Killing Pod default/gone')
+  const html = reportHtml(result)
+  t.match(html, /<h2>Timeline.*<a href="#log-2"><rect.*<pre id="log-2">/s)
+  t.notMatch(html + JSON.stringify(result), 'hunter2')
+  t.notMatch(html, '<b>gone')
+})
