@@ -115,6 +115,8 @@ class Run {
     this.#phase = new FaultPhase(cluster.clock)
     this.#log = new EventLog(cluster.clock, (event) => {
       this.#recovery.observe(event)
+      if (event.type === 'injected' && 'selector' in event.fault)
+        for (const pod of event.actors) this.#recorder?.namespaces.add(pod.split('/')[0])
       for (const client of this.#clients) client.observe(event)
       options.onEvent?.(event)
     })

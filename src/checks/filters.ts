@@ -150,7 +150,7 @@ export const filters = {
   'status-without-application': {
     hides: 'status fields of an operator that cannot reach its application',
     objects: 'A custom resource, unless the connection was to the pods of another one of its kind',
-    when: 'From a failed connection to a simulated pod until a stand-in answers there, or the operator writes a status without an error. The same must happen without faults',
+    when: 'From a failed connection to a simulated pod until a stand-in answers there, or the operator writes a status that reports neither an error nor a wait. The same must happen without faults',
     why: 'A reconcile may end before it writes the status',
   },
   'retained-claim': {
@@ -204,7 +204,7 @@ export const filters = {
   'missed-change-action': {
     hides: 'actions that a missed change made unnecessary',
     objects: 'Pods that have their current ConfigMaps and Secrets, Jobs, and keys of Secrets',
-    when: 'In a change that the operator missed, and later',
+    when: 'In the changes that the operator saw as one',
     why: 'Two changes that arrive together can need one action or none',
   },
   'scheduled-job': {

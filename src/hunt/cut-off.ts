@@ -1,5 +1,6 @@
 /** Decides which custom resources may have an old status, because a reconcile ended at a connection that nothing answers. */
 import type { KubeObject } from '../api/meta/object.js'
+import { isRecord } from '../base/records.js'
 import { isCustom } from '../checks/custom-resources.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isSame } from '../checks/invariants/kubernetes/same.js'
@@ -50,13 +51,19 @@ export function isAnswered({ text }: Dated, objects: readonly KubeObject[], addr
   })
 }
 
-/** An operator that writes its error into the status has not got past it. A condition's type, such as Degraded, says nothing by itself. */
-function showsError(value: unknown): boolean {
-  if (typeof value === 'string') return /error|fail|refused|unreachable|unable to|cannot|no such host/i.test(value)
-  return typeof value === 'object' && Object.entries(value ?? {}).some(([key, item]) => key !== 'type' && showsError(item))
+const heldUp =
+  /(?<!\bno )\b(errors?|fail(ed|ing|ure)|refused|unreachable|unable|cannot|no such host|pending|waiting|initiali[sz]ing|creating|starting|not ready)\b/i
+
+/** Whether a status reports an error or a wait. An operator that writes one after a failed connection has not got past that. */
+function isHeldUp(value: unknown, key = ''): boolean {
+  if (typeof value === 'string')
+    return /(message|reason|error|phase|state|status)s?$/i.test(key) && heldUp.test(value.replace(/(?<=[a-z])(?=[A-Z])/g, ' '))
+  if (Array.isArray(value)) return value.some((item) => isHeldUp(item, key))
+  if (!isRecord(value)) return false
+  return (value['type'] === 'Ready' && value['status'] !== 'True') || Object.entries(value).some(([name, item]) => isHeldUp(item, name))
 }
 
-/** The custom resources for which a connection has failed since the operator last wrote a status without an error. */
+/** The custom resources for which a connection has failed since the operator last wrote a status without an error or a wait. */
 export function cutOffResources(failures: readonly Dated[], objects: readonly KubeObject[], events: readonly StoredEvent[]): string[] {
   const byUid = new Map(objects.map((one) => [one.metadata.uid, one]))
   const concerns = failures.map(({ text, revision }) => {
@@ -68,7 +75,7 @@ export function cutOffResources(failures: readonly Dated[], objects: readonly Ku
     const written = events.findLast(
       ({ type, object, previous }) =>
         object.metadata.uid === resource.metadata.uid &&
-        (type === 'ADDED' || !(isSame(object['status'], previous?.['status']) || showsError(object['status']))),
+        (type === 'ADDED' || !(isSame(object['status'], previous?.['status']) || isHeldUp(object['status']))),
     )
     const since = Number(written?.object.metadata.resourceVersion ?? 0)
     return concerns.some(

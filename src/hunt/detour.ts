@@ -13,6 +13,8 @@ export type DetourKind = 'lag' | 'skip' | 'rollback'
 export interface Skip {
   /** The first change whose state the operator never saw. */
   readonly change: number
+  /** The last such change. */
+  readonly through: number
   /** The objects that were deleted from that change on. */
   readonly deletedSince: ReadonlySet<string>
   /** The skipped changes created their objects or were undone, so the operator had nothing to update. */
@@ -35,7 +37,12 @@ export function skipOf(run: Recording, skipped: readonly number[], read: FieldRe
     const remaining = editedPaths({ ...target, object }, read)
     return !editedPaths(target, read).some((path) => remaining.includes(path))
   })
-  return { change: first, deletedSince: new Set(deleted.map(({ object }) => describeObject(object))), needsNoUpdate }
+  return {
+    change: first,
+    through: Math.max(...skipped),
+    deletedSince: new Set(deleted.map(({ object }) => describeObject(object))),
+    needsNoUpdate,
+  }
 }
 
 const claimId = (namespace: string | undefined, name: string): string =>

@@ -67,7 +67,7 @@ export const effectLines = ({ failures, differences }: Finding): string[] =>
 
 /** One line, for the progress and the summary. */
 export const findingTitle = (finding: Finding): string =>
-  `${effectLines(finding)[0]} (${finding.accepted ? 'accepted' : (finding.harm ?? 'failed')}): ${finding.description}`
+  `${finding.differences.map(headline)[0] ?? finding.failures[0]?.check} (${finding.accepted ? 'accepted' : (finding.harm ?? 'failed')}): ${finding.description}`
 
 /** An entry for the file of accepted findings. It is invalid until it has a reason. */
 export const acceptEntry = ({ id = '', fault }: Finding): string =>

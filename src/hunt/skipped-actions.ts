@@ -9,7 +9,7 @@ import type { Hidden } from '../checks/hidden.js'
 import { describeObject, groupKindOf } from '../checks/invariants/cluster-state.js'
 import { ofKind } from '../checks/invariants/kinds.js'
 import { isSame } from '../checks/invariants/kubernetes/same.js'
-import { isService } from '../checks/invariants/pod-health.js'
+import { isService, restartsOf } from '../checks/invariants/pod-health.js'
 import type { Detour } from './detour.js'
 import type { FieldReader } from './fields.js'
 import type { Recording, Write } from './recording.js'
@@ -18,8 +18,8 @@ import type { Difference } from './types.js'
 export interface Actions {
   /** The pods that exist, with the change in which each was created and what has changed since it started. */
   readonly pods: readonly { readonly id: string; readonly change: number; readonly outdated: readonly string[] }[]
-  /** The ids of the pods that were deleted. */
-  readonly deleted: readonly string[]
+  /** The pods that were deleted, with what had changed by then. */
+  readonly deleted: readonly { readonly id: string; readonly outdated: readonly string[] }[]
   /** The tasks that the operator ran, and the keys that it renewed. */
   readonly done: readonly { readonly id: string; readonly path: string; readonly change: number }[]
 }
@@ -37,43 +37,64 @@ function idOf({ kind, metadata }: KubeObject): string {
   return describeObject({ kind, metadata: isGenerated ? { ...metadata, name: `${prefix}*` } : metadata })
 }
 
+interface Input {
+  readonly id: string
+  /** Default: all. */
+  readonly keys: readonly string[] | undefined
+}
+
 /** The ConfigMaps and Secrets that the pod reads. */
-function inputsOf({ metadata, spec }: Pod): string[] {
+function inputsOf({ metadata, spec }: Pod): Input[] {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
   const pairs = [
-    ...containers.flatMap(({ envFrom = [] }) => envFrom.map(({ configMapRef, secretRef }) => [configMapRef?.name, secretRef?.name])),
-    ...containers.flatMap(({ env = [] }) => env.map(({ valueFrom }) => [valueFrom?.configMapKeyRef?.name, valueFrom?.secretKeyRef?.name])),
-    ...(spec?.volumes ?? []).flatMap(({ configMap, secret, projected }) => [
-      [configMap?.name, secret?.secretName],
-      ...(projected?.sources ?? []).map((source) => [source.configMap?.name, source.secret?.name]),
-    ]),
+    ...containers.flatMap(({ envFrom = [] }) => envFrom.map(({ configMapRef, secretRef }) => [configMapRef, secretRef])),
+    ...containers.flatMap(({ env = [] }) => env.map(({ valueFrom }) => [valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef])),
+    ...(spec?.volumes ?? []).flatMap((volume) =>
+      [volume, ...(volume.projected?.sources ?? [])].map(({ configMap, secret }) => [configMap, secret]),
+    ),
   ]
-  const ids = (kind: string, name: string | undefined): string[] => (name ? [`${kind} ${metadata.namespace}/${name}`] : [])
-  return [...new Set(pairs.flatMap(([configMap, secret]) => [...ids('ConfigMap', configMap), ...ids('Secret', secret)]))]
+  function inputOf(kind: string, reference: object | undefined): Input[] {
+    const {
+      secretName,
+      name = secretName,
+      key,
+      items,
+    }: { secretName?: string; name?: string; key?: string; items?: { key: string }[] } = reference ?? {}
+    return name ? [{ id: `${kind} ${metadata.namespace}/${name}`, keys: key ? [key] : items?.map((item) => item.key) }] : []
+  }
+  return pairs.flatMap(([configMap, secret]) => [...inputOf('ConfigMap', configMap), ...inputOf('Secret', secret)])
 }
 
 export function actionsOf({ events, changes, writes }: Recording, objects: readonly KubeObject[], read: FieldReader): Actions {
-  const histories = grouped(
-    events.map((event, offset) => ({ ...event, offset })),
-    ({ object }) => describeObject(object),
-  )
-  const contentOf = (object: KubeObject | undefined): unknown =>
-    [...((object && read(object)) ?? [])].filter(([path]) => /^(data|binaryData)\./.test(path)).sort()
-  function hasChangedSince(input: string, started: number): boolean {
-    const later = (histories.get(input) ?? []).filter(({ offset }) => offset > started)
-    return later[0]?.previous !== undefined && !isSame(contentOf(later[0].previous), contentOf(later.at(-1)?.object))
+  const numbered = events.map((event, offset) => ({ ...event, offset }))
+  const histories = grouped(numbered, ({ object }) => describeObject(object))
+  const historyOf = (pod: KubeObject) =>
+    (histories.get(describeObject(pod)) ?? []).filter(({ object }) => object.metadata.uid === pod.metadata.uid)
+  const contentOf = (object: KubeObject | undefined, { keys }: Input): unknown =>
+    [...((object && read(object)) ?? [])]
+      .filter(([path]) => /^(data|binaryData)\./.test(path) && (keys?.includes(path.replace(/^\w+\./, '')) ?? true))
+      .sort()
+
+  /** The inputs that changed between the pod's latest start and the event at `end`. */
+  function outdatedAt(pod: KubeObject & Pod, end: number): string[] {
+    const isLatestRun = (version: Pod): boolean => version.status?.phase === 'Running' && restartsOf(version) === restartsOf(pod)
+    const started = historyOf(pod).find(({ object }) => isLatestRun(object as Pod))?.offset ?? end
+    return inputsOf(pod).flatMap((input) => {
+      const later = (histories.get(input.id) ?? []).filter(({ offset }) => offset > started && offset < end)
+      return later[0]?.previous && !isSame(contentOf(later[0].previous, input), contentOf(later.at(-1)?.object, input)) ? input.id : []
+    })
   }
+
   const pods = objects.flatMap((object) => {
     const pod = ofKind('Pod', object)
     if (!pod || !read(pod) || !isService(pod) || pod.metadata.deletionTimestamp) return []
-    const own = (histories.get(describeObject(pod)) ?? []).filter((event) => event.object.metadata.uid === pod.metadata.uid)
-    const created = own[0]?.type === 'ADDED' ? own[0].offset : -1
-    const started =
-      created < 0 ? created : (own.find((event) => (event.object as Pod).status?.phase === 'Running')?.offset ?? events.length)
-    const change = changes.filter(({ offset }) => offset <= created).length
-    return { id: idOf(pod), change, outdated: inputsOf(pod).filter((input) => hasChangedSince(input, started)) }
+    const created = historyOf(pod).find(({ type }) => type === 'ADDED')?.offset ?? -1
+    return { id: idOf(pod), change: changes.filter(({ offset }) => offset <= created).length, outdated: outdatedAt(pod, events.length) }
   })
-  const deleted = events.filter(({ type, object }) => type === 'DELETED' && object.kind === 'Pod').map(({ object }) => idOf(object))
+  const deleted = numbered.flatMap(({ type, object, offset }) => {
+    const pod = type === 'DELETED' && ofKind('Pod', object)
+    return pod ? { id: idOf(pod), outdated: outdatedAt(pod, offset) } : []
+  })
   return { pods, deleted, done: writes.flatMap((write) => doneBy(write, read)) }
 }
 
@@ -87,6 +108,8 @@ function doneBy({ change, event: { type, object, previous } }: Write, read: Fiel
   return keys.map(([path]) => ({ id, change, path: `${path}.${actionPaths.renewed}` }))
 }
 
+const anyNameOf = (id: string): string => id.replace(/[^/]*$/, '*')
+
 /** `references` have the stages of each run without faults. */
 export function skippedActions(
   references: readonly (readonly Stage[])[],
@@ -96,6 +119,7 @@ export function skippedActions(
 ): Difference[] {
   const usual = references.flatMap((stages) => stages[stage]?.actions ?? [])
   if (!actions || usual.length === 0) return []
+  const skip = detour?.skip
   const found = new Map<string, Difference>()
   const report = (object: string, path: string, expected: string, actual: string): void =>
     void found.set(object + path, {
@@ -104,11 +128,17 @@ export function skippedActions(
       fields: [{ path, expected: JSON.stringify(expected), actual: JSON.stringify(actual) }],
     })
   const isExcused = (id: string, change: number): boolean =>
-    hidden.hides('missed-change-action', id, change >= (detour?.skip?.change ?? Number.POSITIVE_INFINITY))
+    hidden.hides(
+      'missed-change-action',
+      id,
+      skip !== undefined && stage > skip.change && change >= skip.change && change <= skip.through + 1,
+    )
 
   for (const { id, change, outdated } of actions.pods) {
-    const isKeptCurrent = (input: string): boolean =>
-      usual.every(({ pods, deleted }) => deleted.includes(id) && !pods.some((pod) => pod.id === id && pod.outdated.includes(input)))
+    const isKeptCurrent = (input: string): boolean => {
+      const lacksIt = (pod: Actions['deleted'][number]): boolean => pod.id === id && pod.outdated.includes(input)
+      return usual.every(({ pods, deleted }) => deleted.some(lacksIt) && !pods.some(lacksIt))
+    }
     const input = outdated.find(isKeptCurrent)
     const replacedIn = Math.min(...references.map((stages) => replacementOf(stages, stage, id, change)))
     if (input) report(id, actionPaths.replaced, `after ${input} changed`, 'never, so it still has the old content')
@@ -116,14 +146,16 @@ export function skippedActions(
   }
 
   // A name that differs between the runs without faults is generated, so only the kind is compared.
-  const keyOf = (id: string): string => (usual.every(({ done }) => done.some((one) => one.id === id)) ? id : id.replace(/[^/]*$/, '*'))
+  const keyOf = (id: string): string => (usual.every(({ done }) => done.some((one) => one.id === id)) ? id : anyNameOf(id))
   for (const { id, path, change } of usual[0]?.done ?? []) {
     const changesOf = ({ done }: Actions): number[] =>
       done.filter((one) => one.path === path && keyOf(one.id) === keyOf(id)).map((one) => one.change)
     const own = changesOf(actions)
     const isSkipped =
       own.every((one) => one < change) && usual.map(changesOf).every((all) => all.includes(change) && all.length > own.length)
-    if (isSkipped && !isExcused(keyOf(id), change)) report(keyOf(id), path, `in change ${change}`, 'never')
+    // A task can be named after a generation or an attempt.
+    const hasOtherName = actions.done.some((one) => one.path === path && one.change >= change && keyOf(one.id) === anyNameOf(id))
+    if (isSkipped && !hasOtherName && !isExcused(keyOf(id), change)) report(keyOf(id), path, `in change ${change}`, 'never')
   }
   return [...found.values()]
 }

@@ -67,6 +67,10 @@ t.test('Jobs and pods that set an application up', { timeout: 400_000 }, async (
   t.match(JSON.stringify(error.details.diagnostics.logs), 'cannot use <secret>')
   await t.rejects(deploy(cluster, [job('vanishes', failing, { ttlSecondsAfterFinished: 0 })], {}), { code: 'StartFailed' })
 
+  const seed = pod('seed', 'sleep 3; exit 1')
+  seed.spec.containers[0].readinessProbe = undefined
+  await t.rejects(deploy(cluster, [seed, job('beside', 'sleep 30')], {}), { message: /pod seed failed/ }, 'a pod that was ready at first')
+
   await cluster.reset()
   const refused = job('refused', 'true', { template: { spec: { ...spec('true'), serviceAccountName: 'absent' } } })
   const notices = []

@@ -128,6 +128,9 @@ t.test('what the deadline cuts short has neither passed nor been confirmed', asy
   t.strictSame(late.checked, ['a', 'b'])
   t.ok(late.notChecked.includes('c: the time budget ended it'))
   t.match(await cutAt('abcc', { abc: failure }), { summary: 'abcc inconclusive', run: failure })
+  const deadline = new AbortController()
+  const doubtful = (runs) => (runs === '--abc' ? result('inconclusive') : runs === '--abc-' && (deadline.abort() ?? result('aborted')))
+  t.match((await searchWith(doubtful, { isFresh: false, deadline: deadline.signal })).reasons, [/check for damage/])
   const early = await searchWith(() => false, {
     deadline: AbortSignal.abort(),
     plansFor: () => Promise.reject(new Error('aborted')),

@@ -2,6 +2,8 @@
 import t from 'tap'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { LogExcerpt } from '../../src/checks/diagnostics/log-excerpt.js'
+import { DiagnosticsRecorder } from '../../src/checks/diagnostics/recorder.js'
+import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { startCluster } from '../support/cluster.js'
 
 t.setTimeout(120_000)
@@ -48,4 +50,22 @@ t.test('a failure keeps the logs of a deleted pod and of an earlier run, without
   t.match(html, /<h2>Timeline.*<a href="#log-2"><rect.*<pre id="log-2">/s)
   t.notMatch(html + JSON.stringify(result), 'hunter2')
   t.notMatch(html, '<b>gone')
+})
+
+t.test('many healthy pods leave room for the latest crash', async (t) => {
+  const transport = {
+    request: async () => ({ status: 200, headers: {}, body: Buffer.from('{"items":[],"metadata":{}}') }),
+    open: async () => ({ status: 200, chunks: [Buffer.from('1 line')] }),
+  }
+  const recorder = new DiagnosticsRecorder({ transport, clock: createSystemClock(), follows: true })
+  for (let n = 0; n < 120; n++) {
+    const containerStatuses = [{ name: 'c', restartCount: Number(n >= 50), state: { running: {} } }]
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], containerStatuses }
+    recorder.observe({ apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'n', name: `p${n}`, uid: `${n}` }, status })
+  }
+  const { logs, gaps } = await recorder.collect()
+  t.strictSame([logs.length, logs.at(-1).pod], [64, 'n/p119'])
+  t.match(gaps, [/left out/])
+  transport.request = () => Promise.reject(new Error('down'))
+  t.strictSame((await recorder.collect()).logs, [], 'without the Secrets, nothing is kept')
 })

@@ -79,3 +79,17 @@ t.test('a final state has what a controller decides about Nodes, Leases, Endpoin
     t.strictSame(compareEndStates(one, other, { kinds: ['Node', 'Endpoints'], paths: ['status.conditions', 'metadata.labels'] }), [])
   }
 })
+
+t.test('a condition that an error added may stay, but only as False', async (t) => {
+  const thing = (status?) => [
+    {
+      apiVersion: 'example.com/v1',
+      kind: 'Thing',
+      metadata: { name: 'a' },
+      ...(status && { status: { conditions: [{ type: 'Degraded', status }] } }),
+    },
+  ]
+  t.equal(compareEndStates(thing(), thing('False')).length, 0)
+  t.equal(compareEndStates(thing(), thing('True')).length, 1)
+  t.equal(compareEndStates(thing('False'), thing()).length, 1)
+})

@@ -188,6 +188,7 @@ t.test('an action that never happens', async (t) => {
   const settings = (color) => put('ConfigMap c', { namespace, data: { color } })
   const server = (containers) => create('Pod p', { namespace, spec: { containers }, status: { phase: 'Running' } })
   const [reader, plain] = [server([{ envFrom: [{ configMapRef: { name: 'c' } }] }]), server([])]
+  const narrow = server([{ env: [{ valueFrom: { configMapKeyRef: { name: 'c', key: 'size' } } }] }])
   const restart = (one) => [remove('Pod p'), one]
   const job = (name?) => (log) => {
     for (const step of brief(`Job ${name ?? `j${serial++}`}`, { namespace, apiVersion: 'batch/v1' }).flat()) step(log)
@@ -216,6 +217,20 @@ t.test('an action that never happens', async (t) => {
     ['a restart that came sooner', [plain, [], restart(plain)], [plain, restart(plain), []], []],
     ['settings that were undone unseen', [red, blue, [settings('red'), restart(reader)]], [red, fault('skip'), []], []],
     ['settings that arrived late [filter: missed-change-action]', [red, blue, []], [red, fault('skip'), settings('blue')], stale],
+    ['a Job in a change after the missed one', [[], [], job('m')], [fault('skip'), [], []], ['Job n/m: <ran>']],
+    ['a Job that is named after its attempt', [job('m-1')], [job('m-2')], []],
+    [
+      'a key that the pod does not read',
+      [
+        [settings('red'), narrow],
+        [settings('blue'), restart(narrow)],
+      ],
+      [
+        [settings('red'), narrow],
+        [restart(narrow), settings('blue')],
+      ],
+      [],
+    ],
     ['a migration', [job('m'), job('m')], [job('m'), []], ['Job n/m: <ran>']],
     ['a Job with a generated name', [[], job()], [[], []], ['Job n/*: <ran>']],
     ['that Job under another name', [[], job()], [[], job()], []],

@@ -184,6 +184,10 @@ t.test(
     t.strictSame(cutOff(line, { started: true }, '5'), ['Thing a'], 'a status from before it')
     t.strictSame(cutOff(line, conditions(['Failed', 'False']), '6'), [], 'a later status')
     t.strictSame(cutOff(line, { message: line }, '6'), ['Thing a'], 'a later status that reports it')
+    for (const status of [{ phase: 'Initializing' }, conditions(['Ready', 'False'])])
+      t.strictSame(cutOff(line, status, '6'), ['Thing a'], 'a wait')
+    for (const status of [{ master: 'error-db-0', state: 'failover' }, conditions(['Degraded', 'False', 'NoErrors'])])
+      t.strictSame(cutOff(line, status, '6'), [], 'words that only resemble an error')
     t.strictSame(
       ['10.96.0.7:80', '10.96.0.7:8080', '10.96.0.70:80'].map((address) => isAnswered({ text: line }, [db], [address])),
       [true, false, false],

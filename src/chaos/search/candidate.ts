@@ -10,7 +10,7 @@ export interface Candidate {
   readonly required: boolean
 }
 
-export interface MissingFault {
+interface MissingFault {
   /** The fault's type. */
   readonly fault: string
   /** Why it cannot run, and what it needs. */

@@ -21,8 +21,8 @@ export interface SearchOptions extends SearchLimits {
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
   readonly signal: AbortSignal
-  /** Called when a try has failed, and again if that is confirmed. It gets the result so far, and the run of that try. */
-  readonly onFailure?: (result: SearchResult, run: ChaosResult) => Promise<void>
+  /** Called when a try has failed, and again if that is confirmed. It gets the result so far. */
+  readonly onFailure?: (result: SearchResult) => Promise<void>
   readonly onFinding?: (title: string) => void
 }
 
@@ -60,6 +60,8 @@ class Search {
   readonly #contention: ContentionResult[] = []
   #hidden: HiddenCount[] = []
   #round = 1
+  /** Whether the last try may have left damage, and the run that looks for it has not ended. */
+  #isUnchecked = false
   #latest: ChaosResult | undefined
   #shown: Pick<SearchResult, 'run' | 'shown'> = {}
   /** The first run without faults on a reused installation. */
@@ -75,7 +77,7 @@ class Search {
     const { signal, deadline, onFailure, onFinding } = this.#options
     const tries = this.#tries
     const loop = new SearchLoop(this.#options, {
-      save: () => this.#latest?.verdict.outcome === 'failed' && onFailure?.(this.#result(), this.#latest),
+      save: () => this.#latest?.verdict.outcome === 'failed' && onFailure?.(this.#result()),
       findings: () => tries.filter(({ outcome }) => outcome === 'failed').map((one) => ({ id: one.title, title: describeFailure(one) })),
       announce: (title) => onFinding?.(title),
     })
@@ -92,6 +94,7 @@ class Search {
     } catch (error) {
       if (!signal.aborted && !deadline?.aborted) return this.#result(`the search stopped early: ${messageOf(error)}`)
     }
+    if (this.#isUnchecked && !signal.aborted) return this.#result('the time budget ended the check for damage after an inconclusive try')
     if (signal.aborted) return this.#result('the search was interrupted')
     return this.#result(tries.length === 0 ? 'the time budget ran out before the first try. Raise --budget' : undefined)
   }
@@ -154,12 +157,15 @@ class Search {
     if (outcome === 'failed' || !run || this.#options.signal.aborted) return false
     if (outcome !== 'unconfirmed' && (!hasStarted(run) || run.verdict.outcome === 'aborted'))
       throw new Error(run.verdict.reasons.join('; '))
+    this.#isUnchecked = outcome === 'inconclusive'
     if (outcome === 'inconclusive' || outcome === 'unconfirmed') await this.#requireHealth('a try has left damage')
+    this.#isUnchecked = false
     return true
   }
 
   async #confirm({ tried, run }: Attempt): Promise<Attempt> {
     const symptoms = symptomsOf(run)
+    let hasRunAgain = false
     let symptom = symptoms.find((one) => this.#suspected.has(one))
     for (const one of symptoms) this.#suspected.add(one)
     for (let n = 0; !symptom && n < confirmationsMax && (n === 0 || !this.#options.isOutOfTime()); n++) {
@@ -167,9 +173,13 @@ class Search {
       if ((await this.#control())?.isDamage) return { tried: { ...tried, outcome: 'failed' }, run }
       const again = await this.#run(tried.plan, 'Confirming the failure')
       if (isProven(again)) return { tried: { ...tried, outcome: 'failed', reasons: again.verdict.reasons }, run: again }
+      hasRunAgain ||= again.verdict.outcome === 'passed' || again.verdict.outcome === 'failed'
       symptom = symptomsOf(again).find((one) => symptoms.includes(one))
     }
-    return { tried: symptom ? { ...tried, outcome: 'failed', repeated: true, symptom } : { ...tried, repeated: false }, run }
+    return {
+      tried: symptom ? { ...tried, outcome: 'failed', repeated: true, symptom } : { ...tried, ...(hasRunAgain && { repeated: false }) },
+      run,
+    }
   }
 
   /** What a run without faults finds on a reused installation. */
@@ -188,12 +198,12 @@ class Search {
       )
   }
 
-  /** Rejects if the run was cancelled, because it then shows nothing about another run. */
+  /** Rejects if the run was cancelled before it had failed, because it then shows nothing about another run. */
   async #run(plan: Plan, title: string): Promise<ChaosResult> {
     const { run, signal, deadline } = this.#options
     for (const one of [signal, deadline]) one?.throwIfAborted()
     const result = await run(plan, title)
-    for (const one of [signal, deadline]) one?.throwIfAborted()
+    if (result.verdict.outcome !== 'failed') for (const one of [signal, deadline]) one?.throwIfAborted()
     return result
   }
 }

@@ -57,12 +57,12 @@ export function assessSearch(facts: SearchFacts): Decision {
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
     // A watch or a final read that never completes may be a bug, so no other try makes up for it.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
+    ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
     ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
     ...hiddenLine(facts.hidden),
     ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
-    ...tries.flatMap(obligationOf),
     ...ofWholeSearch.map((one) => ({ ...one, optional: allowPartial })),
   ])
 }
@@ -106,7 +106,7 @@ function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPar
 }
 
 export function describeFailure({ title, reasons, repeated }: Try): string {
-  const confirmation = repeated === undefined ? 'not run again' : repeated ? 'confirmed by another run' : 'not repeated by another run'
+  const confirmation = repeated === undefined ? 'seen once' : repeated ? 'confirmed by another run' : 'not repeated by another run'
   return `${title} (${confirmation}): ${reasons[0]}`
 }
 

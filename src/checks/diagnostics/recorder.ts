@@ -38,7 +38,7 @@ interface KeptLog {
 
 const podsMax = 200
 const eventsMax = 500
-/** Half of these are reserved for pods in trouble. */
+/** Half of these are reserved for pods in trouble and preferred namespaces. */
 const logsMax = 64
 const earlierLinesMax = 5_000
 const collectMsMax = 5_000
@@ -48,11 +48,14 @@ const isInTrouble = (pod: Pod): boolean => restartsOf(pod) > 0 || !(isUp(pod) ||
 
 export class DiagnosticsRecorder {
   readonly secrets: SecretValues
+  /** The logs of these namespaces are preferred. */
+  readonly namespaces = new Set<string | undefined>()
   readonly #options: RecorderOptions
   /** These two are by uid, with the latest change last. */
   readonly #pods = new Map<string | undefined, Pod>()
   readonly #events = new Map<string | undefined, Event>()
   readonly #logs = new Map<string, KeptLog>()
+  readonly #dropped = new Set<string>()
   readonly #gaps = new Set<string>()
   readonly #following = new AbortController()
 
@@ -102,7 +105,7 @@ export class DiagnosticsRecorder {
       this.list(pods, limit.signal).catch(unread('the latest pods')),
       this.list(events, limit.signal).catch(unread('the latest Events')),
     ])
-    await Promise.all((current ?? []).toReversed().flatMap((pod) => runsOf(pod).map((run) => this.#read(pod, run, false, limit.signal))))
+    await Promise.all((current ?? []).flatMap((pod) => runsOf(pod).map((run) => this.#read(pod, run, false, limit.signal))))
     timer.cancel()
     if (!known) return { pods: [], events: [], logs: [], gaps: [...this.#gaps] }
     const mask = (text: string): string => this.secrets.mask(text)
@@ -127,9 +130,18 @@ export class DiagnosticsRecorder {
     this.#gaps.add(`Only the ${most} ${what} that changed last were kept`)
   }
 
+  #makeRoom(pod: Pod, run: ContainerRun): boolean {
+    const isWanted = isInTrouble(pod) || this.namespaces.has(pod.metadata.namespace)
+    if (this.#logs.size < (isWanted ? logsMax : logsMax / 2)) return true
+    this.#gaps.add(`Some logs were left out. The limit is ${logsMax}, and half of that for healthy pods that are far from the faults`)
+    if (!isWanted || this.#dropped.has(run.id)) return false
+    const [oldest = ''] = this.#logs.keys()
+    this.#dropped.add(oldest)
+    return this.#logs.delete(oldest)
+  }
+
   async #read(pod: Pod, run: ContainerRun, follow: boolean, signal: AbortSignal): Promise<void> {
-    if (!this.#logs.has(run.id) && this.#logs.size >= (isInTrouble(pod) ? logsMax : logsMax / 2))
-      return void this.#gaps.add(`Some logs were left out. The limit is ${logsMax}, and half of that for healthy pods`)
+    if (!this.#logs.has(run.id) && !this.#makeRoom(pod, run)) return
     const log = this.#logs.get(run.id) ?? { run, excerpt: new LogExcerpt(), problem: 'it was gone before it could be read' }
     this.#logs.set(run.id, log)
     const query = `container=${run.container}&timestamps=true&tailLines=${earlierLinesMax}&${run.isPrevious ? 'previous=true' : `follow=${follow}`}`

@@ -9,7 +9,7 @@ import type { Plan } from '../../chaos/plan/plan.js'
 import { mayHaveTraffic, testPodRefs } from '../../chaos/plan/workloads.js'
 import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { describeProblem, isUp } from '../../checks/invariants/pod-health.js'
-import { isAwaited } from '../../checks/set-up.js'
+import { isAwaited, whyUnready } from '../../checks/set-up.js'
 import { recordDiagnostics } from '../../cluster/drivers/diagnostics.js'
 import { checkPowerLoss } from '../../cluster/drivers/runtime-checks.js'
 import type { CallOptions, Cluster, Unstructured } from '../../index.js'
@@ -31,6 +31,7 @@ export async function deploy(cluster: Cluster, objects: readonly Unstructured[],
   const limits = callOptionsOf(options)
   const applied = await cluster.apply(objects, limits)
   const recorder = recordDiagnostics(cluster)
+  for (const object of applied) recorder.observe(object as KubeObject)
   try {
     const awaited = applied.filter(
       (one) => isAwaited(one as KubeObject) && !(one.kind === 'Job' && options.plan && isUnderTest(one, options.plan, applied)),
@@ -74,6 +75,8 @@ function unfinishedWork({ kind, metadata, status }: Unstructured): string | unde
 async function awaitOperators(cluster: Cluster, resources: readonly Unstructured[], limits: CallOptions): Promise<string | undefined> {
   const namespaces = new Set(resources.map(namespaceOf))
   const deadline = performance.now() + (limits.timeoutMs ?? 0) + operatorQuietMs
+  // An operator may replace a Job that failed, so that does not end the set-up.
+  let failedJob: string | undefined
   for (let known = '', since = performance.now(); performance.now() - since < operatorQuietMs; await sleep(500, undefined, limits)) {
     const pods = (await cluster.client.list('pods', { ...limits, allNamespaces: true })).filter((pod) =>
       namespaces.has(pod.metadata.namespace ?? ''),
@@ -83,17 +86,16 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
     const current = await Promise.all(resources.map((one) => currentOf(cluster, one, limits)))
     const isTheirs = ({ metadata }: Unstructured): boolean =>
       resources.some((one) => one.metadata.uid === metadata.ownerReferences?.[0]?.uid)
-    const job = (await cluster.client.list('jobs', { ...limits, allNamespaces: true })).find((one) => isTheirs(one) && one.status?.active)
-    const problem = unready
-      ? describeProblem(unready)
-      : job
-        ? `Job ${job.metadata.name} has not completed`
-        : current.map((one) => one && unfinishedWork(one)).find(Boolean)
+    const jobs = (await cluster.client.list('jobs', { ...limits, allNamespaces: true })).filter(isTheirs) as KubeObject[]
+    const states = jobs.filter(isAwaited).flatMap((job) => whyUnready(job, job, []) ?? [])
+    failedJob = states.find(({ isFinal }) => isFinal)?.message
+    const work = states.find(({ isFinal }) => !isFinal)?.message ?? current.map((one) => one && unfinishedWork(one)).find(Boolean)
+    const problem = unready ? describeProblem(unready) : work
     const uids = pods.map(({ metadata }) => metadata.uid).join()
     if (problem || uids !== known) [known, since] = [uids, performance.now()]
     if (performance.now() > deadline) return `Warning: the run starts although ${problem ?? 'pods are still being replaced'}`
   }
-  return undefined
+  return failedJob && `Warning: the run starts although ${failedJob}`
 }
 
 /** Keeps the objects that have no namespace. Deleting a Namespace or a CRD would delete more than the manifests list. */

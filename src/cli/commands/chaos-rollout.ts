@@ -6,7 +6,7 @@ import { CodedError, codeOf } from '../../base/errors.js'
 import { shortLine } from '../../checks/diagnostics/log-excerpt.js'
 import type { DiagnosticsRecorder } from '../../checks/diagnostics/recorder.js'
 import { formatDuration } from '../../checks/duration.js'
-import { containersOf, hasCompleted, isUp, upForMs } from '../../checks/invariants/pod-health.js'
+import { containersOf, hasCompleted, isService, isUp, upForMs } from '../../checks/invariants/pod-health.js'
 import { obstacleOf, refusalsIn, whyUnready } from '../../checks/set-up.js'
 import { events, pods, secrets } from '../../client/resources.js'
 import type { CallOptions, Cluster, Unstructured } from '../../index.js'
@@ -38,14 +38,23 @@ export async function awaitRollout(
 ): Promise<void> {
   const { timeoutMs = rolloutMsDefault, signal = new AbortController().signal, isPatient, onNotice } = options
   const explain = explainer(cluster, recorder, signal)
-  const isNear = ({ metadata }: Pod | Event): boolean => applied.some((one) => one.metadata.namespace === metadata.namespace)
+  const isNear = ({ metadata }: Pod): boolean => applied.some((one) => one.metadata.namespace === metadata.namespace)
   const began = performance.now()
   const reported = new Set<string | undefined>()
   const isNews = ({ uid }: { readonly uid?: string | undefined }): boolean => !reported.has(uid) && Boolean(reported.add(uid))
   let [awaited, readyAt, movedAt] = [applied, began, began]
   for (; ; await sleep(pollMs, undefined, { signal })) {
     const current = await Promise.all(awaited.map((one) => currentOf(cluster, one, { signal })))
-    const [allPods, allEvents] = await Promise.all([recorder.list(pods, signal), recorder.list(events, signal)])
+    const [allPods, allEvents] = await Promise.all([
+      recorder.list(pods, signal),
+      recorder.list(events, signal),
+      recorder.list(secrets, signal),
+    ])
+    // A pod that runs to completion is ready while it runs, and can still fail.
+    const failed = allPods.find(
+      ({ metadata, status }) => status?.phase === 'Failed' && applied.some((one) => one.metadata.uid === metadata.uid),
+    )
+    if (failed) throw new CodedError('StartFailed', await explain('Cannot set up the application:', [failed], []))
     const states = awaited.map((one, i) => whyUnready(one as KubeObject, current[i] as KubeObject, allEvents))
     const unready = states.filter((state) => state !== undefined)
     if (unready.length === 0) return
@@ -53,18 +62,15 @@ export async function awaitRollout(
     if (unready.length < awaited.length) readyAt = now
     awaited = awaited.filter((_, i) => states[i])
 
-    const isOfAwaitedJob = ({ metadata }: Pod): boolean =>
-      awaited.some((one) => one.kind === 'Job' && one.metadata.uid === metadata.ownerReferences?.[0]?.uid)
-    const open = allPods.filter((pod) => isNear(pod) && !hasCompleted(pod) && (!isUp(pod) || isOfAwaitedJob(pod)))
-    const blocked = open.filter(obstacleOf)
-    const refusals = refusalsIn(allEvents).filter(
-      (one) => isNear(one) && applied.some(({ metadata }) => Number(metadata.resourceVersion) < Number(one.metadata.resourceVersion)),
-    )
+    const isOwn = (pod: Pod): boolean => awaited.some((one) => belongsTo(pod, one))
+    const open = allPods.filter((pod) => isNear(pod) && !hasCompleted(pod) && (!isUp(pod) || (isOwn(pod) && !isService(pod))))
+    const blocked = open.filter(isOwn).filter(obstacleOf)
+    const refusals = refusalsIn(allEvents).filter((event) => awaited.some((one) => isAbout(event, one)))
     const isRetrying = (pod: Pod): boolean =>
       reported.has(pod.metadata.uid) &&
       containersOf(pod).some(({ restartCount }) => restartCount > 0) &&
       upForMs(pod, Date.now()) < runningMsMin
-    if (open.length + refusals.length === 0 || open.some((pod) => !blocked.includes(pod) && !isRetrying(pod))) movedAt = now
+    if (blocked.length + refusals.length === 0 || open.some((pod) => !obstacleOf(pod) && !isRetrying(pod))) movedAt = now
 
     const final = unready.find(({ isFinal }) => isFinal)
     const names = unready.map(({ message }) => message).join('; ')
@@ -80,6 +86,18 @@ export async function awaitRollout(
     const refused = refusals.filter(({ involvedObject }) => isNews(involvedObject))
     if (news.length + refused.length > 0) onNotice?.(await explain('Still waiting, but:', news, refused))
   }
+}
+
+/** A Deployment creates its pods through ReplicaSets, which are named after it. */
+function isAbout({ metadata, involvedObject: { uid, kind, name = '' } }: Event, { metadata: applied }: Unstructured): boolean {
+  const isOfReplicaSet = kind === 'ReplicaSet' && metadata.namespace === applied.namespace && name.replace(/-\w+$/, '') === applied.name
+  return uid === applied.uid || (isOfReplicaSet && Number(metadata.resourceVersion) > Number(applied.resourceVersion))
+}
+
+function belongsTo({ metadata: { uid, namespace, ownerReferences: [owner] = [] } }: Pod, { metadata }: Unstructured): boolean {
+  const isOfReplicaSet =
+    owner?.kind === 'ReplicaSet' && namespace === metadata.namespace && owner.name.replace(/-\w+$/, '') === metadata.name
+  return isOfReplicaSet || [uid, owner?.uid].includes(metadata.uid)
 }
 
 /** The function returns a title with the refusals, and with the pods' problems and last lines. Secrets are masked in it. */

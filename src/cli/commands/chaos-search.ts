@@ -1,4 +1,6 @@
 /** `troupe chaos run --random --budget`: tries plans until one fails, and reports what it covered. */
+
+import { isProven } from '../../chaos/confirmation.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportHtml } from '../../chaos/report/html.js'
 import { type SearchSummary, searchText } from '../../chaos/report/search.js'
@@ -107,6 +109,7 @@ async function searchAndReport(
   const progress = (line: string): void => note(`[${spent()}] ${line}`)
   const onEvent = (event: ChaosEvent): void => void ((event.type === 'injected' || event.type === 'phase') && printProgress(event))
   if (!cluster.isFresh) note('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
+  let failures = 0
   const warned = new Set<string>()
   const found = await search(base, {
     ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, allowPartial, isFresh: cluster.isFresh },
@@ -120,9 +123,15 @@ async function searchAndReport(
       progress(title)
       const result = await cluster.run(plan, { mayIdle: false, onEvent })
       progress([result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '))
+      // The search's report shows one run, and only a proof is sure to be that one.
+      const file =
+        result.verdict.outcome === 'failed' &&
+        !isProven(result) &&
+        (await keepReport(options, plan, `failure-${++failures}`, reportHtml(result)))
+      if (file) note(`The report of this run is in ${file}`)
       return result
     },
-    onFailure: (soFar, run) => saveFailure(options, soFar, run),
+    onFailure: (soFar) => saveSoFar(options, soFar),
     onFinding: (title) => progress(`Found: ${title}`),
   })
   const { run = emptyRun(base), ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
@@ -139,13 +148,10 @@ async function save(options: RunOptions, run: ChaosResult, summary: SearchSummar
   return writeReports(options, run, summary)
 }
 
-/** Saves the result so far. A later failure may replace that, so one that has not repeated also gets a report of its own. */
-async function saveFailure(options: RunOptions, { run: shown, ...summary }: SearchResult, run: ChaosResult): Promise<void> {
+/** Saves the result so far to the files that can be written again. */
+async function saveSoFar(options: RunOptions, { run, ...summary }: SearchResult): Promise<void> {
   const [report, junit, savePlan] = await Promise.all([options.report, options.junit, options.savePlan].map(ifRewritable))
-  await save({ ...options, report, junit, savePlan }, shown ?? run, summary)
-  if (shown === run && summary.tries.at(-1)?.repeated !== false) return
-  const file = await keepReport(options, run.plan, `try-${summary.tries.length}`, reportHtml(run))
-  if (file) note(`The report of this try is in ${file}`)
+  if (run) await save({ ...options, report, junit, savePlan }, run, summary)
 }
 
 function emptyRun(plan: Plan): ChaosResult {

@@ -133,7 +133,7 @@ export class Installer {
       const [refusal] = refusalsIn(eventsIn(this.#parts.observer))
       return pending && `${nameOf(pending)} to be ready${refusal ? ` (${this.#parts.observer.secrets.mask(refusal.message ?? '')})` : ''}`
     })
-    await awaitJobs(this.#parts, objects as readonly KubeObject[])
+    await awaitJobs(this.#parts, objects as readonly KubeObject[], this.#deadline)
   }
 
   /** The operator may still be creating certificates and webhook configurations. */

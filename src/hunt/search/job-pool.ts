@@ -54,6 +54,10 @@ export class JobPool {
     return [first, ...others]
   }
 
+  get isOpen(): boolean {
+    return this.#jobs.length > 0
+  }
+
   /** Opens the first job. */
   async open(): Promise<void> {
     const { settings, machine, createJob } = this.#options

@@ -8,6 +8,7 @@ import { withSampleChanges } from '../explore/sample-result.js'
 import { maskEvidence } from '../mask-evidence.js'
 import type { Settings } from '../options.js'
 import { findingTitle } from '../report-text.js'
+import { operatorError } from '../run-errors.js'
 import { keyOf, type Symptom } from '../symptoms.js'
 import type { AcceptedFinding, Finding, HuntProgress, HuntResult, PointKind } from '../types.js'
 import { reviewAccepted } from './accepted.js'
@@ -228,10 +229,17 @@ export class Search {
   /** The deadline came during the learning. What an earlier hunt has tested is kept, so that this result can be resumed too. */
   #resultWithoutPoints(): HuntResult {
     const { settings, budget, fingerprint, choices, earlier } = this.#options
-    const { points, findings } = this.#ledger
+    const { findings } = this.#ledger
+    const points = earlier?.points ?? []
+    const runner = this.#pool.isOpen ? this.#pool.jobs[0].runner : undefined
+    const step = runner?.reference?.workload.step?.description
+    const place = runner
+      ? operatorError(runner.testbed, 'NotSettled', step ? `The run was at the step "${step}".` : 'The operator was starting.').message
+      : 'The cluster was still being set up.'
+    const suspects = [...this.#earlySuspects.keys()].map((plan) => `Unconfirmed failure: ${titleOf(plan).description}.`)
     const reason = 'The time budget ran out before the runs without faults had finished. Raise --budget.'
     const { reasons: _, ...assessment } = decide(findings.filter(failsHunt).map(findingTitle), [unmeasured(reason)])
-    const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, reason], fingerprint }
+    const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, ...suspects, reason, place], fingerprint }
     return {
       ...earlier,
       ...assessment,

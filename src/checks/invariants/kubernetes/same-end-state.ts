@@ -104,7 +104,7 @@ export interface Difference {
 
 /** Lists the objects whose count or content differs between two final states. */
 export function compareEndStates(reference: readonly KubeObject[], actual: readonly KubeObject[], mask: EndStateMask = {}): Difference[] {
-  const [wanted, found] = [groupByName(reference, mask), groupByName(actual, mask)]
+  const [wanted, found] = [groupByName(reference, mask), groupByName(withoutClearedConditions(actual, reference), mask)]
   return [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
     const [want = [], have = []] = [wanted.get(object), found.get(object)]
     if (want.length !== have.length)
@@ -125,8 +125,8 @@ export function maskObject(object: KubeObject, paths: readonly string[]): unknow
   return withoutGenerated(withoutPaths(object, paths.map(segments)))
 }
 
-/** The controller of a custom resource decides these itself. */
-const customPaths = unstablePaths.filter((path) => path !== 'status.conditions' && path !== 'status.failed')
+/** The controller of a custom resource decides its conditions itself. */
+const customPaths = unstablePaths.filter((path) => path !== 'status.conditions')
 
 /** Leaves out reports, heartbeats, and what Kubernetes derives from other objects. */
 function comparedPart(object: KubeObject): KubeObject | undefined {
@@ -150,11 +150,22 @@ function comparedPart(object: KubeObject): KubeObject | undefined {
   }
 }
 
+/** A condition such as Degraded can appear with the first error, and stay as False when that is over. */
+function withoutClearedConditions(actual: readonly KubeObject[], reference: readonly KubeObject[]): KubeObject[] {
+  const usual = new Set(reference.flatMap((object) => conditionsOf(object).map(({ type }) => `${object.kind} ${type}`)))
+  return actual.map((object) => {
+    const conditions = conditionsOf(object).filter(({ type, status }) => status !== 'False' || usual.has(`${object.kind} ${type}`))
+    return conditions.length < conditionsOf(object).length ? { ...object, status: { ...Object(object['status']), conditions } } : object
+  })
+}
+
+const conditionsOf = (object: KubeObject): { readonly type?: string; readonly status?: string }[] =>
+  [Object(object['status']).conditions ?? []].flat().map(Object)
+
 /** The order of conditions, and their reasons and messages, depend on the way that led to them. */
 function withConditionsByType(object: KubeObject): KubeObject {
-  const { conditions, ...status } = Object(object['status'])
-  if (!Array.isArray(conditions)) return object
-  return { ...object, status: { ...status, conditions: Object.fromEntries(conditions.map((one) => [one?.type, { status: one?.status }])) } }
+  const conditions = Object.fromEntries(conditionsOf(object).map(({ type, status }) => [type, { status }]))
+  return { ...object, status: { ...Object(object['status']), conditions } }
 }
 
 function groupByName(objects: readonly KubeObject[], mask: EndStateMask): Map<string, unknown[]> {
