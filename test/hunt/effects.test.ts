@@ -6,6 +6,7 @@ import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { Budget } from '../../src/checks/search/budget.js'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
 import { faults } from '../../src/hunt/faults/catalog.js'
 import { resolveSettings } from '../../src/hunt/options.js'
@@ -86,7 +87,9 @@ t.test('on one testbed', { skip, timeout }, async (t) => {
   })
   t.teardown(() => pool.close())
 
-  const result = await new Search(pool, { settings, clock, began: clock.monotonic(), accepted: [], choices: [] }).run()
+  const budget = new Budget(testbed.clock, Number.POSITIVE_INFINITY)
+  t.teardown(() => budget.stop())
+  const result = await new Search(pool, { settings, clock, budget, accepted: [], choices: [] }).run()
   const [job] = pool.jobs
   t.same(
     result.points.map(({ outcome }) => outcome),
