@@ -87,7 +87,7 @@ t.test('on one testbed', { skip, timeout }, async (t) => {
   })
   t.teardown(() => pool.close())
 
-  const budget = new Budget(testbed.clock, Number.POSITIVE_INFINITY)
+  const budget = new Budget(clock, Number.POSITIVE_INFINITY)
   t.teardown(() => budget.stop())
   const result = await new Search(pool, { settings, clock, budget, accepted: [], choices: [] }).run()
   const [job] = pool.jobs
