@@ -45,25 +45,26 @@ export function assessSearch(facts: SearchFacts): Decision {
     all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
   const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
   const isBlind = !base.clients && !base.probes.some(({ phases }) => phases.includes('during'))
-  const ofWholeSearch = [
-    ...(contention.length > 0 ? [summaryOf(contention), ...goalsOf(contention)] : []),
-    ...open
-      .filter(({ required }) => required)
-      .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`)),
-  ]
+  const ofContention = contention.length > 0 ? [summaryOf(contention), ...goalsOf(contention)] : []
+  const ofStrongFaults = open
+    .filter(({ required }) => required)
+    .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`))
+  const waivable = (one: Obligation): Obligation => ({ ...one, optional: allowPartial })
   return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
     ...(stopped ? [unmeasured(stopped)] : []),
     ...ofFaults(facts),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
     // A watch or a final read that never completes may be a bug, so no other try makes up for it.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
+    // The totals come before the tries, because the summary shows only the start of each list.
+    ...ofContention.map(waivable),
     ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
     ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
     ...hiddenLine(facts.hidden),
     ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
-    ...ofWholeSearch.map((one) => ({ ...one, optional: allowPartial })),
+    ...ofStrongFaults.map(waivable),
   ])
 }
 
