@@ -1,8 +1,7 @@
 /** The obligations of one run, and of a search of many. */
-import { type Assessment, decide, type Obligation, type Outcome, outOfScope, unmeasured } from '../base/obligations.js'
+import { type Assessment, decide, type HiddenCount, type Obligation, type Outcome, outOfScope, unmeasured } from '../base/obligations.js'
 import { hiddenLine } from '../checks/hidden.js'
 import type { Crash } from './crash-watch.js'
-import type { Prepared } from './directed/prepare.js'
 
 interface Run extends Partial<Assessment> {
   readonly ok: boolean
@@ -102,27 +101,35 @@ export class Tally {
   }
 }
 
+/** What a directed search sets out to cover. */
+export interface DirectedScope {
+  readonly points: readonly { readonly actor: string; readonly pattern: string }[]
+  readonly hidden: readonly HiddenCount[]
+  /** The actors that each named target, or else each of the scenario's own actors, stands for. */
+  readonly targets: readonly { readonly name: string; readonly actors: readonly string[]; readonly isNamed: boolean }[]
+}
+
 /** Counts the runs of a directed search, which come in the order of its points. */
 export class DirectedTally extends Tally {
-  readonly #prepared: Prepared
+  readonly #scope: DirectedScope
   /** The actors that have a conclusive point. */
   readonly #tested = new Set<string | undefined>()
   #runs = 0
 
-  constructor(prepared: Prepared) {
+  constructor(scope: DirectedScope) {
     super()
-    this.#prepared = prepared
+    this.#scope = scope
   }
 
   override add(group: string, run: Run & RunAssessment): void {
-    const point = this.#prepared.points[this.#runs++]
+    const point = this.#scope.points[this.#runs++]
     if (run.outcome !== 'inconclusive') this.#tested.add(point?.actor)
     super.add(`${point?.pattern} ${group}`, run)
   }
 
   /** A whole cluster has thousands of points, so a limit prevents a pass only if it leaves a named target untested. */
   override assess(bounds: readonly Obligation[] = []): Assessment {
-    const { points, targets, hidden } = this.#prepared
+    const { points, targets, hidden } = this.#scope
     const left = this.#runs < points.length ? [outOfScope(`${points.length - this.#runs} of ${points.length} points did not run`)] : []
     const untested = targets
       .filter(({ actors }) => !actors.some((actor) => this.#tested.has(actor)))

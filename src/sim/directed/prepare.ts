@@ -4,7 +4,6 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
-import type { HiddenCount } from '../../base/obligations.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { canonicalActor } from '../../chaos/vocabulary.js'
 import { Hidden } from '../../checks/hidden.js'
@@ -12,18 +11,16 @@ import { matchesActor } from '../../kernel/faults.js'
 import type { HostObserver } from '../../kernel/recording.js'
 import type { ScenarioOptions } from '../scenarios/scenario.js'
 import type { SimulationResult } from '../simulation.js'
+import type { DirectedScope } from '../tally.js'
 import { type Point, pointsOf, writersOf } from './points.js'
 import { recordReference } from './reference.js'
 
-export interface Prepared {
+export interface Prepared extends DirectedScope {
   readonly points: readonly Point[]
   /** The objects at the end of the reference run. */
   readonly objects: readonly KubeObject[]
   /** The possible targets: every actor that wrote something. */
   readonly writers: readonly string[]
-  readonly hidden: readonly HiddenCount[]
-  /** The actors that each named target, or else each of the scenario's own actors, stands for. */
-  readonly targets: readonly { readonly name: string; readonly actors: readonly string[]; readonly isNamed: boolean }[]
   /** The hash of the reference run. */
   readonly hash: string
 }
