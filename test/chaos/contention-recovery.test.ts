@@ -23,7 +23,7 @@ const status = (code, reason) => ({
  * Runs the plan with a bug between the clients and the API servers. `respond` may replace a response, and `drops` may withhold a chunk of a
  * watch. Both learn whether the fault has struck.
  */
-async function runWith(t, { respond = () => undefined, drops = () => false }) {
+async function runWith(t, { respond = () => undefined, drops = () => false, ...fields }) {
   let outcome: Loose
   const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 0, replicas: 1, apiServers: 2 }, async (sim) => {
     let hasStruck = false
@@ -42,7 +42,7 @@ async function runWith(t, { respond = () => undefined, drops = () => false }) {
       }
     }
     const onEvent = ({ type }) => (hasStruck ||= type === 'injected')
-    const result = await runPlan({ ...sim.faultTarget, transportTo }, plan, { workload: false, onEvent })
+    const result = await runPlan({ ...sim.faultTarget, transportTo }, parsePlan({ ...plan, ...fields }), { workload: false, onEvent })
     await sim.settled()
     t.notMatch(JSON.stringify(await sim.client.list(namespaces)), 'troupe-chaos', 'the namespace is gone')
     outcome = { ...result, text: `${result.outcome}: ${result.verdict.reasons.join('; ')}`, hasStruck }
@@ -86,10 +86,28 @@ t.test('so does one API server of two that accepts no more writes', async (t) =>
   t.equal(text, 'failed: after the recovery, writes fail on a route to the API: apiserver-2: planted')
 })
 
+t.test('one forbidden contest prevents a pass, unless the plan names it', async (t) => {
+  const respond = (one) => (isContested(one) && !one.path.includes('/configmaps') ? status(403, 'Forbidden') : undefined)
+  const { text, contention } = await runWith(t, { respond, optionalContests: 'counters' })
+  t.match(text, /^inconclusive: contention for .*planted.*optionalContests$/)
+  const optionalContests = contention.contests.filter(({ rounds }) => rounds === 0).map(({ name }) => name)
+  const excused = await runWith(t, { respond, optionalContests })
+  t.equal(excused.text, 'passed: ')
+  t.match(excused.notChecked.join(), `contention for ${optionalContests[0]}: no client succeeded`)
+})
+
+t.test('optionalContests is never ignored', async (t) => {
+  t.throws(() => parsePlan({ ...plan, contention: false, optionalContests: 'quotas' }), /applies only/)
+  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 0, replicas: 1 }, (sim) =>
+    runPlan(sim.faultTarget, { ...plan, optionalContests: ['quota'] }),
+  )
+  t.match(message, /has "quota", but the contests are: .*quotas/)
+})
+
 t.test('what is refused before the fault too is not blamed on it, and does not pass', async (t) => {
   const forbidding = (isForbidden) => runWith(t, { respond: (one) => (isForbidden(one) ? status(403, 'Forbidden') : undefined) })
   const contests = await forbidding(isContested)
-  t.equal(contests.text, 'inconclusive: no write of the competing clients succeeded')
+  t.match(contests.text, /^inconclusive: no write of the competing clients succeeded/)
   t.match(contests.notChecked.join(), 'no client succeeded (planted)')
   for (const isForbidden of [isMarker, ({ path }) => path.endsWith('/serviceaccounts')])
     t.match(await forbidding(isForbidden), { text: /^inconclusive: cannot start the competing clients: .*planted/, hasStruck: false })

@@ -22,7 +22,7 @@ const failure = result('failed', 'probe "web" failed 1 of 9 checks')
 async function searchWith(resultOf, { runsMax = 7, ...options } = {}) {
   let runs = ''
   const found = await search(base, {
-    plansFor: async () => ({ candidates, skipped: [] }),
+    plansFor: async () => ({ candidates, skipped: [], missing: [] }),
     run: async ({ steps }) => resultOf((runs += steps[0]?.name ?? '-')) || result('passed'),
     isOutOfTime: () => runs.length >= runsMax,
     isFresh: true,
@@ -56,6 +56,29 @@ t.test('each contest needs a winner in some try, and each history a complete che
   const stuck = result('inconclusive', 'stuck', contention(1, { doubts: ['stuck'] }))
   t.equal(await summaryOf((runs) => (runs === 'abc' ? stuck : passed(1))), 'abcabca inconclusive')
   t.equal(await summaryOf((runs) => runs === 'ab' && { ...failure, ...contention(1, { violations: [{}] }) }), 'ab failed')
+})
+
+t.test('one try needs no winner, and only the plan itself excuses a contest from the search', async (t) => {
+  const contests = ['quotas', 'volumes'].map((name, rounds) => ({ name, rounds, operations: 9 }))
+  const contention = { contests, resumedEvents: 1, violations: [], doubts: [] }
+  for (const [name, outcome] of Object.entries({ quotas: 'passed', volumes: 'inconclusive' })) {
+    const plan = { ...candidates[0].plan, contention: true, optionalContests: [name] }
+    const found = await search(plan, {
+      plansFor: async () => ({ candidates: [{ ...candidates[0], plan }], skipped: [], missing: [] }),
+      run: async ({ optionalContests }) => result(optionalContests.includes('*') ? 'passed' : 'inconclusive', undefined, { contention }),
+      isOutOfTime: () => true,
+      isFresh: true,
+      allowPartial: false,
+      signal: new AbortController().signal,
+    })
+    t.equal(found.outcome, outcome)
+  }
+})
+
+t.test('a cluster that does not say which faults are missing gives no pass', async (t) => {
+  const plansFor = async () => ({ candidates, skipped: [] })
+  t.match(await searchWith(() => false, { plansFor }), { outcome: 'inconclusive', reasons: [/earlier release/] })
+  t.equal((await searchWith(() => false, { plansFor, allowPartial: true })).outcome, 'passed')
 })
 
 t.test('a failure must repeat, unless a history proves it', async (t) => {
@@ -142,7 +165,10 @@ t.test('what the deadline cuts short has neither passed nor been confirmed', asy
 t.test('the summary of a long search fits on a screen, and counts what it leaves out', async (t) => {
   const many = Array.from({ length: 60 }, (_, i) => ({ ...candidates[2], title: `plan ${i}` }))
   const text = searchText(
-    await searchWith(() => false, { runsMax: 60, plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title) }) }),
+    await searchWith(() => false, {
+      runsMax: 60,
+      plansFor: async () => ({ candidates: many, missing: [], skipped: many.map(({ title }) => title) }),
+    }),
     '',
   )
   t.ok(text.split('\n').length <= 24)

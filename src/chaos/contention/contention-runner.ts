@@ -2,8 +2,10 @@
 import { messageOf } from '../../base/errors.js'
 import { outOfScope, type Problem } from '../../base/obligations.js'
 import type { Random } from '../../base/random.js'
+import { matchesGlob } from '../../kernel/faults.js'
 import { clientOf } from '../fault-target.js'
 import { injectsConflicts, type Plan } from '../plan/plan.js'
+import { refusePlan } from '../plan/plan-reader.js'
 import type { RecoveryContext } from '../recovery.js'
 import { allContests, Contention } from './contention.js'
 import { type ContentionResult, failuresOf, obligationsOfContention } from './result.js'
@@ -25,7 +27,12 @@ export class ContentionRunner {
   readonly #random: Random
   #contention: Contention | undefined
 
+  /** Throws code 'InvalidPlan'. */
   constructor(plan: Plan, context: RecoveryContext, random: Random) {
+    const names = allContests.map(({ name }) => name)
+    for (const glob of plan.optionalContests ?? [])
+      if (!names.some((name) => matchesGlob(glob, name)))
+        refusePlan('optionalContests', `has "${glob}", but the contests are: ${names.join(', ')}`)
     this.#plan = plan
     this.#context = context
     this.#random = random
@@ -58,7 +65,8 @@ export class ContentionRunner {
     const { findings, meter } = this.#context
     this.result = await this.#contention.finish(Math.max(leftMs, endingMs) * meter.slowdown(), hasRecovered)
     findings.failures.push(...failuresOf(this.result))
-    findings.obligations.push(...obligationsOfContention(this.result).map((one) => ({ ...one, kind: 'store' as const })))
+    const obligations = obligationsOfContention(this.result, this.#plan.optionalContests)
+    findings.obligations.push(...obligations.map((one) => ({ ...one, kind: 'store' as const })))
     return this.result.stalls.map((stall) => ({ ...stall, message: `after the recovery, ${stall.message}` }))
   }
 

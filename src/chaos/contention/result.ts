@@ -1,7 +1,10 @@
 /** What the competing clients did and found, and what a pass needs from them. */
+
+import { grouped } from '../../base/lists.js'
 import { type Obligation, type Problem, unmeasured } from '../../base/obligations.js'
 import { describeViolation, type Violation } from '../../checks/invariants/violation.js'
 import { count } from '../../checks/report/parts.js'
+import { matchesGlob } from '../../kernel/faults.js'
 
 export interface ContestResult {
   /** What the clients competed for, such as 'counters' or 'node ports'. */
@@ -46,10 +49,10 @@ export function violationLines(result: ContentionResult | undefined): string[] {
   return (result?.violations ?? []).slice(0, 1).flatMap((first) => describeViolation(first).split('\n'))
 }
 
-/** The obligations of one run. A cluster's policy can rule a contest out, which a single run only lists. */
-export function obligationsOfContention(result: ContentionResult): Obligation[] {
-  const goals = goalsOf([result]).map((goal) => ({ ...goal, optional: true }))
-  return [...result.doubts.map((doubt) => unmeasured(doubt)), summaryOf([result]), ...goals]
+/** The obligations of one run, which may be too short for a watch to resume. */
+export function obligationsOfContention(result: ContentionResult, optional?: readonly string[]): Obligation[] {
+  const doubts = result.doubts.map((doubt) => unmeasured(doubt))
+  return [...doubts, summaryOf([result]), ...winnersOf([result], optional), { ...resumptionOf([result]), optional: true }]
 }
 
 export function summaryOf(results: readonly ContentionResult[]): Obligation {
@@ -63,16 +66,26 @@ export function summaryOf(results: readonly ContentionResult[]): Obligation {
   }
 }
 
-/** Each contest must have had a winner in one of the runs, and a watch must have resumed. */
-export function goalsOf(results: readonly ContentionResult[]): Obligation[] {
-  const all = results.flatMap(({ contests }) => contests)
-  const byContest = (results.at(-1)?.contests ?? []).map(({ name, lastError }) => ({
-    measured: all.filter((one) => one.name === name && one.rounds > 0).length,
-    unmet: `contention for ${name}: no client succeeded${lastError ? ` (${lastError})` : ''}`,
-  }))
-  const events = results.reduce((sum, { resumedEvents }) => sum + resumedEvents, 0)
+/** Each contest must have had a winner in one of the runs, unless a glob in `optional` matches it. */
+export function winnersOf(results: readonly ContentionResult[], optional: readonly string[] = []): Obligation[] {
   return [
-    ...byContest,
-    { measured: events, met: `${count(events, 'event')} of watches that resumed`, unmet: 'watches that resume: none got an event' },
-  ]
+    ...grouped(
+      results.flatMap(({ contests }) => contests),
+      ({ name }) => name,
+    ),
+  ].map(([name, runs]) => {
+    const lastError = runs.at(-1)?.lastError
+    const isOptional = optional.some((glob) => matchesGlob(glob, name))
+    const advice = isOptional ? '' : `. Allow its requests, or add "${name}" to the plan's optionalContests`
+    return {
+      measured: runs.filter(({ rounds }) => rounds > 0).length,
+      unmet: `contention for ${name}: no client succeeded${lastError ? ` (${lastError})` : ''}${advice}`,
+      optional: isOptional,
+    }
+  })
+}
+
+export function resumptionOf(results: readonly ContentionResult[]): Obligation {
+  const events = results.reduce((sum, { resumedEvents }) => sum + resumedEvents, 0)
+  return { measured: events, met: `${count(events, 'event')} of watches that resumed`, unmet: 'watches that resume: none got an event' }
 }

@@ -56,10 +56,12 @@ export function parsePlan(value: unknown): Plan {
     ...(observeMs === undefined ? {} : { observeMs }),
     ...(reader.boolean('syncVolumes', false) ? { syncVolumes: true } : reader.has('syncVolumes') && { syncVolumes: false }),
     ...(reader.boolean('contention', false) ? { contention: true } : reader.has('contention') && { contention: false }),
+    ...(reader.has('optionalContests') && { optionalContests: reader.texts('optionalContests') }),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
     ...(clients.length > 0 ? { clients } : {}),
   }
+  if (plan.optionalContests && !plan.contention) refusePlan('optionalContests', 'applies only to a plan with "contention: true"')
   const earlier = reader.has('warnings') ? reader.texts('warnings') : []
   reader.take(stableFor)
   reader.end()

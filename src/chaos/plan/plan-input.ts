@@ -158,6 +158,8 @@ export interface PlanInput {
   readonly syncVolumes?: boolean
   /** Runs Troupe's competing clients, which check the Kubernetes API. Default false. See docs/reference/contention.md. */
   readonly contention?: boolean
+  /** The contests that need no winner, by name or glob. */
+  readonly optionalContests?: readonly string[]
   /** Seeds the plan's random choices. Default 1. */
   readonly seed?: string | number
   /** Where it may run: 'threads' (live clusters), 'sim' (the simulator) or 'any' (the default). */

@@ -31,6 +31,8 @@ export interface Plan {
   readonly syncVolumes?: boolean
   /** Runs Troupe's competing clients, which check the Kubernetes API. See docs/reference/contention.md. */
   readonly contention?: boolean
+  /** The contests that need no winner, by name or glob. */
+  readonly optionalContests?: readonly string[]
   /** The faults and operations, each with its timing. */
   readonly steps: readonly Step[]
   /** Checks that must pass before, during or after the faults. */

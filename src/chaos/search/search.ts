@@ -44,9 +44,14 @@ const controlMs = 2_000
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
   const first = await options
     .plansFor(base)
-    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
-  return new Search(base, options, first).execute()
+    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [], missing: [] } : Promise.reject(error)))
+  const run: SearchOptions['run'] = (plan, title) => options.run(withOptionalContests(plan), title)
+  return new Search(base, { ...options, run }, first).execute()
 }
+
+/** A contest needs a winner in only one try, which the search's own verdict checks. */
+const withOptionalContests = (plan: Plan): Plan =>
+  plan.contention ? { ...plan, optionalContests: [...(plan.optionalContests ?? []), '*'] } : plan
 
 class Search {
   readonly #base: Plan

@@ -4,7 +4,7 @@ import { formatDuration } from '../../checks/duration.js'
 import { hiddenLine } from '../../checks/hidden.js'
 import { count } from '../../checks/report/parts.js'
 import { faultCatalog } from '../catalog.js'
-import { type ContentionResult, goalsOf, summaryOf } from '../contention/result.js'
+import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../contention/result.js'
 import type { Plan } from '../plan/plan.js'
 import type { SearchPlans } from './candidate.js'
 import { hasFault, namedFaults } from './fault-groups.js'
@@ -38,6 +38,9 @@ interface SearchFacts {
   readonly allowPartial: boolean
 }
 
+const earlierRelease =
+  'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
+
 export function assessSearch(facts: SearchFacts): Decision {
   const { base, plans, tries, contention, stopped, allowPartial } = facts
   const open = plans.candidates.filter(({ title }) => !tries.some((one) => one.title === title && hasResult(one)))
@@ -45,14 +48,16 @@ export function assessSearch(facts: SearchFacts): Decision {
     all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
   const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
   const isBlind = !base.clients && !base.probes.some(({ phases }) => phases.includes('during'))
-  const ofContention = contention.length > 0 ? [summaryOf(contention), ...goalsOf(contention)] : []
+  const ofContention =
+    contention.length > 0 ? [summaryOf(contention), ...winnersOf(contention, base.optionalContests), resumptionOf(contention)] : []
   const ofStrongFaults = open
     .filter(({ required }) => required)
     .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`))
-  const waivable = (one: Obligation): Obligation => ({ ...one, optional: allowPartial })
+  const waivable = (one: Obligation): Obligation => ({ ...one, optional: one.optional || allowPartial })
   return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
     ...(stopped ? [unmeasured(stopped)] : []),
     ...ofFaults(facts),
+    ...(plans.missing ? [] : [waivable(unmeasured(earlierRelease))]),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
     // A watch or a final read that never completes may be a bug, so no other try makes up for it.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),

@@ -58,7 +58,8 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
   const cluster: PlanCluster = {
     ...target,
     searchPlans: async (plan, within) => {
-      const { missing = [], ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
+      const { missing, ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
+      if (!missing) return plans
       const isWaived = given.powerLoss === false && !faults.includes('power-loss')
       return { ...plans, missing: missing.filter(({ fault }) => !(isWaived && fault === 'power-loss')) }
     },
