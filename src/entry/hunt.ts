@@ -101,7 +101,7 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
 async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntResult> {
   const { clock, budget } = options
   const { signal } = options.settings
-  // A hunt that ended before it had points has chosen no changes to its sample either.
+  // A hunt that ended before it had points may not have chosen the changes to its sample.
   const earlier = options.earlier?.points.length ? options.earlier : undefined
   const overdue = new AbortController()
   const settings = { ...options.settings, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }

@@ -30,8 +30,6 @@ export interface RunOptions {
     readonly references: readonly Recording[]
     readonly recoveryMs: number
     /** The most that repairMs() returns. */
-    /** Called again and again while the run waits for a repair. */
-    onUnrepaired(symptoms: readonly Symptom[], waitedMs: number): void
     readonly repairTimeoutMs: number
     /** Idle time to wait for the request at which a fault is due. */
     readonly dueMs: number

@@ -145,7 +145,7 @@ export interface HuntOptions {
   readonly onCluster?: (cluster: Cluster, stopped: AbortSignal) => unknown
   /** Called when the hunt moves on to another run or step. */
   readonly onProgress?: (progress: HuntProgress) => void
-  /** Called with the result so far, once the points are known, when one shows a failure, and after each. It can be saved for `resume`. */
+  /** Called with the result so far when a point shows a failure, when all points are known, and after each. It can be saved for `resume`. */
   readonly onResult?: (result: HuntResult) => unknown
 }
 

@@ -122,15 +122,17 @@ t.test('job 1 takes such a point over even after the budget has ended', { ...nee
 t.test('idle cores test the first change while the runs without faults wait in the second', { ...needs }, async (t) => {
   const marker = (name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
   const steps = [{ apply: widget }, { apply: marker('second') }, { wait: 'configmap/go', for: 'exists', timeout: '5m' }]
-  const progress = []
+  const [progress, saved] = [[], []]
   const stop = new AbortController()
   const settings = resolveSettings({
     ...{ ...base, jobs: undefined, workload: steps, faults: ['crash-after'], command: [...python, 'half-created'], signal: stop.signal },
     onProgress: (one) => progress.push(one),
+    onResult: (one) => saved.push(one),
   })
   const { search, testbeds } = await openSearch(t, settings, steps)
   const ended = Promise.allSettled([search.run()])
-  await until('a fourth job has begun a point', () => testbeds[3]?.operator.isConnected, 300_000)
+  await until('a failure is saved with its evidence', () => saved.at(-1)?.points.some(({ evidence }) => evidence), 300_000)
+  t.match(saved.at(-1), { verdict: 'inconclusive', points: [{ outcome: 'unconfirmed' }] })
   for (const { cluster } of testbeds.slice(0, 3)) await cluster.apply(marker('go'))
   const found = () => search.result().findings.find(({ symptoms }) => symptoms.includes('ConfigMap default/demo: missing'))
   await until('the bug is found', found, 300_000)

@@ -65,7 +65,7 @@ export class Search {
     const varies = (symptom: Symptom): boolean => pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
     this.#ledger = new Ledger(options.earlier, { accepted: options.accepted, failOn: options.settings.failOn, varies })
     this.#loop = new SearchLoop(options.budget, {
-      save: () => options.settings.onResult?.(this.result()),
+      save: () => options.settings.onResult?.(this.hasPoints ? this.result() : this.#resultOfLearning()),
       findings: () => this.#ledger.findings.map((finding) => ({ id: finding.id ?? '', title: findingTitle(finding) })),
       announce: (title) => this.#progress('testing', title, Math.max(0, this.#tested - 1), this.#total, { notice: `Found: ${title}` }),
     })
@@ -76,7 +76,7 @@ export class Search {
     const { deadline } = this.#options.budget
     const ended = new Promise<void>((resolve) => deadline.addEventListener('abort', () => resolve(), { once: true }))
     if (!deadline.aborted) await Promise.race([this.#search(), ended]).finally(() => this.#loop.close())
-    return this.hasPoints ? this.result() : this.#resultWithoutPoints()
+    return this.hasPoints ? this.result() : this.#resultOfLearning()
   }
 
   async #search(): Promise<void> {
@@ -109,8 +109,8 @@ export class Search {
         plan,
         () => {},
         async (seen) => {
-          if (!this.hasPoints) return void this.#earlySuspects.set(plan, seen)
-          this.#ledger.suspect(plan, seen)
+          if (this.hasPoints) this.#ledger.suspect(plan, seen)
+          else this.#earlySuspects.set(plan, { ...this.#earlySuspects.get(plan), ...seen })
           await this.#loop.publish()
         },
       ),
@@ -226,21 +226,24 @@ export class Search {
     })
   }
 
-  /** The deadline came during the learning. What an earlier hunt has tested is kept, so that this result can be resumed too. */
-  #resultWithoutPoints(): HuntResult {
+  /** The result before the points are known. What an earlier hunt has tested is kept, so that this result can be resumed too. */
+  #resultOfLearning(): HuntResult {
     const { settings, budget, fingerprint, choices, earlier } = this.#options
     const { findings } = this.#ledger
-    const points = earlier?.points ?? []
+    const suspects = new Ledger(undefined, { accepted: [], failOn: settings.failOn, varies: () => false })
+    for (const [plan, seen] of this.#earlySuspects) suspects.add(plan, seen)
+    const points = earlier?.points ?? suspects.points
     const runner = this.#pool.isOpen ? this.#pool.jobs[0].runner : undefined
     const step = runner?.reference?.workload.step?.description
     const place = runner
       ? operatorError(runner.testbed, 'NotSettled', step ? `The run was at the step "${step}".` : 'The operator was starting.').message
       : 'The cluster was still being set up.'
-    const suspects = [...this.#earlySuspects.keys()].map((plan) => `Unconfirmed failure: ${titleOf(plan).description}.`)
-    const reason = 'The time budget ran out before the runs without faults had finished. Raise --budget.'
+    const reason = budget.deadline.aborted
+      ? 'The time budget ran out before the runs without faults had finished. Raise --budget.'
+      : 'The runs without faults had not finished.'
     const { reasons: _, ...assessment } = decide(findings.filter(failsHunt).map(findingTitle), [unmeasured(reason)])
-    const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, ...suspects, reason, place], fingerprint }
-    return {
+    const facts = { command: settings.command, findings, points, varying: [], notes: [...choices, reason, place], fingerprint }
+    const result = {
       ...earlier,
       ...assessment,
       ...facts,
@@ -248,6 +251,7 @@ export class Search {
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: 0,
     }
+    return runner ? withSampleChanges(runner.testbed, result) : result
   }
 
   #isOver(): boolean {
