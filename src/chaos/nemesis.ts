@@ -71,7 +71,7 @@ const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 const messagesOf = (all: readonly Doubt[]): string[] => all.map(({ message }) => message)
 
 /** A request for a log must not use up a fault of the API or of messages, count as its effect, or fire a trigger. */
-const mayFollowLogs = ({ steps }: Plan): boolean =>
+const mayFollowThroughApi = ({ steps }: Plan): boolean =>
   steps.every(({ fault, when }) => when?.type !== 'requests' && !['api', 'message'].includes(faultCatalog[fault.type].layer))
 
 class Run {
@@ -106,8 +106,10 @@ class Run {
     this.#recovery = new RecoveryCheck(plan, context)
     this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#log.emit(event) }))
     this.#clients = (plan.clients ?? []).map((client) => new ClientRunner(client, context))
-    const { transport, clock } = cluster
-    this.#recorder = options.keepsDiagnostics ? new DiagnosticsRecorder({ transport, clock, follows: mayFollowLogs(plan) }) : undefined
+    const { transport, clock, localLogs } = cluster
+    this.#recorder = options.keepsDiagnostics
+      ? new DiagnosticsRecorder({ transport, clock, localLogs, followsThroughApi: mayFollowThroughApi(plan) })
+      : undefined
     this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
@@ -123,7 +125,11 @@ class Run {
     this.#steps = new StepRunner(plan, { ...context, phase: this.#phase, log: this.#log, random: this.#random })
   }
 
-  async execute(): Promise<ChaosResult> {
+  execute(): Promise<ChaosResult> {
+    return this.#execute().finally(() => this.#recorder?.stop())
+  }
+
+  async #execute(): Promise<ChaosResult> {
     const startedAt = this.#cluster.clock.now()
     const { signal } = this.#options
     const stop = (): void => this.#cancel(signal?.reason === resetReason ? resetReason : 'the run was cancelled')
@@ -150,7 +156,6 @@ class Run {
       for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
       await this.#contention?.close()
       this.#meter.stop()
-      this.#recorder?.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#cluster.signal?.removeEventListener('abort', gone)

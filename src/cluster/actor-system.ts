@@ -21,6 +21,7 @@ import { openHealedFile } from './handle/drivers/healed-file.js'
 import { createPodAccess, type ServiceRoute } from './handle/drivers/pod-access.js'
 import { httpStatus, runCommand } from './handle/drivers/probes.js'
 import { Journal } from './handle/journal.js'
+import { KubeletLogs } from './handle/kubelet-logs.js'
 import { LiveNodes } from './handle/node-control.js'
 import { createTraceFeed, type TraceFeed } from './handle/trace-feed.js'
 import { entryOf } from './topology/entries.js'
@@ -37,6 +38,7 @@ export interface ActorSystem {
   readonly transport: Transport
   /** Reaches the API server over HTTPS, as the administrator. */
   readonly https: Transport
+  readonly localLogs: KubeletLogs
   readonly traces: TraceFeed
   readonly chaos: ClusterChaos
   readonly chaosRuns: ActiveRuns
@@ -102,7 +104,9 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const https = createHttpTransport({ server, ca, cert, key })
   const env = { ...process.env, KUBECONFIG: `${environment.directory}/kubeconfig` }
   const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal, powerLossObstacle(settings, environment))
+  const localLogs = new KubeletLogs(host, supervisor)
   const faultTarget = createThreadTarget({
+    localLogs,
     nodes: nodeControl,
     pods: createPodAccess(context, serviceRouteOf(config)),
     context,
@@ -130,13 +134,14 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     await control.close()
     await supervisor.stop()
     https.close()
+    await localLogs.close()
     await leave()
     await host.close()
     traces.close()
     journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, traces, chaos, chaosRuns, journal, nodeControl, control, close }
+  return { host, supervisor, context, transport, https, localLogs, traces, chaos, chaosRuns, journal, nodeControl, control, close }
 }
 
 /** Closes the host if it fails. */

@@ -1,6 +1,7 @@
 /** Follows every object through one watch of the store, which the API faults do not affect. */
 import type { KubeObject } from '../api/meta/object.js'
 import { type Clock, sleep } from '../base/clock.js'
+import { DiagnosticsRecorder, type RecorderOptions } from '../checks/diagnostics/recorder.js'
 import type { ObjectEvent } from '../checks/invariants/observed.js'
 import { registryEvents, registryWatch } from '../checks/invariants/registry-events.js'
 import type { SecretValues } from '../checks/secrets.js'
@@ -22,6 +23,9 @@ export class Observer {
   lastChange: (StoredEvent & { readonly path: string | undefined }) | undefined
   /** The values of all Secrets that have existed, in any cluster of the hunt. */
   readonly secrets: SecretValues
+  /** Has the logs since the cluster's start, or since the last restartRecorder(). */
+  recorder: DiagnosticsRecorder
+  readonly #recorderOptions: RecorderOptions
   readonly #objects = new Map<string, StoredEvent>()
   readonly #store: StoreClient
   readonly #clock: Clock
@@ -29,8 +33,10 @@ export class Observer {
   #revision = 0
   #error: unknown
 
-  constructor({ context, settings, signal }: Started, clock: Clock, read: FieldReader, secrets: SecretValues) {
+  constructor({ context, settings, signal, transport, localLogs }: Started, clock: Clock, read: FieldReader, secrets: SecretValues) {
     this.secrets = secrets
+    this.#recorderOptions = { transport, clock, localLogs, secrets, followsThroughApi: false }
+    this.recorder = new DiagnosticsRecorder(this.#recorderOptions)
     this.#store = createStoreClient(context, replicaNames(settings.replicas))
     this.#clock = clock
     this.#signal = signal
@@ -51,7 +57,7 @@ export class Observer {
         const event = { ...decoded, key, previous }
         const fields = read(event.object)
         const path = fields && previous && changedPath(fields, read(previous))
-        this.secrets.learn(event.object)
+        this.recorder.observe(event.object)
         if (fields && (event.type !== 'MODIFIED' || path)) this.lastChange = { ...event, path }
         if (event.type === 'DELETED') this.#objects.delete(key)
         else this.#objects.set(key, event)
@@ -66,6 +72,13 @@ export class Observer {
 
   objects(): KubeObject[] {
     return [...this.#objects.values()].map(({ object }) => object)
+  }
+
+  /** Forgets the logs of earlier runs. */
+  restartRecorder(): void {
+    this.recorder.stop()
+    this.recorder = new DiagnosticsRecorder(this.#recorderOptions)
+    for (const object of this.objects()) this.recorder.observe(object)
   }
 
   clear(earlier: readonly StoredEvent[] = []): void {

@@ -1,8 +1,6 @@
 /** The errors that end a hunt because the operator or the workload does not work even without faults. */
 
 import { CodedError } from '../base/errors.js'
-import { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
-import type { Diagnostics } from '../checks/diagnostics/types.js'
 import { applicationAdvice } from './connection-errors.js'
 import type { Testbed } from './testbed.js'
 
@@ -32,17 +30,8 @@ export function operatorError(testbed: Testbed, code: string, message: string): 
   return new CodedError(code, testbed.observer.secrets.mask(lines.join('\n')))
 }
 
-type Source = Pick<Testbed, 'system' | 'clock' | 'observer'>
-
-/** A hunt makes thousands of runs, so it follows no logs. Those of a pod that the run deleted are lost. */
-export function collectDiagnostics({ system: { transport }, clock, observer }: Source): Promise<Diagnostics> {
-  const recorder = new DiagnosticsRecorder({ transport, clock, follows: false, secrets: observer.secrets })
-  for (const { object } of observer.events) recorder.observe(object)
-  return recorder.collect()
-}
-
 /** Adds `details.diagnostics` to a failure of the operator or the workload, because the cluster is about to be deleted. */
-export async function throwWithDiagnostics(source: Source, error: unknown): Promise<never> {
-  if (!(error instanceof CodedError) || !symptomCodes.includes(error.code) || source.system.signal.aborted) throw error
-  throw new CodedError(error.code, error.message, { details: { ...Object(error.details), diagnostics: await collectDiagnostics(source) } })
+export async function throwWithDiagnostics({ system, observer }: Pick<Testbed, 'system' | 'observer'>, error: unknown): Promise<never> {
+  if (!(error instanceof CodedError) || !symptomCodes.includes(error.code) || system.signal.aborted) throw error
+  throw new CodedError(error.code, error.message, { details: { ...Object(error.details), diagnostics: await observer.recorder.collect() } })
 }

@@ -16,7 +16,7 @@ import type { Oracle, State } from './oracle.js'
 import { resetOutsideState } from './outside-state.js'
 import type { Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
-import { collectDiagnostics, referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
+import { referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
 import { isReference, type RunOptions } from './run-options.js'
 import { StateChecker } from './state-checker.js'
@@ -80,7 +80,9 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   /** Throws 'ResetFailed' if the run could not begin. */
   async execute(): Promise<this> {
     const { cluster, observer, operator } = this.testbed
+    observer.recorder.stop()
     await this.#reset()
+    observer.restartRecorder()
     this.begin(this.start?.recording)
     const initial = observer.objects()
     this.checker.changedAt = this.began
@@ -90,7 +92,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
         .then(() => this.workload.run())
         .catch((error: unknown) => this.#fail(this.signal.aborted ? this.signal.reason : error))
         .catch((error: unknown) => throwWithDiagnostics(this.testbed, error))
-      if (this.checker.isWrong) this.diagnostics = await collectDiagnostics(this.testbed)
+      if (this.checker.isWrong) this.diagnostics = await observer.recorder.collect()
       if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart()) await this.#tryRestart()
     } finally {
       this.#ended.abort()
@@ -103,7 +105,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     const violations = violationsOf(this.testbed.settings, initial, this.began, this.events.slice(this.start?.recording.events.length))
     for (const { invariant, objects, message } of violations) this.fail(invariant, `${objects.join(', ')}: ${message}`)
     for (const id of this.#faults) await cluster.chaos.heal(id)
-    if (this.failures.length > 0) this.diagnostics ??= await collectDiagnostics(this.testbed)
+    if (this.failures.length > 0) this.diagnostics ??= await observer.recorder.collect()
     const { test } = this.#options
     const differences = test && this.checker.isWrong ? this.judge(test.oracle).differences : []
     if (test) this.causes = await explainRun(this.testbed, this.events, { differences, violations })

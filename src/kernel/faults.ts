@@ -137,3 +137,6 @@ export function matchesGlob(glob: string, text: string): boolean {
 export function matchesActor(globs: readonly string[], { name, role }: Pick<Address, 'name' | 'role'>): boolean {
   return globs.some((glob) => matchesGlob(glob, name) || matchesGlob(glob, role))
 }
+
+/** The role of an actor that only collects evidence. Its messages are exempt from faults, so they never count as a fault's effect. */
+export const recorderRole = 'troupe-recorder'

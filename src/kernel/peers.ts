@@ -4,7 +4,7 @@ import { type Address, formatAddress } from './address.js'
 import type { ActorRef, MonitorEvent } from './context.js'
 import type { DeadLetters } from './dead-letters.js'
 import type { Directory } from './directory.js'
-import type { FaultSet } from './faults.js'
+import { type FaultSet, recorderRole } from './faults.js'
 import { createFaultyLink } from './faulty-link.js'
 import type { Link } from './link.js'
 import type { Platform } from './platform.js'
@@ -122,6 +122,7 @@ export class Peers {
   }
 
   #withFaults(link: Link): Link {
+    if (link.peer.role === recorderRole) return link
     const { clock, random } = this.#parts.platform
     const { name } = link.peer
     const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#parts.signal }

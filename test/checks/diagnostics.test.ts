@@ -3,10 +3,13 @@ import t from 'tap'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { LogExcerpt } from '../../src/checks/diagnostics/log-excerpt.js'
 import { DiagnosticsRecorder } from '../../src/checks/diagnostics/recorder.js'
+import { internals } from '../../src/cluster/cluster.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { startCluster } from '../support/cluster.js'
 
 t.setTimeout(120_000)
+
+const pod = (name) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'app', image: 'nginx' }] } })
 
 t.test('an excerpt is bounded, joins reads that overlap, and is masked before it is cut', async (t) => {
   const excerpt = new LogExcerpt()
@@ -23,7 +26,6 @@ t.test('an excerpt is bounded, joins reads that overlap, and is masked before it
 t.test('a failure keeps the logs of a deleted pod and of an earlier run, without Secrets', async (t) => {
   const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, replicas: 1 })
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' }, stringData: { password: 'hunter2-hunter2' } }
-  const pod = (name) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'app', image: 'nginx' }] } })
   await cluster.apply([secret, pod('gone'), pod('crashed')])
   for (const name of ['gone', 'crashed']) await cluster.pods.writeLog(name, `<b>${name}</b> uses hunter2-hunter2`)
   const plan = { name: 'p', duration: '1s', stableFor: 0 }
@@ -52,12 +54,75 @@ t.test('a failure keeps the logs of a deleted pod and of an earlier run, without
   t.notMatch(html, '<b>gone')
 })
 
+t.test('logs are followed under faults of the API and of messages, and are no effect of them', async (t) => {
+  const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, replicas: 1 })
+  const steps = [{ fault: { type: 'api-error', code: 500, requests: { subresource: 'log' } } }]
+  const check = { type: 'object', path: '/api/v1/namespaces/default/pods/flag' }
+  await cluster.apply(pod('flag'))
+  await cluster.waitFor('pod/flag', 'Ready')
+  const run = cluster.chaos.run({
+    name: 'p',
+    duration: '2m',
+    stableFor: 0,
+    steps,
+    probes: [{ name: 'flag', phases: 'during', abort: true, check }],
+  })
+  for await (const { type } of run) if (type === 'injected') break
+  const { host } = internals.get(cluster)
+  await host.fault('kubelet-node-1', { id: 'all', layer: 'message', type: 'clog', peers: ['*recorder'] })
+  for (const line of ['first life', 'second life']) {
+    await cluster.apply(pod('same'))
+    await cluster.pods.writeLog('same', line)
+    await cluster.delete(pod('same'))
+  }
+  await cluster.delete(pod('flag'))
+  const result = await run.result
+  t.strictSame([result.steps[0].hits, await host.heal('kubelet-node-1', 'all')], [0, 0])
+  t.strictSame(
+    result.diagnostics.logs.flatMap(
+      ({ lines }) =>
+        lines
+          .join()
+          .match(/\w+ life/g)
+          ?.join() ?? [],
+    ),
+    ['first life', 'second life'],
+  )
+})
+
+const withoutObjects = async () => ({ status: 200, headers: {}, body: Buffer.from('{"items":[],"metadata":{}}') })
+
+t.test('a read that breaks goes on at the next change of its pod, or else is listed as a gap', async (t) => {
+  const broken = new Set()
+  async function* read(_node, { pod }) {
+    yield Buffer.from('1 early\n')
+    if (!broken.has(pod) && broken.add(pod)) throw new Error('the kubelet crashed')
+    yield Buffer.from('2 late\n')
+  }
+  const recorder = new DiagnosticsRecorder({
+    transport: { request: withoutObjects },
+    clock: createSystemClock(),
+    localLogs: { has: () => true, read },
+  })
+  const status = { containerStatuses: [{ name: 'c', state: { running: {} } }] }
+  for (const name of ['resumed', 'lost', 'resumed']) {
+    recorder.observe({ ...pod(name), metadata: { namespace: 'n', name, uid: name }, status })
+    await new Promise(setImmediate)
+  }
+  const { logs, gaps } = await recorder.collect()
+  t.strictSame(
+    logs.map(({ lines }) => lines),
+    [['1 early', '2 late'], ['1 early']],
+  )
+  t.strictSame(gaps, ['Cannot read a log of n/lost to its end: the kubelet crashed'])
+})
+
 t.test('many healthy pods leave room for the latest crash', async (t) => {
   const transport = {
-    request: async () => ({ status: 200, headers: {}, body: Buffer.from('{"items":[],"metadata":{}}') }),
+    request: withoutObjects,
     open: async () => ({ status: 200, chunks: [Buffer.from('1 line')] }),
   }
-  const recorder = new DiagnosticsRecorder({ transport, clock: createSystemClock(), follows: true })
+  const recorder = new DiagnosticsRecorder({ transport, clock: createSystemClock(), followsThroughApi: true })
   for (let n = 0; n < 120; n++) {
     const containerStatuses = [{ name: 'c', restartCount: Number(n >= 50), state: { running: {} } }]
     const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], containerStatuses }

@@ -4,6 +4,7 @@ import { SecretValues } from '../../src/checks/secrets.js'
 import { createCluster, createHuntCluster, internals } from '../../src/cluster/cluster.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { Observer } from '../../src/hunt/observer.js'
+import { awaitJobs } from '../../src/hunt/operator/set-up-jobs.js'
 
 const options = { nodes: 1, runtime: 'sim', replicas: 1 }
 const hour = 3_600
@@ -49,6 +50,30 @@ t.test('a pod passes through every state, with its spec unchanged', async (t) =>
       return metadata.deletionTimestamp ? 'terminating' : ready ? 'ready' : started ? 'started' : status.phase
     })
   t.same([...new Set(states)], ['Pending', 'Running', 'started', 'ready', 'terminating'])
+})
+
+t.test('the logs of a deleted pod are kept for its own run only', async (t) => {
+  for (const name of ['first', 'second']) {
+    await observer.catchUp()
+    observer.restartRecorder()
+    await cluster.apply(podOf(name, { containers: [plain] }))
+    await cluster.pods.writeLog(name, `last words of ${name}`)
+    await cluster.delete(podOf(name))
+    await observer.catchUp()
+    t.strictSame(JSON.stringify(await observer.recorder.collect()).match(/last words of \w+/g), [`last words of ${name}`])
+  }
+})
+
+t.test('a failed set-up Job is reported although an earlier one still runs', async (t) => {
+  const jobOf = (name, command) => ({
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name },
+    spec: { backoffLimit: 0, template: { spec: { restartPolicy: 'Never', containers: [{ ...plain, command }] } } },
+  })
+  const jobs = await cluster.apply([jobOf('waits', ['sleep', String(hour)]), jobOf('fails', ['false'])])
+  const parts = { observer, system, clock: system.context.clock, settings: { installTimeoutMs: 20_000 } }
+  await t.rejects(awaitJobs(parts, jobs), /Job default\/fails failed/)
 })
 
 t.test('minReadySeconds is skipped, and scripted times are not', async (t) => {

@@ -7,19 +7,21 @@ import type { ContainerStateTerminated, Event, Pod } from '../../api/types/core-
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
-import { type ApiObject, events, pathOf, pods, type ResourceType, secrets } from '../../client/resources.js'
+import { type ApiObject, events, pods, type ResourceType, secrets } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
 import { ofKind } from '../invariants/kinds.js'
 import { containersOf, hasCompleted, isUp, restartsOf } from '../invariants/pod-health.js'
 import { SecretValues } from '../secrets.js'
 import { LogExcerpt, shortLine } from './log-excerpt.js'
+import { type LocalLogs, readThroughApi } from './log-source.js'
 import type { ContainerLog, Diagnostics } from './types.js'
 
 export interface RecorderOptions {
   readonly transport: Transport
   readonly clock: Clock
-  /** Without it, no request is made until collect(), which gets only the logs that the nodes still have. */
-  readonly follows: boolean
+  readonly localLogs?: LocalLogs | undefined
+  /** Whether the logs of other nodes are followed too. Without it, no API request is made until collect(). */
+  readonly followsThroughApi: boolean
   readonly secrets?: SecretValues
 }
 
@@ -31,8 +33,12 @@ interface ContainerRun extends Omit<ContainerLog, 'lines'> {
 
 interface KeptLog {
   run: ContainerRun
+  /** The latest version. */
+  pod: Pod
   readonly excerpt: LogExcerpt
-  /** Why no read of it has succeeded. */
+  /** Settles when the read that follows it has ended. */
+  following?: Promise<void> | undefined
+  /** Why it has not been read to its end. */
   problem: string | undefined
 }
 
@@ -41,6 +47,8 @@ const eventsMax = 500
 /** Half of these are reserved for pods in trouble and preferred namespaces. */
 const logsMax = 64
 const earlierLinesMax = 5_000
+/** A kubelet polls a quiet log twice a second. */
+const drainMsMax = 1_000
 const collectMsMax = 5_000
 
 const nameOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`
@@ -72,9 +80,10 @@ export class DiagnosticsRecorder {
     if (!pod) return
     this.#keep(this.#pods, pod, podsMax, 'pods')
     for (const run of runsOf(pod)) {
-      const known = this.#logs.get(run.id)
-      if (known) known.run = run
-      else if (this.#options.follows) void this.#read(pod, run, true, this.#following.signal)
+      if (!this.#logs.has(run.id) && !this.#makeRoom(pod, run)) continue
+      const log = this.#logs.get(run.id) ?? { run, pod, excerpt: new LogExcerpt(), problem: 'it was gone before it could be read' }
+      this.#logs.set(run.id, Object.assign(log, { run, pod }))
+      this.#follow(log)
     }
   }
 
@@ -88,12 +97,12 @@ export class DiagnosticsRecorder {
 
   /** Stops following. */
   stop(): void {
-    this.#following.abort()
+    this.#following.abort(new Error('the run ended first'))
   }
 
   /** Stops following, and reads what is still missing. Never rejects. */
   async collect(): Promise<Diagnostics> {
-    this.stop()
+    await this.#drain()
     const limit = new AbortController()
     const timer = this.#options.clock.after(collectMsMax, () => limit.abort(new Error(`no response within ${collectMsMax / 1_000} s`)))
     const unread =
@@ -105,7 +114,8 @@ export class DiagnosticsRecorder {
       this.list(pods, limit.signal).catch(unread('the latest pods')),
       this.list(events, limit.signal).catch(unread('the latest Events')),
     ])
-    await Promise.all((current ?? []).flatMap((pod) => runsOf(pod).map((run) => this.#read(pod, run, false, limit.signal))))
+    const readable = (current ?? [...this.#pods.values()]).flatMap(runsOf).flatMap(({ id }) => this.#logs.get(id) ?? [])
+    await Promise.all(readable.map((log) => this.#read(log, false, limit.signal)))
     timer.cancel()
     if (!known) return { pods: [], events: [], logs: [], gaps: [...this.#gaps] }
     const mask = (text: string): string => this.secrets.mask(text)
@@ -118,7 +128,10 @@ export class DiagnosticsRecorder {
       logs: logs
         .map(({ run: { id, isPrevious, ...run }, excerpt }) => ({ ...run, lines: excerpt.lines(mask) }))
         .filter(({ lines }) => lines.length > 0),
-      gaps: shown([...this.#gaps, ...logs.flatMap(({ run, problem }) => (problem ? `Cannot read a log of ${run.pod}: ${problem}` : []))]),
+      gaps: shown([
+        ...this.#gaps,
+        ...logs.flatMap(({ run, problem }) => (problem ? `Cannot read a log of ${run.pod} to its end: ${problem}` : [])),
+      ]),
     }
   }
 
@@ -140,20 +153,38 @@ export class DiagnosticsRecorder {
     return this.#logs.delete(oldest)
   }
 
-  async #read(pod: Pod, run: ContainerRun, follow: boolean, signal: AbortSignal): Promise<void> {
-    if (!this.#logs.has(run.id) && !this.#makeRoom(pod, run)) return
-    const log = this.#logs.get(run.id) ?? { run, excerpt: new LogExcerpt(), problem: 'it was gone before it could be read' }
-    this.#logs.set(run.id, log)
-    const query = `container=${run.container}&timestamps=true&tailLines=${earlierLinesMax}&${run.isPrevious ? 'previous=true' : `follow=${follow}`}`
-    const path = `${pathOf(pods, pod.metadata.namespace, pod.metadata.name, 'log')}?${query}`
+  /** A read that broke, for example because the kubelet crashed, starts again at the pod's next change. */
+  #follow(log: KeptLog): void {
+    const { localLogs, followsThroughApi } = this.#options
+    const { signal } = this.#following
+    if (signal.aborted || log.following || !log.problem || !(followsThroughApi || localLogs?.has(log.pod.spec?.nodeName ?? ''))) return
+    log.following = this.#read(log, !log.run.isPrevious, signal).then(() => (log.following = undefined))
+  }
+
+  /** Stops following, after the logs of containers that have ended have had time to deliver their last lines. */
+  async #drain(): Promise<void> {
+    const ending = [...this.#logs.values()].filter(({ run, pod }) => run.finishedAt || pod.metadata.deletionTimestamp)
+    const timer = this.#options.clock.after(drainMsMax, () => this.stop())
+    await Promise.all(ending.map(({ following }) => following))
+    timer.cancel()
+    this.stop()
+    await Promise.all([...this.#logs.values()].map(({ following }) => following))
+  }
+
+  async #read(log: KeptLog, follow: boolean, shared: AbortSignal): Promise<void> {
+    const { localLogs, transport } = this.#options
+    const { namespace = '', name: pod, uid = '' } = log.pod.metadata
+    const node = log.pod.spec?.nodeName ?? ''
+    const request = { namespace, pod, uid, container: log.run.container, previous: log.run.isPrevious, follow, tailLines: earlierLinesMax }
+    // A signal of its own, because many reads listen at once.
+    const signal = AbortSignal.any([shared])
     try {
       signal.throwIfAborted()
-      // A signal of its own, because many reads listen at once.
-      const { status, chunks } = await this.#options.transport.open({ method: 'GET', path }, { signal: AbortSignal.any([signal]) })
-      if (log.problem) log.problem = status === 200 ? undefined : `status ${status}`
-      await (status === 200 ? log.excerpt : new LogExcerpt()).read(chunks)
+      await log.excerpt.read(localLogs?.has(node) ? localLogs.read(node, request, signal) : readThroughApi(transport, request, signal))
+      signal.throwIfAborted()
+      log.problem = undefined
     } catch (error) {
-      log.problem &&= messageOf(error)
+      log.problem &&= messageOf(signal.aborted ? signal.reason : error)
     }
   }
 }

@@ -8,5 +8,6 @@ import type { Cluster } from '../types.js'
 export function recordDiagnostics(cluster: Cluster): DiagnosticsRecorder {
   const system = internals.get(cluster)
   assert(system !== undefined, 'the cluster runs in this process')
-  return new DiagnosticsRecorder({ transport: system.transport, clock: createSystemClock(), follows: true })
+  const { transport, localLogs } = system
+  return new DiagnosticsRecorder({ transport, localLogs, clock: createSystemClock(), followsThroughApi: true })
 }

@@ -90,6 +90,7 @@ export interface ThreadTargetOptions {
   readonly supervisor: () => Supervisor | undefined
   readonly nodes: NodeControl
   readonly pods: PodAccess
+  readonly localLogs: FaultTarget['localLogs']
   readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
@@ -119,6 +120,7 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     name: 'threads',
     nodes: options.nodes,
     pods: options.pods,
+    localLogs: options.localLogs,
     store,
     slowdown,
     crashes: options.crashes,

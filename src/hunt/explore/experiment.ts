@@ -1,7 +1,6 @@
 /** The runs of one point. A is the sample in the point's context, and B is A with the point's change. */
 
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import { collectDiagnostics } from '../run-errors.js'
 import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
 import type { Symptom } from '../symptoms.js'
 import type { Testbed } from '../testbed.js'
@@ -91,7 +90,7 @@ export class Experiment {
   async trial(versions: readonly Version[]): Promise<Trial> {
     const trial = await runTrial(this.bench.testbed, this.bench.subject, this.bench.settleMs, versions)
     // The evidence of a finding comes from a repeat.
-    if (this.rounds.length > 0) trial.run.diagnostics ??= await collectDiagnostics(this.bench.testbed)
+    if (this.rounds.length > 0) trial.run.diagnostics ??= await this.bench.testbed.observer.recorder.collect()
     if (trial.hasForcedRollback)
       this.notes.add("Hunt deleted pods that blocked a StatefulSet's rollback, which Kubernetes leaves to the user.")
     if (trial.isUnfinished) this.notes.add('Some pods were still starting or stopping at the time limit. Raise --timeout.')

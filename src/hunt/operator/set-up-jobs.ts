@@ -6,7 +6,6 @@ import { CodedError } from '../../base/errors.js'
 import { ofKind } from '../../checks/invariants/kinds.js'
 import { isAwaited, obstacleOf, refusalsIn, whyUnready } from '../../checks/set-up.js'
 import type { Observer } from '../observer.js'
-import { collectDiagnostics } from '../run-errors.js'
 import type { Testbed } from '../testbed.js'
 
 const pollMs = 100
@@ -25,33 +24,44 @@ export async function awaitJobs(
   deadline = parts.clock.monotonic() + parts.settings.installTimeoutMs,
 ): Promise<void> {
   const { observer, clock, system, settings } = parts
-  for (const job of applied.filter((one) => one.kind === 'Job' && isAwaited(one)))
-    for (let reported = ''; ; await sleep(clock, pollMs, system.signal)) {
-      const { uid, namespace } = job.metadata
-      const events = eventsIn(observer).filter(({ involvedObject }) => involvedObject.uid === uid)
-      const unready = whyUnready(
-        job,
-        observer.objects().find(({ metadata }) => metadata.uid === uid),
-        events,
-      )
-      if (!unready) break
-      const pod = observer
-        .objects()
-        .flatMap((one) => ofKind('Pod', one) ?? [])
-        .findLast(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
-      const description = observer.secrets.mask(
-        [unready.message, refusalsIn(events)[0]?.message, pod && obstacleOf(pod)].filter(Boolean).join(': '),
-      )
-      if (description !== reported) settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description })
-      reported = description
-      if (!unready.isFinal && clock.monotonic() < deadline) continue
-      const diagnostics = await collectDiagnostics(parts)
-      const lines =
-        diagnostics.logs
-          .findLast((log) => log.pod === `${namespace}/${pod?.metadata.name}` && log.exitCode !== 0)
-          ?.lines.slice(-linesShown) ?? []
-      throw new CodedError('OperatorFailed', [`Cannot install the operator: ${description}`, ...lines].join('\n  '), {
-        details: { diagnostics },
-      })
+  const reported = new Set<string>()
+  for (let jobs = applied.filter((one) => one.kind === 'Job' && isAwaited(one)); ; await sleep(clock, pollMs, system.signal)) {
+    const open = jobs.flatMap((job) => stateOf(job, observer) ?? [])
+    if (open.length === 0) return
+    jobs = open.map(({ job }) => job)
+    for (const { description } of open.filter((one) => !reported.has(one.description))) {
+      reported.add(description)
+      settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description })
     }
+    // One Job often waits for another, so a failed one comes first.
+    const failed = open.find(({ isFinal }) => isFinal) ?? (clock.monotonic() >= deadline && open[0])
+    if (!failed) continue
+    const diagnostics = await observer.recorder.collect()
+    const lines = diagnostics.logs.findLast(({ pod, exitCode }) => pod === failed.pod && exitCode !== 0)?.lines.slice(-linesShown) ?? []
+    throw new CodedError('OperatorFailed', [`Cannot install the operator: ${failed.description}`, ...lines].join('\n  '), {
+      details: { diagnostics },
+    })
+  }
+}
+
+interface OpenJob {
+  readonly job: KubeObject
+  readonly description: string
+  readonly isFinal: boolean
+  /** Its latest pod, as NAMESPACE/NAME. */
+  readonly pod: string | undefined
+}
+
+/** Undefined if the Job has completed. */
+function stateOf(job: KubeObject, observer: Observer): OpenJob | undefined {
+  const { uid, namespace } = job.metadata
+  const objects = observer.objects()
+  const events = eventsIn(observer).filter(({ involvedObject }) => involvedObject.uid === uid)
+  const current = objects.find(({ metadata }) => metadata.uid === uid)
+  const unready = whyUnready(job, current, events)
+  if (!unready) return undefined
+  const pod = objects.flatMap((one) => ofKind('Pod', one) ?? []).findLast(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
+  const causes = [unready.message, refusalsIn(events)[0]?.message, pod && obstacleOf(pod)]
+  const description = observer.secrets.mask(causes.filter(Boolean).join(': '))
+  return { job, description, isFinal: unready.isFinal === true, pod: pod && `${namespace}/${pod.metadata.name}` }
 }

@@ -60,7 +60,8 @@ interface Run {
 export interface SimulatedMachine {
   readonly sandboxes: Map<string, Sandbox>
   readonly runs: Map<string, Run>
-  readonly logs: Map<string, string>
+  /** A reader keeps its entry after the log is removed, as it would an open file. */
+  readonly logs: Map<string, { text: string }>
   readonly listeners: Set<(event: RuntimeEvent) => void>
   readonly waits: SimulatedWaits
 }
@@ -285,9 +286,11 @@ class SimulatedNode {
     const { logs } = this.machine
     const time = `${new Date(this.#clock.now()).toISOString().slice(0, -1)}000000Z`
     const lines = text.replace(/\n$/, '').split('\n')
-    const log = (logs.get(run.config.logPath) ?? '') + lines.map((line) => `${time} stdout F ${line}\n`).join('')
+    const file = logs.get(run.config.logPath) ?? { text: '' }
+    const log = file.text + lines.map((line) => `${time} stdout F ${line}\n`).join('')
     if (log.length > logCharsMax) return false
-    logs.set(run.config.logPath, log)
+    file.text = log
+    logs.set(run.config.logPath, file)
     return true
   }
 
@@ -303,10 +306,11 @@ class SimulatedNode {
   }
 
   async *readLog(path: string, { follow, tailLines, finished, signal }: Parameters<Runtime['readLog']>[1]): AsyncGenerator<Uint8Array> {
-    let at = tailLines === undefined ? 0 : startOfTail(this.machine.logs.get(path) ?? '', tailLines)
+    const file = this.machine.logs.get(path) ?? { text: '' }
+    let at = tailLines === undefined ? 0 : startOfTail(file.text, tailLines)
     while (!signal.aborted) {
       const isFinished = finished()
-      const text = this.machine.logs.get(path) ?? ''
+      const { text } = file
       const bytes = new TextEncoder().encode(text.slice(at))
       for (let sent = 0; sent < bytes.length; sent += logChunkBytes) yield bytes.subarray(sent, sent + logChunkBytes)
       at = text.length
@@ -344,7 +348,7 @@ class SimulatedNode {
       code,
       ...(signal === undefined ? {} : { signal }),
       reason,
-      message: lastBytes(message, 4096) || (fallsBack ? logTail(this.machine.logs.get(run.config.logPath) ?? '') : ''),
+      message: lastBytes(message, 4096) || (fallsBack ? logTail(this.machine.logs.get(run.config.logPath)?.text ?? '') : ''),
     }
     this.#emit(run)
     for (const resolve of run.waiting.splice(0)) resolve()

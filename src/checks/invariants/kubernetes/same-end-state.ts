@@ -59,7 +59,6 @@ export const unstablePaths: readonly string[] = [
   'status.startTime',
   'status.completionTime',
   'status.failed',
-  'status.containerStatuses.*.volumeMounts.*.name',
   'status.containerStatuses.*.containerID',
   'status.containerStatuses.*.imageID',
   'status.containerStatuses.*.volumeMounts.*.name',
