@@ -8,7 +8,6 @@ import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
 import type { EarlyEnd, EffectReport, PodEffect } from '../base/pod-effects.js'
 import type { Random } from '../base/random.js'
-import type { LocalLogs } from '../checks/diagnostics/log-source.js'
 import type { RecoveryLimits } from '../checks/invariants/workload-health.js'
 import type { BusyActor } from '../client/barrier.js'
 import { type Client, createClient } from '../client/client.js'
@@ -143,8 +142,6 @@ export interface FaultTarget {
   transportTo?(apiServer: string): Transport
   /** An administrator's transport over HTTPS. Absent where there are no sockets. */
   readonly https?: Transport
-  /** Absent in the simulator. */
-  readonly localLogs?: LocalLogs | undefined
   /** Sends a GET and returns its status code. Absent where there are no sockets. */
   readonly http?: (url: string, signal: AbortSignal) => Promise<number>
   /** Runs a program and returns its exit code. Rejects with code 'InvalidPlan' if it cannot be started. Absent in the simulator. */

@@ -13,6 +13,7 @@
 import { codeOf, messageOf } from '../base/errors.js'
 import { decide, type Obligation, outOfScope, type Problem, problemWith, statementsOf, unmeasured } from '../base/obligations.js'
 import { createRandom, type Random } from '../base/random.js'
+import type { LocalLogs } from '../checks/diagnostics/log-source.js'
 import { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
 import { hiddenLine } from '../checks/hidden.js'
 import { applicationOf } from './application.js'
@@ -53,8 +54,8 @@ export interface RunOptions {
 }
 
 export interface OwnRunOptions extends RunOptions {
-  /** Whether a result that is no pass has `diagnostics`, which only an administrator may see. */
-  readonly keepsDiagnostics?: boolean
+  /** With it, a result that is no pass has `diagnostics`, which only an administrator may see. */
+  readonly localLogs?: LocalLogs
 }
 
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
@@ -106,8 +107,9 @@ class Run {
     this.#recovery = new RecoveryCheck(plan, context)
     this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#log.emit(event) }))
     this.#clients = (plan.clients ?? []).map((client) => new ClientRunner(client, context))
-    const { transport, clock, localLogs } = cluster
-    this.#recorder = options.keepsDiagnostics
+    const { transport, clock } = cluster
+    const { localLogs } = options
+    this.#recorder = localLogs
       ? new DiagnosticsRecorder({ transport, clock, localLogs, followsThroughApi: mayFollowThroughApi(plan) })
       : undefined
     this.#safety = safety

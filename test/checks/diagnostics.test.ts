@@ -122,7 +122,12 @@ t.test('many healthy pods leave room for the latest crash', async (t) => {
     request: withoutObjects,
     open: async () => ({ status: 200, chunks: [Buffer.from('1 line')] }),
   }
-  const recorder = new DiagnosticsRecorder({ transport, clock: createSystemClock(), followsThroughApi: true })
+  const recorder = new DiagnosticsRecorder({
+    transport,
+    clock: createSystemClock(),
+    localLogs: { has: () => false },
+    followsThroughApi: true,
+  })
   for (let n = 0; n < 120; n++) {
     const containerStatuses = [{ name: 'c', restartCount: Number(n >= 50), state: { running: {} } }]
     const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], containerStatuses }

@@ -19,7 +19,7 @@ import type { ContainerLog, Diagnostics } from './types.js'
 export interface RecorderOptions {
   readonly transport: Transport
   readonly clock: Clock
-  readonly localLogs?: LocalLogs | undefined
+  readonly localLogs: LocalLogs
   /** Whether the logs of other nodes are followed too. Without it, no API request is made until collect(). */
   readonly followsThroughApi: boolean
   readonly secrets?: SecretValues
@@ -157,7 +157,7 @@ export class DiagnosticsRecorder {
   #follow(log: KeptLog): void {
     const { localLogs, followsThroughApi } = this.#options
     const { signal } = this.#following
-    if (signal.aborted || log.following || !log.problem || !(followsThroughApi || localLogs?.has(log.pod.spec?.nodeName ?? ''))) return
+    if (signal.aborted || log.following || !log.problem || !(followsThroughApi || localLogs.has(log.pod.spec?.nodeName ?? ''))) return
     log.following = this.#read(log, !log.run.isPrevious, signal).then(() => (log.following = undefined))
   }
 
@@ -180,7 +180,7 @@ export class DiagnosticsRecorder {
     const signal = AbortSignal.any([shared])
     try {
       signal.throwIfAborted()
-      await log.excerpt.read(localLogs?.has(node) ? localLogs.read(node, request, signal) : readThroughApi(transport, request, signal))
+      await log.excerpt.read(localLogs.has(node) ? localLogs.read(node, request, signal) : readThroughApi(transport, request, signal))
       signal.throwIfAborted()
       log.problem = undefined
     } catch (error) {

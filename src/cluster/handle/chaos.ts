@@ -25,6 +25,7 @@ import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
 import type { TargetActor } from '../../chaos/vocabulary.js'
+import type { LocalLogs } from '../../checks/diagnostics/log-source.js'
 import { laggingActors } from '../../client/barrier.js'
 import type { Transport } from '../../client/transport.js'
 import { createActorTransport } from '../../client/transport-actor.js'
@@ -90,7 +91,7 @@ export interface ThreadTargetOptions {
   readonly supervisor: () => Supervisor | undefined
   readonly nodes: NodeControl
   readonly pods: PodAccess
-  readonly localLogs: FaultTarget['localLogs']
+  readonly localLogs: LocalLogs
   readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
@@ -103,6 +104,7 @@ export interface ThreadTargetOptions {
 
 export interface ThreadTarget extends FaultTarget {
   readonly store: StoreReader
+  readonly localLogs: LocalLogs
   readonly monitor: NonNullable<FaultTarget['monitor']>
   /** Receives each supervision event. */
   supervised(event: SupervisionEvent): void
@@ -214,7 +216,8 @@ export function createClusterChaos(
         events.push(event)
         options.onEvent?.(event)
       }
-      const result = runs.run(running(), plan, { ...options, onEvent, keepsDiagnostics: true }).finally(() => events.close())
+      const cluster = running()
+      const result = runs.run(cluster, plan, { ...options, onEvent, localLogs: cluster.localLogs }).finally(() => events.close())
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },
