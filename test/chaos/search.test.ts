@@ -22,7 +22,7 @@ const failure = result('failed', 'probe "web" failed 1 of 9 checks')
 async function searchWith(resultOf, { runsMax = 7, ...options } = {}) {
   let runs = ''
   const found = await search(base, {
-    plansFor: async () => ({ candidates, skipped: [], missing: [] }),
+    plansFor: async () => ({ candidates, skipped: [] }),
     run: async ({ steps }) => resultOf((runs += steps[0]?.name ?? '-')) || result('passed'),
     isOutOfTime: () => runs.length >= runsMax,
     isFresh: true,
@@ -64,7 +64,7 @@ t.test('one try needs no winner, and only the plan itself excuses a contest from
   for (const [name, outcome] of Object.entries({ quotas: 'passed', volumes: 'inconclusive' })) {
     const plan = { ...candidates[0].plan, contention: true, optionalContests: [name] }
     const found = await search(plan, {
-      plansFor: async () => ({ candidates: [{ ...candidates[0], plan }], skipped: [], missing: [] }),
+      plansFor: async () => ({ candidates: [{ ...candidates[0], plan }], skipped: [] }),
       run: async ({ optionalContests }) => result(optionalContests.includes('*') ? 'passed' : 'inconclusive', undefined, { contention }),
       isOutOfTime: () => true,
       isFresh: true,
@@ -76,7 +76,7 @@ t.test('one try needs no winner, and only the plan itself excuses a contest from
 })
 
 t.test('a cluster that does not say which faults are missing gives no pass', async (t) => {
-  const plansFor = async () => ({ candidates, skipped: [] })
+  const plansFor = async () => ({ candidates, skipped: [], doubt: 'an earlier release' })
   t.match(await searchWith(() => false, { plansFor }), { outcome: 'inconclusive', reasons: [/earlier release/] })
   t.equal((await searchWith(() => false, { plansFor, allowPartial: true })).outcome, 'passed')
 })
@@ -167,7 +167,7 @@ t.test('the summary of a long search fits on a screen, and counts what it leaves
   const text = searchText(
     await searchWith(() => false, {
       runsMax: 60,
-      plansFor: async () => ({ candidates: many, missing: [], skipped: many.map(({ title }) => title) }),
+      plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title) }),
     }),
     '',
   )

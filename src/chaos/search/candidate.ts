@@ -25,3 +25,8 @@ export interface SearchPlans {
   /** The faults that a pass needs, but that cannot run here. Versions up to 0.3.0 left it out. */
   readonly missing?: readonly MissingFault[]
 }
+
+export interface OfferedPlans extends SearchPlans {
+  /** Why they may lack a strong fault that `missing` does not list. */
+  readonly doubt?: string
+}

@@ -7,12 +7,12 @@ import { type ControlProblem, hasStarted, isProven, problemOf, symptomsOf } from
 import type { ContentionResult } from '../contention/result.js'
 import type { Plan } from '../plan/plan.js'
 import type { ChaosResult } from '../result.js'
-import type { Candidate, SearchPlans } from './candidate.js'
+import type { Candidate, OfferedPlans } from './candidate.js'
 import { assessSearch, describeFailure, hasResult, type Try } from './verdict.js'
 
 export interface SearchOptions extends SearchLimits {
   /** Called before each try, because pods move. */
-  readonly plansFor: (base: Plan) => Promise<SearchPlans>
+  readonly plansFor: (base: Plan) => Promise<OfferedPlans>
   /** The signal and the deadline must both cancel it. */
   readonly run: (plan: Plan, title: string) => Promise<ChaosResult>
   /** Whether no run meets data or damage that an earlier one has left. */
@@ -44,7 +44,7 @@ const controlMs = 2_000
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
   const first = await options
     .plansFor(base)
-    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [], missing: [] } : Promise.reject(error)))
+    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
   const run: SearchOptions['run'] = (plan, title) => options.run(withOptionalContests(plan), title)
   return new Search(base, { ...options, run }, first).execute()
 }
@@ -56,7 +56,7 @@ const withOptionalContests = (plan: Plan): Plan =>
 class Search {
   readonly #base: Plan
   readonly #options: SearchOptions
-  readonly #first: SearchPlans
+  readonly #first: OfferedPlans
   readonly #tries: Try[] = []
   /** The titles that have had their turn in this round. Each round draws all plans again. */
   readonly #done = new Set<string>()
@@ -72,7 +72,7 @@ class Search {
   /** The first run without faults on a reused installation. */
   #baseline: ChaosResult | undefined
 
-  constructor(base: Plan, options: SearchOptions, first: SearchPlans) {
+  constructor(base: Plan, options: SearchOptions, first: OfferedPlans) {
     this.#base = base
     this.#options = options
     this.#first = first

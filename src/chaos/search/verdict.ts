@@ -6,7 +6,7 @@ import { count } from '../../checks/report/parts.js'
 import { faultCatalog } from '../catalog.js'
 import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../contention/result.js'
 import type { Plan } from '../plan/plan.js'
-import type { SearchPlans } from './candidate.js'
+import type { OfferedPlans } from './candidate.js'
 import { hasFault, namedFaults } from './fault-groups.js'
 
 export interface Try {
@@ -28,7 +28,7 @@ export interface Try {
 interface SearchFacts {
   readonly base: Plan
   /** Those of the first round. */
-  readonly plans: SearchPlans
+  readonly plans: OfferedPlans
   readonly tries: readonly Try[]
   readonly contention: readonly ContentionResult[]
   /** Why the search has not reached its end. */
@@ -37,9 +37,6 @@ interface SearchFacts {
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
 }
-
-const earlierRelease =
-  'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
 
 export function assessSearch(facts: SearchFacts): Decision {
   const { base, plans, tries, contention, stopped, allowPartial } = facts
@@ -57,7 +54,7 @@ export function assessSearch(facts: SearchFacts): Decision {
   return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
     ...(stopped ? [unmeasured(stopped)] : []),
     ...ofFaults(facts),
-    ...(plans.missing ? [] : [waivable(unmeasured(earlierRelease))]),
+    ...(plans.doubt ? [waivable(unmeasured(plans.doubt))] : []),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
     // A watch or a final read that never completes may be a bug, so no other try makes up for it.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),

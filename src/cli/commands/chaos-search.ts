@@ -23,6 +23,9 @@ import { type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
 
+const earlierRelease =
+  'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
+
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
 
 /** A try with faults of pods lasts at least `podTryMsMin`, which leaves a slow failure time to show. */
@@ -116,7 +119,8 @@ async function searchAndReport(
     ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, allowPartial, isFresh: cluster.isFresh },
     async plansFor(plan) {
       const plans = await cluster.searchPlans(plan, scope)
-      for (const { fault, reason } of plans.missing ?? [])
+      if (!plans.missing) return { ...plans, doubt: earlierRelease }
+      for (const { fault, reason } of plans.missing)
         if (!warned.has(fault) && warned.add(fault)) note(`Warning: ${fault} cannot run: ${reason}`)
       return plans
     },
