@@ -1,5 +1,6 @@
 /** The cluster of a hunt: simulated pods skip their waits, and a reset restores a running workload. */
 import t from 'tap'
+import { readThroughApi } from '../../src/checks/diagnostics/log-source.js'
 import { SecretValues } from '../../src/checks/secrets.js'
 import { createCluster, createHuntCluster, internals } from '../../src/cluster/cluster.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
@@ -62,6 +63,12 @@ t.test('the logs of a deleted pod are kept for its own run only', async (t) => {
     await observer.catchUp()
     t.strictSame(JSON.stringify(await observer.recorder.collect()).match(/last words of \w+/g), [`last words of ${name}`])
   }
+})
+
+t.test("a pod without a node, such as the operator's own with --in-cluster, has no log to miss", async (t) => {
+  const [pod] = await cluster.apply(podOf('nowhere', { schedulerName: 'none', containers: [plain] }))
+  const request = { namespace: 'default', pod: pod.metadata.name, container: 'app', follow: false, previous: false, tailLines: 9 }
+  t.equal((await readThroughApi(system.transport, request, system.signal).next()).done, true)
 })
 
 t.test('a failed set-up Job is reported although an earlier one still runs', async (t) => {

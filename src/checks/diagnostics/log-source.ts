@@ -25,5 +25,6 @@ export async function* readThroughApi(transport: Transport, request: LogRequest,
   const { status, chunks } = await transport.open({ method: 'GET', path: `${pathOf(pods, namespace, pod, 'log')}?${query}` }, { signal })
   // The body of an error is read too, which ends the request.
   for await (const chunk of chunks) if (status === 200) yield chunk
-  if (status !== 200) throw new Error(`status ${status}`)
+  // A pod without a node has no log, and gets 204.
+  if (status !== 200 && status !== 204) throw new Error(`status ${status}`)
 }
