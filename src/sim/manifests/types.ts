@@ -2,36 +2,9 @@
 import type { Explanation } from '../../api/causes/explanation.js'
 import type { Assessment } from '../../base/obligations.js'
 import type { FieldPath, Manifest, SourceLocation } from '../../client/manifest-text.js'
+import type { ManifestRule } from './rules.js'
 
-export type { FieldPath, Manifest, SourceLocation }
-
-/** docs/reference/manifests.md describes each. */
-export type ManifestRule =
-  | 'refused'
-  | 'upgrade-refused'
-  | 'never-ready'
-  | 'rollout-stuck'
-  | 'scale-stuck'
-  | 'drain-blocked'
-  | 'no-recovery'
-  | 'pod-churn'
-  | 'replicas-conflict'
-  | 'autoscaler-conflict'
-  | 'autoscaler-inactive'
-  | 'rollout-outage'
-  | 'drain-outage'
-  | 'node-outage'
-  | 'zone-outage'
-  | 'single-replica'
-  | 'budget-broken'
-  | 'install-skew'
-  | 'rollout-skew'
-  | 'scale-skew'
-  | 'preemption'
-  | 'waits-for-node'
-  | 'selects-nothing'
-  | 'shared-claim'
-  | 'bare-pod'
+export type { FieldPath, Manifest, ManifestRule, SourceLocation }
 
 export interface ManifestObject {
   /** The kind, such as 'Deployment'. */
