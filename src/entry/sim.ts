@@ -200,6 +200,8 @@ export async function checkManifests(source: ManifestSource, options: CheckManif
     shrink: boolean,
     namespace: string,
     kubernetesVersion: string,
+    failOn: strings,
+    exclude: strings,
     chart: string,
     values: strings,
     set: strings,

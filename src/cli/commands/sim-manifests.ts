@@ -8,7 +8,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
-import { manifestMiBMax, readPath, readText } from '../../cluster/handle/drivers/manifests.js'
+import { manifestMiBMax, type ReadOptions, readPath, readText } from '../../cluster/handle/drivers/manifests.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../jobs/drivers/manifest-check.js'
 import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { manifestReportText } from '../../sim/manifests/report/text.js'
@@ -49,9 +49,9 @@ export async function simManifests(flags: ManifestFlags): Promise<number> {
   }
 }
 
-async function read(path: unknown, signal?: AbortSignal): Promise<Manifest[]> {
-  if (path === '-') return readStandardInput(signal)
-  const manifests = await readPath(String(path), signal)
+async function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
+  if (path === '-') return readStandardInput(options.signal)
+  const manifests = await readPath(String(path), options)
   if (manifests.length === 0) process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
   return manifests
 }
@@ -113,9 +113,10 @@ async function writeResult(flags: ManifestFlags, result: ManifestResult): Promis
 /** It leaves out the reports, so that a replay does not overwrite them, and --accepted, so that it shows any finding in full. */
 function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): string {
   const { word } = shellOf(process)
-  const { manifests, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
+  const { manifests, exclude, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
   const options = {
     manifests,
+    exclude,
     chart,
     values,
     set,
@@ -123,6 +124,7 @@ function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): strin
     upgradeTo,
     namespace,
     kubernetesVersion,
+    failOn: flags.failOn?.join(','),
     ...replay,
     steps: replay.steps?.join(','),
   }

@@ -33,7 +33,8 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
   },
   sim: {
     'Common options:': 'seed seeds shrink json help',
-    [manifestGroup]: 'manifests chart values set release upgrade-to namespace kubernetes-version steps accepted junit report',
+    [manifestGroup]:
+      'manifests exclude chart values set release upgrade-to namespace kubernetes-version steps accepted fail-on junit report',
     'Running a scenario:': 'scenario scenario-file plan until-fail log verbose',
     'Search strategies:': 'strategy target points orders depth states',
     'Replaying a failure:': 'schedule skip-faults',

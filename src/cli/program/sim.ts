@@ -46,6 +46,7 @@ export function addSim(program: Command, run: Run): void {
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )
     .option('--manifests <paths...>', 'Check these files, folders or kustomizations; - reads standard input')
+    .option('--exclude <patterns...>', 'Leave out these files and folders, such as tests or "*.dev.yaml"')
     .option('--chart <chart>', 'Check this Helm chart: a folder, an archive or a reference', once)
     .option('--values <file>', 'Values file for the chart (repeatable)', repeated)
     .option('--set <key=value>', 'Value for the chart (repeatable)', repeated)
@@ -53,12 +54,9 @@ export function addSim(program: Command, run: Run): void {
     .option('--upgrade-to <paths...>', 'Also rehearse an upgrade to these manifests, or to this chart')
     .option('--namespace <name>', 'Namespace of the release, and of objects that name none (default: default)')
     .option('--kubernetes-version <version>', `Kubernetes version: ${kubernetesVersions.join(', ')} (default: ${defaultKubernetesVersion})`)
-    .option(
-      '--steps <steps>',
-      'Steps to run after the installation, separated by commas (default: all)',
-      (text, earlier: string[] = []) => [...earlier, ...text.split(',')],
-    )
+    .option('--steps <steps>', 'Steps to run after the installation, separated by commas (default: all)', commaSeparated)
     .option('--accepted <file>', 'YAML list of findings that do not fail the check, each with an id and a reason', once)
+    .option('--fail-on <rules>', 'Rules whose notes also fail the check, separated by commas', commaSeparated)
     .option('--junit <file>', 'Also write the result as JUnit XML')
     .option('--report <file>', 'Also write an HTML report')
     .action((options, command: Command) =>
@@ -70,6 +68,8 @@ export function addSim(program: Command, run: Run): void {
       }),
     )
 }
+
+const commaSeparated = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')]
 
 /** Commander would keep only the last value. */
 function once(text: string, earlier: string | undefined): string {

@@ -9,9 +9,10 @@ import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
 import { runManifestCheck } from '../../sim/manifests/check.js'
 import { isFindingId } from '../../sim/manifests/finding-id.js'
+import { checkFailOn } from '../../sim/manifests/rules.js'
 import type { AcceptedManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { type Caller, type ManifestInputOptions, readInput } from './manifest-input.js'
+import { type Caller, library, type ManifestInputOptions, readInput } from './manifest-input.js'
 
 export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
@@ -31,9 +32,9 @@ const idleMs = 60_000
 export async function checkManifestSource(
   source: ManifestSource,
   options: CheckManifestsOptions,
-  caller?: Caller,
+  caller: Caller = library,
 ): Promise<ManifestResult> {
-  const { namespace, kubernetesVersion, seed, seeds, steps, shrink, onProgress, signal } = options
+  const { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress, signal } = options
   const concurrency = availableParallelism()
   const pool = createJobPool({ entry: jobsEntry, threadsMax: concurrency, idleMs })
   // Each run gets its own signal, because Node warns about more than ten listeners on the caller's.
@@ -44,9 +45,10 @@ export async function checkManifestSource(
     })
   try {
     signal?.throwIfAborted()
+    checkFailOn(failOn ?? [], caller.nameOf('failOn'))
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
     const input = await readInput(source, options, caller)
-    const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink }
+    const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn }
     return await runManifestCheck({ ...input, ...settings, accepted, execute, concurrency, onProgress })
   } catch (error) {
     throw signal?.aborted ? new CodedError('Aborted', 'The check was aborted', { cause: signal.reason }) : error

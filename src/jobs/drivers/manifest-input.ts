@@ -8,10 +8,14 @@ import { unreadable } from '../../client/drivers/user-file.js'
 import { helmTemplate } from '../../cluster/handle/drivers/helm.js'
 import { partsOf, pathOf, readPart, readText } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
+import type { CheckInput } from '../../sim/manifests/input/gitops.js'
 import type { Manifest, ManifestCheckOptions } from '../../sim/manifests/types.js'
 import { probedVersions } from './chart-probes.js'
+import { ManifestFilter } from './manifest-filter.js'
 
 export interface ManifestInputOptions extends ManifestCheckOptions {
+  /** Files and folders to leave out, as patterns such as `tests` or `*.dev.yaml`. */
+  readonly exclude?: readonly string[] | undefined
   /** A Helm chart to check with the source: a folder, an archive or a reference. It needs `helm` on the PATH. */
   readonly chart?: string | undefined
   /** Values files for the chart. */
@@ -33,31 +37,33 @@ export interface Caller {
   readonly nameOf: (option: string) => string
 }
 
-const library: Caller = { read: readPart, nameOf: (option) => `the ${option} option` }
+export const library: Caller = { read: readPart, nameOf: (option) => `the ${option} option` }
 const helmTimeoutMs = 120_000
 
 export async function readInput(
   source: ManifestSource,
   options: ManifestInputOptions,
   { read, nameOf }: Caller = library,
-): Promise<{ readonly manifests: Manifest[]; readonly upgradeTo: Manifest[] | undefined }> {
+): Promise<CheckInput> {
   checkCharts(source, options, nameOf)
   const { chart, upgradeTo, namespace = 'default', signal } = options
+  const filter = new ManifestFilter(options.exclude ?? [], nameOf)
   const readPlain = async (given: ManifestSource): Promise<Manifest[]> => {
     const parts: Manifest[][] = []
-    for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, signal))
+    for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, { signal, filter }))
     return parts.flat()
   }
   const plain = await readPlain(source)
   const manifests = chart === undefined ? plain : [...plain, ...(await render(chart, options, plain, false))]
-  if (upgradeTo === undefined) return { manifests, upgradeTo }
+  if (upgradeTo === undefined) return { manifests, remarks: filter.remarks() }
   let next = await readPlain(upgradeTo)
   for (const one of chartsIn(upgradeTo)) next = [...next, ...(await render(one, options, [...manifests, ...next], true))]
-  if (chart === undefined || next.length === 0) return { manifests, upgradeTo: next }
+  const remarks = filter.remarks()
+  if (chart === undefined || next.length === 0) return { manifests, remarks, upgradeTo: next }
   // The manifests beside a chart are not part of its release, so an upgrade must not remove them. Nodes stay in any case.
   const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind}/${metadata.namespace || namespace}/${metadata.name}`
   const replaced = new Set(next.map(keyOf))
-  return { manifests, upgradeTo: [...plain.filter((one) => one.object.kind !== 'Node' && !replaced.has(keyOf(one))), ...next] }
+  return { manifests, remarks, upgradeTo: [...plain.filter((one) => one.object.kind !== 'Node' && !replaced.has(keyOf(one))), ...next] }
 }
 
 function checkCharts(source: ManifestSource, options: ManifestInputOptions, nameOf: Caller['nameOf']): void {

@@ -9,17 +9,16 @@ import { count } from '../../checks/report/parts.js'
 import type { RunResult, RunSpec } from '../run.js'
 import { seedAt } from '../seeds.js'
 import { findingId } from './finding-id.js'
+import { asDelivered, type CheckInput } from './input/gitops.js'
 import { type Prepared, prepare } from './input/prepare.js'
 import { isWorkload, itemsOf, podSpecOf } from './objects.js'
 import type { RehearsalReport } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
 import { selectSteps } from './steps.js'
-import type { AcceptedManifestFinding, Manifest, ManifestCheckOptions, ManifestResult } from './types.js'
+import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
-export interface ManifestCheck extends ManifestCheckOptions {
-  readonly manifests: readonly Manifest[]
-  readonly upgradeTo?: readonly Manifest[] | undefined
+export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
   readonly accepted?: readonly AcceptedManifestFinding[] | undefined
   /** Calls executeRun() on some thread. A rejection ends the check. */
   readonly execute: (spec: RunSpec) => Promise<RunResult>
@@ -35,7 +34,8 @@ const seedsMax = 1_000
 /** Rejects with code 'InvalidOption' or 'InvalidManifest'. */
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
-  const prepared = prepare(check.manifests, check.upgradeTo, check)
+  const { manifests, upgradeTo, remarks } = asDelivered(check)
+  const prepared = prepare(manifests, upgradeTo, check)
   const { spec, pods } = prepared
   const usualSeeds = pods <= smallPodsMax && prepared.after.some(({ object }) => dependsOnTies(object)) ? 4 : 2
   const { seed = '1', seeds = usualSeeds, shrink = false, accepted = [], onProgress } = check
@@ -63,6 +63,8 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     trials,
     witnesses: await Promise.all(witnesses),
     accepted,
+    remarks,
+    failOn: check.failOn ?? [],
     named: check.steps ?? [],
     isDefaultSearch: seed === '1' && seeds >= usualSeeds,
   })

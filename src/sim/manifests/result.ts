@@ -7,8 +7,10 @@ import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { count, some } from '../../checks/report/parts.js'
 import { findingId } from './finding-id.js'
 import type { Prepared } from './input/prepare.js'
+import type { InputRemarks } from './input/remarks.js'
 import { isWorkload } from './objects.js'
 import type { Sighting } from './rehearsal-spec.js'
+import { byHarm, type ManifestRule } from './rules.js'
 import type { Trial, Witness } from './shorten.js'
 import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
 import type { AcceptedManifestFinding, ManifestFinding, ManifestResult, SourceLocation } from './types.js'
@@ -20,6 +22,8 @@ interface Search {
   /** One for each id. */
   readonly witnesses: readonly Witness[]
   readonly accepted: readonly AcceptedManifestFinding[]
+  readonly remarks: InputRemarks
+  readonly failOn: readonly ManifestRule[]
   /** The steps, or kinds of step, that the user asked for. */
   readonly named: readonly string[]
   /** Whether it had the default seeds, at least. */
@@ -27,7 +31,7 @@ interface Search {
 }
 
 export function resultOf(search: Search): ManifestResult {
-  const { prepared, trials, witnesses, accepted } = search
+  const { prepared, trials, witnesses, accepted, remarks, failOn } = search
   const { spec } = prepared
   const timelines = [...new Set([...trials.slice(0, 1), ...witnesses.map(({ trial }) => trial)].map(({ report }) => report.timeline))]
   const findingOf = ({ trial, sighting }: Witness): ManifestFinding => {
@@ -47,7 +51,10 @@ export function resultOf(search: Search): ManifestResult {
     }
   }
   const [findings = [], notes = []] = [false, true].map((isNote) =>
-    witnesses.filter(({ sighting }) => sighting.isNote === isNote).map(findingOf),
+    witnesses
+      .filter(({ sighting }) => (sighting.isNote && !failOn.includes(sighting.rule)) === isNote)
+      .map(findingOf)
+      .sort(byHarm),
   )
   const failures = findings.filter((one) => one.accepted === undefined).map(({ message }) => message)
   const hidden = highestCounts(trials.flatMap(({ report }) => report.hidden ?? []))
@@ -58,7 +65,7 @@ export function resultOf(search: Search): ManifestResult {
     hidden,
     findings,
     notes,
-    assumed: [...new Set([...prepared.assumed, ...(trials[0]?.report.assumed ?? [])])],
+    assumed: [...new Set([...prepared.assumed, ...remarks.assumed, ...(trials[0]?.report.assumed ?? [])])],
     accepted: accepted.map((entry) =>
       [...findings, ...notes].some(({ id }) => id === entry.id)
         ? { ...entry, status: 'found' }
@@ -85,10 +92,11 @@ function locationOf({ before, after }: Prepared, { object: { kind, namespace, na
 }
 
 /** Why the check could have missed an accepted finding. */
-function gapOf({ prepared, trials, isDefaultSearch }: Search): string | undefined {
+function gapOf({ prepared, trials, remarks, isDefaultSearch }: Search): string | undefined {
   if (trials[0]?.steps.length !== prepared.spec.steps.length) return 'only some steps ran'
   if (trials.some(({ report }) => report.doubts.length > 0)) return 'a run was inconclusive'
   if (trials.some(({ report }) => report.broken.length > 0)) return 'a workload did not recover, and missed its later steps'
+  if (remarks.hasExclusions) return 'some paths were excluded'
   return isDefaultSearch ? undefined : 'the default seeds did not all run'
 }
 
@@ -105,7 +113,7 @@ const summaries: Readonly<Record<StepKind | 'install', (targets: number, hits: n
 }
 
 /** The counts are those of the first seed. */
-function obligationsOf({ prepared: { spec }, trials }: Search): Obligation[] {
+function obligationsOf({ prepared: { spec }, trials, remarks }: Search): Obligation[] {
   const { steps, report } = trials[0] as Trial
   const ofSteps = Object.entries(summaries).flatMap(([kind, summary]): Obligation[] => {
     const hits = Object.entries(report.hits).filter(([step]) => kindOfStep(step) === kind)
@@ -120,6 +128,7 @@ function obligationsOf({ prepared: { spec }, trials }: Search): Obligation[] {
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
     { measured: started.length, unmet: 'no pod of the input ever ran' },
     ...ofSteps,
+    ...remarks.notChecked.map(outOfScope),
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),
     ...trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
     ...trials.flatMap((trial) => trial.report.skipped.map(outOfScope)),

@@ -1,4 +1,5 @@
 /** The rules of a check of manifests. */
+import { CodedError } from '../../base/errors.js'
 
 /** The most harmful is first. Reports follow this order. */
 export const manifestRules = [
@@ -33,3 +34,15 @@ export const manifestRules = [
 
 /** docs/reference/manifests.md describes each. */
 export type ManifestRule = (typeof manifestRules)[number]
+
+export const byHarm = (a: { readonly rule: ManifestRule }, b: { readonly rule: ManifestRule }): number =>
+  manifestRules.indexOf(a.rule) - manifestRules.indexOf(b.rule)
+
+/** `name` names the option in the error. Throws 'InvalidOption'. */
+export function checkFailOn(rules: readonly string[], name: string): void {
+  const unknown = rules.find((given) => !manifestRules.some((rule) => rule === given))
+  if (unknown === undefined) return
+  throw new CodedError('InvalidOption', `Cannot use ${name}: "${unknown}" is not a rule. The rules are ${manifestRules.join(', ')}`, {
+    details: { option: 'failOn' },
+  })
+}

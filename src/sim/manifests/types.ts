@@ -92,9 +92,9 @@ export interface AcceptedManifestFinding {
 }
 
 export interface ManifestResult extends Assessment {
-  /** The problems that were found. Each fails the check unless it is accepted. */
+  /** The problems that were found, the most harmful rule first. Each fails the check unless it is accepted. */
   readonly findings: readonly ManifestFinding[]
-  /** Expected consequences, and problems that depend on a guess. They never fail the check. */
+  /** Expected consequences, and problems that depend on a guess. They do not fail the check. The most harmful rule is first. */
   readonly notes: readonly ManifestFinding[]
   /** What the check could not know, and took to be so. Each is a sentence. */
   readonly assumed: readonly string[]
@@ -125,4 +125,6 @@ export interface ManifestCheckOptions {
   readonly steps?: readonly string[] | undefined
   /** Leaves out steps until each finding needs all that remain. Default: only the other kinds of step, up to 100 pods. */
   readonly shrink?: boolean | undefined
+  /** Rules whose notes become findings, such as `single-replica`. */
+  readonly failOn?: readonly ManifestRule[] | undefined
 }

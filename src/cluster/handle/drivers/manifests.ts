@@ -14,13 +14,27 @@ import { buildKustomization, kustomizationNames } from './kustomize.js'
 export const manifestMiBMax = 64
 const fileOptions = { maxMiB: manifestMiBMax, regularOnly: true }
 
+export type SkipReason = 'excluded' | 'foreign' | 'encrypted' | 'chart' | 'component'
+
+export interface FileFilter {
+  /** Whether the user excluded this file or folder. */
+  excludes(path: string): boolean
+  skip(path: string, reason: SkipReason): void
+}
+
+export interface ReadOptions {
+  readonly signal?: AbortSignal | undefined
+  /** With a filter, what is not a manifest in a folder is skipped. Without one it is an error, as in kubectl. */
+  readonly filter?: FileFilter | undefined
+}
+
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
 /** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
   const parts = partsOf(source)
   const read: Manifest[][] = []
-  for (const part of parts) read.push(await readPart(part, signal))
+  for (const part of parts) read.push(await readPart(part, { signal }))
   const objects = read.flat().map(({ object }) => object)
   const path = parts.map(pathOf).findLast((one) => one !== undefined)
   if (objects.length === 0 && path !== undefined)
@@ -38,18 +52,18 @@ export function pathOf(part: unknown): string | undefined {
 }
 
 /** The objects of one part of a source, with their locations. */
-export async function readPart(part: unknown, signal?: AbortSignal): Promise<Manifest[]> {
+export async function readPart(part: unknown, options: ReadOptions): Promise<Manifest[]> {
   const text = sourceText(part)
   if (text === undefined)
     return objectsOf(part, 'the manifest').map(({ object }) => ({ object: withApiNames(object), locate: () => ({ file: '<object>' }) }))
-  return isManifestPath(text) ? readPath(text, signal) : readText(dedent(text), '<text>', { origin: 'the manifest text' })
+  return isManifestPath(text) ? readPath(text, options) : readText(dedent(text), '<text>', { origin: 'the manifest text' })
 }
 
-export async function readPath(given: string, signal?: AbortSignal): Promise<Manifest[]> {
+export async function readPath(given: string, { signal, filter }: ReadOptions): Promise<Manifest[]> {
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
-    const files = (await stat(path)).isDirectory() ? await manifestFilesIn(path) : [path]
+    const files = (await stat(path)).isDirectory() ? await manifestFilesIn(path, filter) : [path]
     if (files.length === 0) throw new Error('the folder has no .yaml, .yml or .json manifest')
     rejectOverlays(given, files.filter(isKustomization))
     const parts: Manifest[][] = []
@@ -74,14 +88,15 @@ async function readKustomization(file: string, signal: AbortSignal | undefined):
 }
 
 /** Recursive, in order of name. A kustomization stands for its whole folder. Links to folders are not followed. */
-async function manifestFilesIn(folder: string): Promise<string[]> {
+async function manifestFilesIn(folder: string, filter: FileFilter | undefined): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true })
   const kustomization = entries.find((entry) => isKustomization(entry.name) && !entry.isDirectory())
   if (kustomization) return [join(folder, kustomization.name)]
   const files: string[] = []
   for (const entry of entries) {
     if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
-    if (entry.isDirectory()) files.push(...(await manifestFilesIn(join(folder, entry.name))))
+    if (filter?.excludes(join(folder, entry.name))) continue
+    if (entry.isDirectory()) files.push(...(await manifestFilesIn(join(folder, entry.name), filter)))
     else if (/\.(ya?ml|json)$/.test(entry.name)) files.push(join(folder, entry.name))
   }
   return files.sort()
