@@ -159,6 +159,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
       scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'scenarios/scenario', 'scenarios/catalog'],
       tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
+      recordings: ['manifests/recording', 'manifests/refusal', 'manifests/objects', 'manifests/service-ranges', 'manifests/types'],
       manifests: ['manifests/check', 'manifests/types', 'manifests/finding-id', 'manifests/report/'],
     },
   },
@@ -167,6 +168,10 @@ export const layers: Readonly<Record<string, Layer>> = {
   'user-actors': { may: ['base', 'kernel', 'checks:linearizability', 'trace', 'sim'], parts: { scenarios: ['definition', 'simulation'] } },
   study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
   playground: { may: [...apiClient, 'checks', 'chaos', 'trace', 'sim'] },
+  helm: {
+    may: ['base', 'api', 'client', 'checks', 'cluster', 'apiserver:protocol', 'apiserver:router', 'sim:recordings'],
+    parts: { charts: ['drivers/record', 'drivers/templates'] },
+  },
   jobs: {
     may: [
       'base',
@@ -176,6 +181,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'sim:scenarios',
       'user-actors:scenarios',
       ...['client:files', 'cluster:entries', 'cluster:manifests', 'sim:manifests'],
+      ...['sim:recordings', 'helm:charts'],
     ],
     parts: { scenarios: ['scenario-file'], manifests: ['drivers/manifest-check'] },
   },
