@@ -37,3 +37,6 @@ export const stockCorefile = (domain: string): string => `.:53 {
 }
 import /etc/coredns/custom/*.server
 `
+
+/** The names by which pods reach the API server. */
+export const apiServerNames = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']

@@ -1,6 +1,6 @@
 /** The files, processes and sockets that a hunt uses. The files in drivers/ supply them. */
 
-import type { ApiFrame, ApiRequest } from '../apiserver/protocol.js'
+import type { ApiGateway, GatewayOptions } from '../cluster/drivers/gateway.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
@@ -18,34 +18,9 @@ export interface Launcher {
   startProcess(command: readonly string[], options: ProcessOptions): RunningProcess
 }
 
-export interface GatewayOptions {
-  readonly name: string
-  /** The default namespace in the kubeconfig. */
-  readonly namespace: string
-  /** The user of exec, attach and port-forward connections, which go straight to the API server. */
-  readonly user: { readonly name: string; readonly groups: readonly string[] }
-  /** Throwing breaks the connection. */
-  serve(request: ApiRequest, signal: AbortSignal, client: GatewayClient): AsyncIterable<ApiFrame>
-  /** Serves pods on this port. Their own tokens are then accepted instead of the gateway's. */
-  readonly pods?: { readonly port: number; authenticate(token: string): Promise<GatewayClient | undefined> }
-}
-
-export interface GatewayClient {
-  readonly user: GatewayOptions['user']
-  /** The pod that its token is bound to. */
-  readonly pod?: string | undefined
-}
-
-export interface Gateway {
-  /** The command of the client's latest exec in a pod. */
-  lastExec(): string | undefined
-  readonly kubeconfigPath: string
-  readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
-  /** Breaks the connections of one pod, or all. */
-  disconnect(pod?: string): void
+export interface Gateway extends Omit<ApiGateway, 'server'> {
   /** Also listens on a new loopback, at the same address. Rejects if the machine does not allow that. */
   openLoopback(simulated?: SimulatedNetwork): Promise<Loopback>
-  close(): void
 }
 
 export interface SimulatedNetwork {

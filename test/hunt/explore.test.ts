@@ -1,11 +1,12 @@
 /** The changes that --explore generates and the workload that --sample makes. No operator runs here. */
 import { join } from 'node:path'
 import t from 'tap'
+import { mergePatchOf } from '../../src/checks/merge-patch.js'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
 import { configChangedInPlace } from '../../src/hunt/explore/application.js'
 import { changesOf, fieldsMax, fieldsOf, safeEdits, whyUnobservable } from '../../src/hunt/explore/changes.js'
 import { basicContext, widerContexts } from '../../src/hunt/explore/contexts.js'
-import { edited, mergePatchOf } from '../../src/hunt/explore/edits.js'
+import { edited } from '../../src/hunt/explore/edits.js'
 import { childOf, rootField } from '../../src/hunt/explore/field.js'
 import { complaints } from '../../src/hunt/explore/health.js'
 import { stringsMatching } from '../../src/hunt/explore/pattern.js'

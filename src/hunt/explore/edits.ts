@@ -45,17 +45,6 @@ export function undoOf(root: unknown, { path }: Edit): Edit {
   return missing < 0 ? { path, value: valueAt(root, path) } : { path: path.slice(0, missing + 1) }
 }
 
-/** The JSON merge patch from one object to the other. It leaves alone what the operator has written into the object. */
-export function mergePatchOf(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> {
-  const changed = [...new Set([...Object.keys(from), ...Object.keys(to)])].filter((key) => !isSame(from[key], to[key]))
-  return Object.fromEntries(
-    changed.map((key) => {
-      const [before, after] = [valueAt(from, [key]), valueAt(to, [key])]
-      return [key, isRecord(before) && isRecord(after) ? mergePatchOf(before, after) : (after ?? null)]
-    }),
-  )
-}
-
 export function describeEdit({ path, value }: Edit): string {
   if (value === undefined) return `remove ${dotted(path)}`
   const text = JSON.stringify(value)

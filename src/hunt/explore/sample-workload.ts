@@ -1,10 +1,11 @@
 /** The workload that is made from a sample: create, change, delete, create again. */
 import { messageOf } from '../../base/errors.js'
+import { mergePatchOf } from '../../checks/merge-patch.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Cluster } from '../../cluster/types.js'
 import type { HuntPlan } from '../types.js'
 import type { Step, Workload } from '../workload.js'
-import { describeEdit, type Edit, edited, mergePatchOf } from './edits.js'
+import { describeEdit, type Edit, edited } from './edits.js'
 import type { Sample } from './sample.js'
 import { chooseChanges, safeChanges } from './sample-changes.js'
 import { findSubject, isRejection, type Subject } from './subject.js'

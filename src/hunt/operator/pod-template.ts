@@ -1,11 +1,10 @@
 /** The changes that hunt makes to the objects of an installation. docs/reference/hunt.md lists them. */
 import type { Container, PodSpec } from '../../api/types/core-v1.js'
-import { routerAddresses } from '../../base/cluster-names.js'
+import { apiServerNames, routerAddresses } from '../../base/cluster-names.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 
 /** The node that runs the installation's pods, and no others. */
 export const operatorNode = 'operator-node'
-export const apiServerNames = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
 
 export interface Redirection {
   readonly port: number

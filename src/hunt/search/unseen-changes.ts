@@ -6,7 +6,7 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { mergePatch } from '../../api/patch/merge-patch.js'
-import { mergePatchOf } from '../explore/edits.js'
+import { mergePatchOf } from '../../checks/merge-patch.js'
 import { editedPaths, isDeletion } from '../faults/changes.js'
 import { isAtLeast, isRecordOnly } from '../harm.js'
 import { isAbout, workloadWritesOf } from '../judgement.js'
