@@ -8,7 +8,7 @@ export function nearest(name: string, names: readonly string[]): string | undefi
 }
 
 /** Edits of one letter between two words (Levenshtein). */
-function distance(a: string, b: string): number {
+export function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {
     const next = [i]

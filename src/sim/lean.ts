@@ -16,6 +16,7 @@ const controllers: readonly string[] = [
   'garbage-collector-controller',
   'horizontal-pod-autoscaler-controller',
   'job-controller',
+  'namespace-controller',
   'node-lifecycle-controller',
   'persistentvolume-binder-controller',
   'persistentvolumeclaim-protection-controller',

@@ -17,8 +17,6 @@ import { type Caller, library, type ManifestInputOptions, readInput } from './ma
 export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
   readonly accepted?: string | readonly AcceptedManifestFinding[] | undefined
-  /** Receives a line of text as the check advances. */
-  readonly onProgress?: ((message: string) => void) | undefined
 }
 
 const acceptedEntry = object({

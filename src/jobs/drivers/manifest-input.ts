@@ -1,16 +1,17 @@
-/** Reads the manifests and renders the charts of a check. */
+/** Reads the manifests of a check, and has Helm install its charts. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { unreadable } from '../../client/drivers/user-file.js'
-import { helmTemplate } from '../../cluster/handle/drivers/helm.js'
-import { partsOf, pathOf, readPart, readText } from '../../cluster/handle/drivers/manifests.js'
+import type { HelmRelease } from '../../cluster/handle/drivers/helm.js'
+import { partsOf, pathOf, readPart } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
+import { emptyChart, renderChart } from '../../helm/drivers/templates.js'
 import type { CheckInput } from '../../sim/manifests/input/gitops.js'
+import type { ChartRecording } from '../../sim/manifests/recording.js'
 import type { Manifest, ManifestCheckOptions } from '../../sim/manifests/types.js'
-import { probedVersions } from './chart-probes.js'
 import { ManifestFilter } from './manifest-filter.js'
 
 export interface ManifestInputOptions extends ManifestCheckOptions {
@@ -24,8 +25,10 @@ export interface ManifestInputOptions extends ManifestCheckOptions {
   readonly set?: readonly string[] | undefined
   /** The chart's release name. Default 'release-name'. */
   readonly release?: string | undefined
-  /** The manifests of the next release, or its chart, which is rendered with the same values. */
+  /** The manifests of the next release, or its chart, which gets the same values. */
   readonly upgradeTo?: ManifestSource | undefined
+  /** Receives a line of text as the check advances. */
+  readonly onProgress?: ((message: string) => void) | undefined
   /** Ends the call, which then rejects with code 'Aborted'. */
   readonly signal?: AbortSignal | undefined
 }
@@ -44,9 +47,9 @@ export async function readInput(
   source: ManifestSource,
   options: ManifestInputOptions,
   { read, nameOf }: Caller = library,
-): Promise<CheckInput> {
+): Promise<CheckInput & { readonly recording?: ChartRecording }> {
   checkCharts(source, options, nameOf)
-  const { chart, upgradeTo, namespace = 'default', signal } = options
+  const { chart, upgradeTo, kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
   const filter = new ManifestFilter(options.exclude ?? [], nameOf)
   const readPlain = async (given: ManifestSource): Promise<Manifest[]> => {
     const parts: Manifest[][] = []
@@ -54,16 +57,21 @@ export async function readInput(
     return parts.flat()
   }
   const plain = await readPlain(source)
-  const manifests = chart === undefined ? plain : [...plain, ...(await render(chart, options, plain, false))]
-  if (upgradeTo === undefined) return { manifests, remarks: filter.remarks() }
-  let next = await readPlain(upgradeTo)
-  for (const one of chartsIn(upgradeTo)) next = [...next, ...(await render(one, options, [...manifests, ...next], true))]
+  const next = upgradeTo === undefined ? undefined : await readPlain(upgradeTo)
   const remarks = filter.remarks()
-  if (chart === undefined || next.length === 0) return { manifests, remarks, upgradeTo: next }
-  // The manifests beside a chart are not part of its release, so an upgrade must not remove them. Nodes stay in any case.
-  const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind}/${metadata.namespace || namespace}/${metadata.name}`
-  const replaced = new Set(next.map(keyOf))
-  return { manifests, remarks, upgradeTo: [...plain.filter((one) => one.object.kind !== 'Node' && !replaced.has(keyOf(one))), ...next] }
+  const [nextChart] = chartsIn(upgradeTo ?? [])
+  const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)
+  const upgrade = nextChart === undefined ? undefined : releaseOf(nextChart, options, [...plain, ...(next ?? [])], true)
+  if (install && (upgrade || !next)) {
+    onProgress?.(`Helm is installing ${upgrade ? 'and upgrading ' : ''}the chart`)
+    const { recordChart } = await import('../../helm/drivers/record.js')
+    return { manifests: plain, upgradeTo: next, remarks, recording: await recordChart(install, upgrade, kubernetesVersion) }
+  }
+  // Helm cannot upgrade from manifests or to them, so a chart on one side is only rendered.
+  if (upgrade) return { manifests: plain, upgradeTo: [...(next ?? []), ...(await render(upgrade))], remarks }
+  if (!install) return { manifests: plain, upgradeTo: next, remarks }
+  // The manifests beside the chart are not part of its release, so the upgrade must not remove them.
+  return { manifests: [...plain.map(({ helm: _, ...one }) => one), ...(await render(install))], upgradeTo: next, remarks }
 }
 
 function checkCharts(source: ManifestSource, options: ManifestInputOptions, nameOf: Caller['nameOf']): void {
@@ -97,33 +105,19 @@ function chartOf(part: unknown): string | undefined {
   }
 }
 
-async function render(chart: string, options: ManifestInputOptions, others: readonly Manifest[], isUpgrade: boolean): Promise<Manifest[]> {
-  const {
-    release: name = 'release-name',
-    namespace = 'default',
-    kubernetesVersion = defaultKubernetesVersion,
-    values,
-    set,
-    signal,
-  } = options
-  const output = await helmTemplate({
+function releaseOf(chart: string, options: ManifestInputOptions, others: readonly Manifest[], isUpgrade: boolean): HelmRelease {
+  const { release: name = 'release-name', namespace = 'default', values, set, signal } = options
+  return {
     ...{ chart, name, namespace, values, set, isUpgrade, signal },
-    kubeVersion: `v${kubernetesVersion}.0`,
+    kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
     installed: others.map(({ object }) => object),
     timeoutMs: helmTimeoutMs,
     wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
-  })
-  const manifests = await readText(output, chart, { origin: `the output of the chart "${chart}"` })
-  if (manifests.length === 0) throw new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
-  const probed = await probedVersions(chart)
-  return manifests.map(({ object, locate }) => ({
-    object,
-    helm: probed.has(object.apiVersion) ? 'output' : 'chart',
-    locate(field) {
-      const location = locate(field)
-      // Helm starts a template's path with the chart's name, which need not be its folder.
-      const onDisk = join(chart, location.file.replace(/^[^/]+\/(?=(templates|charts|crds)\/)/, ''))
-      return { ...location, file: existsSync(onDisk) ? onDisk : location.file, renderedBy: 'helm' }
-    },
-  }))
+  }
+}
+
+async function render(release: HelmRelease): Promise<Manifest[]> {
+  const manifests = await renderChart(release)
+  if (manifests.length === 0) throw emptyChart(release.chart)
+  return manifests
 }

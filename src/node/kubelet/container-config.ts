@@ -86,11 +86,12 @@ export function messageSourceOf(
   }
 }
 
-/** True for regular init containers, and for the main containers of Jobs and Helm hook pods. */
+/** True for regular init containers, and for the main containers of Jobs and of the hook pods of Helm and Argo CD. */
 function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Container): boolean {
   if (spec?.initContainers?.some((each) => each.name === name)) return restartPolicy !== 'Always'
   if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !spec?.containers.some((each) => each.name === name)) return false
-  return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || metadata.annotations?.['helm.sh/hook'] !== undefined
+  const isHook = ['helm.sh/hook', 'argocd.argoproj.io/hook'].some((key) => metadata.annotations?.[key] !== undefined)
+  return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || isHook
 }
 
 function volumeOf(volume: string, container: Container, { volumes }: ContainerParts): MountedVolume {

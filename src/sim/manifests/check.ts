@@ -12,6 +12,7 @@ import { findingId } from './finding-id.js'
 import { asDelivered, type CheckInput } from './input/gitops.js'
 import { type Prepared, prepare } from './input/prepare.js'
 import { isWorkload, itemsOf, podSpecOf } from './objects.js'
+import type { ChartRecording } from './recording.js'
 import type { RehearsalReport } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
@@ -19,6 +20,7 @@ import { selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
 export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
+  readonly recording?: ChartRecording | undefined
   readonly accepted?: readonly AcceptedManifestFinding[] | undefined
   /** Calls executeRun() on some thread. A rejection ends the check. */
   readonly execute: (spec: RunSpec) => Promise<RunResult>
@@ -35,7 +37,7 @@ const seedsMax = 1_000
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
-  const prepared = prepare(manifests, upgradeTo, check)
+  const prepared = prepare({ manifests, upgradeTo, recording: check.recording }, check)
   const { spec, pods } = prepared
   const usualSeeds = pods <= smallPodsMax && prepared.after.some(({ object }) => dependsOnTies(object)) ? 4 : 2
   const { seed = '1', seeds = usualSeeds, shrink = false, accepted = [], onProgress } = check

@@ -2,20 +2,14 @@
 import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { defined } from '../../base/assert.js'
+import { mergePatchOf } from '../../checks/merge-patch.js'
 import type { Client } from '../../client/client.js'
 import { discover } from '../../client/discovery.js'
 import type { ResourceType } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
-import type { FieldPath } from './types.js'
-
-export interface Refusal {
-  readonly message: string
-  readonly field: FieldPath
-  /** The object was invalid, rather than forbidden or of an unknown kind. */
-  readonly isInvalid: boolean
-}
-
-const groupOf = ({ apiVersion }: KubeObject): string => apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
+import { groupOf } from './objects.js'
+import type { HelmWrite } from './recording.js'
+import { type Refusal, refusalOf } from './refusal.js'
 
 export class Installer {
   readonly #client: Client
@@ -49,16 +43,24 @@ export class Installer {
   /** Applies on the server side, and takes over conflicting fields as Argo CD and Flux do. */
   async apply(given: KubeObject, dryRun = false): Promise<Refusal | undefined> {
     const [type, object] = [this.typeOf(given), this.scoped(given)]
-    if (!type)
-      return { message: `no matches for kind "${object.kind}" in version "${object.apiVersion}"`, field: ['apiVersion'], isInvalid: false }
+    if (!type) return unknownKind(object)
     const options = { namespace: String(object.metadata.namespace ?? ''), fieldManager: 'kubectl', force: true, dryRun }
-    return this.#client.apply(type, object, options).then(() => undefined, refusalOf)
+    return refusalIn(this.#client.apply(type, object, options))
+  }
+
+  /** Repeats a write of Helm's, which takes over no field. `previous` is the object as Helm last wrote it. */
+  async write({ type: verb, object: given }: HelmWrite, previous: KubeObject | undefined): Promise<Refusal | undefined> {
+    const [type, object] = [this.typeOf(given), this.scoped(given)]
+    if (!type) return unknownKind(object)
+    const options = { namespace: String(object.metadata.namespace ?? ''), fieldManager: 'helm' }
+    if (verb !== 'patch') return refusalIn(this.#client[verb](type, object, options))
+    return refusalIn(this.#client.patch(type, object.metadata.name, 'merge', mergePatchOf(previous ?? {}, object), options))
   }
 
   /** Unlike apply(), it tolerates unknown fields and repeated keys. Resolves with whether the object was created. */
   async create(object: KubeObject): Promise<boolean> {
     const type = this.typeOf(object)
-    return type !== undefined && (await this.#client.create(type, this.scoped(object)).then(() => undefined, refusalOf)) === undefined
+    return type !== undefined && (await refusalIn(this.#client.create(type, this.scoped(object)))) === undefined
   }
 
   async get(object: KubeObject): Promise<KubeObject> {
@@ -77,16 +79,15 @@ export class Installer {
   }
 }
 
-const messageMax = 600
+/** Resolves with undefined if the request succeeded. */
+const refusalIn = (request: Promise<unknown>): Promise<Refusal | undefined> =>
+  request.then(
+    () => undefined,
+    (error: unknown) => (error instanceof ApiError ? refusalOf(error.status) : Promise.reject(error)),
+  )
 
-function refusalOf(error: unknown): Refusal {
-  if (!(error instanceof ApiError)) throw error
-  const { message, status } = error
-  const parts = [...(status.details?.causes?.[0]?.field ?? '').matchAll(/\[(\d+)\]|\[([^\]]*)\]|([^.[]+)/g)]
-  return {
-    // The message can quote a whole pod template, and ends with the reason.
-    message: message.length > messageMax ? `${message.slice(0, messageMax / 2)} ... ${message.slice(-messageMax / 4)}` : message,
-    field: parts.map(([, index, key, name]) => (index === undefined ? (key ?? name ?? '') : Number(index))),
-    isInvalid: status.reason === 'Invalid',
-  }
-}
+const unknownKind = ({ kind, apiVersion }: KubeObject): Refusal => ({
+  message: `no matches for kind "${kind}" in version "${apiVersion}"`,
+  field: ['apiVersion'],
+  isInvalid: false,
+})

@@ -31,6 +31,8 @@ export class Ledger {
   readonly doubts = new Set<string>()
   /** Whether the manifests from before an upgrade are being applied. */
   isOld = false
+  /** The rules that fail the check even then. */
+  fatalWhenOld: readonly ManifestRule[] = []
   readonly #sim: ScenarioContext
   readonly #pods: PodTracker
   readonly #sightings = new Map<string, Sighting>()
@@ -58,8 +60,8 @@ export class Ledger {
     this.#actions.push({ atMs: this.now(), text, workload: workload && describeObject(workload) })
   }
 
-  observe(text: string, workload: KubeObject): void {
-    this.#actions.push({ atMs: this.now(), text, workload: describeObject(workload), isEffect: true })
+  observe(text: string, workload?: KubeObject): void {
+    this.#actions.push({ atMs: this.now(), text, workload: workload && describeObject(workload), isEffect: true })
   }
 
   hit(step: string, count = 1): void {
@@ -78,7 +80,9 @@ export class Ledger {
   add({ object, why, fromMs = 0, toMs = this.now(), ...problem }: Problem): void {
     const { isOld } = this
     const { workloads = isWorkload(object) ? [describeObject(object)] : [], rule } = problem
-    const isNote = problem.isNote || this.hidden.hides('before-upgrade', `${describeObject(object)}: ${rule}`, isOld)
+    const isNote =
+      problem.isNote ||
+      this.hidden.hides('before-upgrade', `${describeObject(object)}: ${rule}`, isOld && !this.fatalWhenOld.includes(rule))
     const id = findingId({ rule, object: referenceOf(object) })
     const known = this.#sightings.get(id)
     if (known && (isNote || !known.isNote)) return

@@ -68,8 +68,29 @@ export const scales = (autoscaler: KubeObject, { kind, metadata }: KubeObject): 
 /** Helm and Argo CD create a hook again for each release. */
 export const isHook = (object: KubeObject): boolean => ['helm.sh/hook', 'argocd.argoproj.io/hook'].some((key) => annotationOf(object, key))
 
-/** A workload that does not stay once it has succeeded. */
-export const isTemporary = (object: KubeObject): boolean =>
-  annotationOf(object, 'helm.sh/hook-delete-policy').includes('hook-succeeded') ||
-  annotationOf(object, 'argocd.argoproj.io/hook-delete-policy').includes('HookSucceeded') ||
-  numberAt(object, 'spec', 'ttlSecondsAfterFinished') !== undefined
+/** The items of an annotation such as helm.sh/hook, in lower case. */
+export const annotationList = (object: KubeObject, key: string): string[] =>
+  annotationOf(object, key)
+    .toLowerCase()
+    .match(/[^\s,]+/g) ?? []
+
+/** A Job that the cluster deletes after it has finished. */
+export const isTemporary = (object: KubeObject): boolean => numberAt(object, 'spec', 'ttlSecondsAfterFinished') !== undefined
+
+export const isDefinition = (object: KubeObject): boolean => isKind(object, 'apiextensions.k8s.io/CustomResourceDefinition')
+
+export const groupOf = ({ apiVersion }: Pick<KubeObject, 'apiVersion'>): string => apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
+
+export const defines = (definition: KubeObject, object: Pick<KubeObject, 'apiVersion' | 'kind'>): boolean =>
+  isDefinition(definition) &&
+  valueAt(definition, 'spec', 'group') === groupOf(object) &&
+  valueAt(definition, 'spec', 'names', 'kind') === object.kind
+
+/** Whether `written` is the manifest of an object in the cluster. `namespace` is that of manifests that name none. */
+export function isManifestOf(written: KubeObject, { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>, namespace: string): boolean {
+  const { name, generateName = '' } = written.metadata
+  const hasName = name ? name === metadata.name : Boolean(metadata.name?.startsWith(generateName))
+  return written.kind === kind && hasName && (!metadata.namespace || metadata.namespace === (written.metadata.namespace || namespace))
+}
+
+export const namespaceObject = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })

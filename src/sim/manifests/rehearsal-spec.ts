@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Taint } from '../../api/types/core-v1.js'
 import type { HiddenCount } from '../../base/obligations.js'
+import type { HelmFailure, HelmWrite } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
 export interface NodeModel {
@@ -12,11 +13,28 @@ export interface NodeModel {
   readonly unschedulable?: boolean
 }
 
+/** One step of an installation or an upgrade. */
+export type Action =
+  /** Applies the objects together, in an order that works. */
+  | { readonly type: 'sync'; readonly objects: readonly KubeObject[] }
+  | HelmWrite
+  | { readonly type: 'delete'; readonly object: KubeObject }
+  /** Lasts until Jobs and hook Pods have succeeded, and other workloads are ready. */
+  | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string }
+  | { readonly type: 'fail'; readonly failure: HelmFailure }
+
 export interface Release {
+  /** Set if the actions are a recording of this program, such as 'Helm 4.2.0'. */
+  readonly helm: string | undefined
+  readonly actions: readonly Action[]
+  /** By identityOf(), why an object that pods need has no stand-in. Each text continues a sentence that names the object. */
+  readonly absent: Readonly<Record<string, string>>
   /** The objects that can affect pods, with stand-ins for those that they need and the input lacks. */
   readonly active: readonly KubeObject[]
-  /** The others, which are only validated. */
+  /** The others. */
   readonly passive: readonly KubeObject[]
+  /** The passive objects that Helm has not written, and, as they were written, the active ones that the check has changed. */
+  readonly unvalidated: readonly KubeObject[]
 }
 
 export interface RehearsalSpec {

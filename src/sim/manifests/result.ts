@@ -9,11 +9,10 @@ import { findingId } from './finding-id.js'
 import type { Prepared } from './input/prepare.js'
 import type { InputRemarks } from './input/remarks.js'
 import { isWorkload } from './objects.js'
-import type { Sighting } from './rehearsal-spec.js'
 import { byHarm, type ManifestRule } from './rules.js'
 import type { Trial, Witness } from './shorten.js'
 import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
-import type { AcceptedManifestFinding, ManifestFinding, ManifestResult, SourceLocation } from './types.js'
+import type { AcceptedManifestFinding, ManifestFinding, ManifestResult } from './types.js'
 
 interface Search {
   readonly prepared: Prepared
@@ -43,7 +42,7 @@ export function resultOf(search: Search): ManifestResult {
       id,
       ...shown,
       field: formatPath(field),
-      location: locationOf(prepared, sighting),
+      location: prepared.locate(sighting),
       seeds: trials.filter(showsIt).map(({ seed }) => seed),
       replay: { seed: trial.seed, seeds: 1, ...(trial.steps.length < spec.steps.length && { steps: nameSteps(spec.steps, trial.steps) }) },
       timeline: timelines.indexOf(trial.report.timeline),
@@ -82,13 +81,6 @@ export function resultOf(search: Search): ManifestResult {
     seeds: trials.map(({ seed }) => seed),
     timelines,
   }
-}
-
-function locationOf({ before, after }: Prepared, { object: { kind, namespace, name }, field, isOld }: Sighting): SourceLocation {
-  const entry = (isOld ? before : [...after, ...before]).find(
-    ({ object }) => object.kind === kind && object.metadata.name === name && (namespace === '' || object.metadata.namespace === namespace),
-  )
-  return entry?.manifest.locate(field) ?? { file: 'the cluster' }
 }
 
 /** Why the check could have missed an accepted finding. */

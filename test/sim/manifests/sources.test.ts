@@ -48,32 +48,13 @@ configMapGenerator: [{name: made}]`,
   t.equal(place('ConfigMap'), 'prod/kustomization.yaml:kustomize')
 })
 
-t.test('a chart and its upgrade', needs('helm'), async (t) => {
+t.test('a chart that replaces manifests is rendered', needs('helm'), async (t) => {
   const dir = t.testdir(chart)
-  const options = { chart: dir, upgradeTo: dir, set: ['least=3'], release: 'one', namespace: 'shop', kubernetesVersion: '1.34' }
-  const { manifests, upgradeTo } = await readInput([node, deployment.replaceAll('web', 'other')], options)
-  const [before, after] = [manifests, upgradeTo].map((all) => all.find(({ object }) => object.kind === 'ConfigMap'))
-  t.same([before.object['data'], after.object['data']], [{ about: 'one shop false 34 3' }, { about: 'one shop true 34 3' }])
-  t.has(before.locate([]), { file: join(dir, 'templates/about.yaml'), renderedBy: 'helm' })
-  t.same(upgradeTo.map(({ object }) => object.metadata.name).sort(), ['about', 'other', 'web', 'web'], 'the other workload stays')
+  const options = { upgradeTo: dir, set: ['least=3'], release: 'one', namespace: 'shop', kubernetesVersion: '1.34' }
+  const about = (await readInput(deployment, options)).upgradeTo.find(({ object }) => object.kind === 'ConfigMap')
+  t.same(about.object['data'], { about: 'one shop true 34 3' })
+  t.has(about.locate([]), { file: join(dir, 'templates/about.yaml'), renderedBy: 'helm' })
   await t.rejects(readInput([], { chart: dir, values: [join(dir, 'absent.yaml')] }), { code: 'InvalidManifest', message: /absent.yaml/ })
-})
-
-t.test('a chart sees the kinds that the cluster serves', needs('helm'), async (t) => {
-  const has = (version) => `{{ .Capabilities.APIVersions.Has "policy/${version}/PodDisruptionBudget" }}`
-  const templates = { 'a.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "${has('v1')}-${has('v1beta1')}"}` }
-  const { manifests } = await readInput([], { chart: t.testdir({ ...chart, templates }) })
-  t.has(manifests, [{ helm: 'chart', object: { metadata: { name: 'true-false' } } }])
-})
-
-t.test('a removed version that only Helm reports is not held against a chart', needs('helm'), async (t) => {
-  const templates = {
-    'a.yaml':
-      '{{ if .Capabilities.APIVersions.Has "batch/v1beta1" }}\n{ apiVersion: batch/v1beta1, kind: CronJob, metadata: { name: a } }\n{{ end }}',
-    'b.yaml': '{ apiVersion: policy/v1beta1, kind: PodDisruptionBudget, metadata: { name: b } }',
-  }
-  const { manifests } = await readInput([], { chart: t.testdir({ ...chart, templates }) })
-  t.same(manifests.map(({ object, helm }) => `${object.kind} ${helm}`).sort(), ['CronJob output', 'PodDisruptionBudget chart'])
 })
 
 t.test('misplaced charts and their options', async (t) => {

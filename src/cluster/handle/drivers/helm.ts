@@ -1,5 +1,6 @@
-/** Renders a chart with the user's own `helm`. */
+/** Runs the user's own `helm`. */
 import { execFile } from 'node:child_process'
+import { devNull } from 'node:os'
 import { promisify } from 'node:util'
 import { apiVersionOf } from '../../../api/meta/object.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
@@ -9,7 +10,7 @@ import type { Unstructured } from '../kinds.js'
 
 const outputMiBMax = 64
 
-interface HelmRelease {
+export interface HelmRelease {
   readonly chart: string
   readonly name: string
   readonly namespace: string
@@ -35,30 +36,61 @@ async function builtInApis(kubeVersion: string): Promise<string> {
 
 /** The output of `helm template`. Throws 'InvalidManifest', or 'FileUnusable' without helm. */
 export async function helmTemplate(release: HelmRelease): Promise<string> {
-  const { chart, namespace, kubeVersion, values = [], set = [], timeoutMs: timeout, wording, signal } = release
   const apis = release.installed
     .filter(({ kind, spec }) => kind === 'CustomResourceDefinition' && Array.isArray(spec?.versions))
     .flatMap(({ spec }) =>
       spec.versions.filter(Boolean).map(({ name }: { name: string }) => `${spec.group}/${name},${spec.group}/${name}/${spec.names?.kind}`),
     )
   const args = [
-    ...['template', '--include-crds', '--skip-tests', `--namespace=${namespace}`, `--kube-version=${kubeVersion}`],
-    ...[await builtInApis(kubeVersion), ...apis].map((api) => `--api-versions=${api}`),
-    ...values.map((file) => `--values=${file}`),
-    ...set.map((pair) => `--set=${pair}`),
+    ...['template', '--include-crds', '--skip-tests', `--kube-version=${release.kubeVersion}`],
+    ...[await builtInApis(release.kubeVersion), ...apis].map((api) => `--api-versions=${api}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
-    ...['--', release.name, chart],
+    ...chartArguments(release),
   ]
-  // Asynchronous, because Node throws some spawn errors at once.
-  const run = async () => promisify(execFile)('helm', args, { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal })
-  const { stdout } = await run().catch((cause) => {
-    const failure = (code: string, problem: string) => new CodedError(code, `Cannot render the chart "${chart}": ${problem}`, { cause })
-    if (isNotInstalled('helm', cause)) throw failure('FileUnusable', `helm is not on the PATH. Install it, or pass ${wording.instead}`)
-    if (signal?.aborted) throw failure('Aborted', 'it was aborted')
-    throw failure(
-      'InvalidManifest',
-      cause.killed ? `helm did not finish within ${wording.timeout}` : cause.stderr?.trim() || messageOf(cause),
-    )
-  })
+  const { stdout, error } = await runHelm(release, args)
+  if (error !== undefined) throw cannotRender(release, error)
   return stdout
+}
+
+export const cannotRender = ({ chart }: HelmRelease, problem: string, code = 'InvalidManifest'): CodedError =>
+  new CodedError(code, `Cannot render the chart "${chart}": ${problem}`)
+
+/** The last arguments of `helm template`, `helm install` and `helm upgrade`. */
+export const chartArguments = ({ chart, name, values = [], set = [] }: HelmRelease): string[] => [
+  ...values.map((file) => `--values=${file}`),
+  ...set.map((pair) => `--set=${pair}`),
+  ...['--', name, chart],
+]
+
+/** Helm keeps the user's repositories and registry logins, and loses every variable that can lead to their cluster or their releases. */
+function environmentOf({ namespace }: HelmRelease, kubeconfig: string | undefined): NodeJS.ProcessEnv {
+  const kept = Object.entries(process.env).filter(([name]) => !/^(KUBE|HELM_(KUBE|DRIVER|DEBUG))/i.test(name))
+  return {
+    ...Object.fromEntries(kept),
+    KUBECONFIG: kubeconfig ?? devNull,
+    ...(kubeconfig && { KUBECACHEDIR: `${kubeconfig}.cache` }),
+    HELM_NAMESPACE: namespace,
+    HELM_BURST_LIMIT: '10000',
+    HELM_QPS: '10000',
+  }
+}
+
+/** `error` is what Helm printed if it exited with a failure. Throws if Helm did not run to its end. */
+export async function runHelm(
+  release: HelmRelease,
+  args: readonly string[],
+  kubeconfig?: string,
+): Promise<{ readonly stdout: string; readonly error?: string }> {
+  const { timeoutMs: timeout, wording, signal } = release
+  const options = { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal, env: environmentOf(release, kubeconfig) }
+  // Asynchronous, because Node throws some spawn errors at once.
+  const run = async () => promisify(execFile)('helm', args, options)
+  return run().catch((cause) => {
+    if (isNotInstalled('helm', cause))
+      throw cannotRender(release, `helm is not on the PATH. Install it, or pass ${wording.instead}`, 'FileUnusable')
+    if (signal?.aborted) throw cannotRender(release, 'it was aborted', 'Aborted')
+    if (cause.killed) throw cannotRender(release, `helm did not finish within ${wording.timeout}`)
+    if (typeof cause.code !== 'number') throw cannotRender(release, messageOf(cause))
+    return { stdout: cause.stdout, error: cause.stderr.trim() || messageOf(cause) }
+  })
 }

@@ -6,10 +6,14 @@ import { annotationOf, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, v
 import type { Manifest } from '../types.js'
 import type { Assumptions } from './assumptions.js'
 
+export type ReleaseEvent = 'install' | 'upgrade'
+
 export interface Entry {
   /** A copy, which may be changed. */
   readonly object: KubeObject
   readonly manifest: Manifest
+  /** Whether the API server has accepted it from Helm, as it is written. */
+  readonly isValidated?: boolean
 }
 
 const clusterKinds = [
@@ -37,7 +41,7 @@ export const affectsPods = (object: KubeObject): boolean => isWorkload(object) |
 /** Whether it was read from a running cluster. */
 export const isExported = ({ metadata }: KubeObject): boolean => Boolean(metadata.uid || metadata.resourceVersion)
 
-export function entriesOf(manifests: readonly Manifest[], namespace: string, event: 'install' | 'upgrade', assumed: Assumptions): Entry[] {
+export function entriesOf(manifests: readonly Manifest[], namespace: string, event: ReleaseEvent, assumed: Assumptions): Entry[] {
   const entries = new Map<string, Entry>()
   const owners = manifests.map(({ object }) => object).filter(isWorkload)
   for (const [i, manifest] of manifests.entries()) {
@@ -45,13 +49,10 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
     const copy = copyOf(manifest.object, namespace, `${event}${i}`)
     const object = manifest.helm === 'output' ? inServedVersion(copy, assumed) : copy
     if (!object) continue
-    const hook = annotationOf(object, 'helm.sh/hook')
-    if (hook && !hook.includes(event)) {
-      if (isWorkload(object)) assumed.add(`These Helm hooks do not run at an ${event}`, describeObject(object))
-      continue
-    }
-    if (entries.has(identityOf(object))) assumed.add('These are defined twice, and the last definition counts', describeObject(object))
-    entries.set(identityOf(object), { object, manifest })
+    // A hook can have the name of an ordinary object, or of a hook for another event.
+    const key = [identityOf(object), annotationOf(object, 'helm.sh/hook'), annotationOf(object, 'argocd.argoproj.io/hook')].join(' ')
+    if (entries.has(key)) assumed.add('These are defined twice, and the last definition counts', describeObject(object))
+    entries.set(key, { object, manifest })
   }
   return [...entries.values()]
 }
@@ -101,7 +102,7 @@ function isMadeByCluster(object: KubeObject, workloads: readonly KubeObject[]): 
   return Boolean(deletionTimestamp || hasEnded || isOwned || annotationOf(object, 'kubernetes.io/config.mirror'))
 }
 
-function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): KubeObject {
+export function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): KubeObject {
   const { status: _, ...object } = isWorkload(given) ? withoutNulls(given) : affectsPods(given) ? structuredClone(given) : given
   const metadata = { ...object.metadata }
   for (const field of serverFields) delete metadata[field]
@@ -113,6 +114,12 @@ function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): Ku
   if (isRecord(spec) && isKind(copy, 'Service')) dropAddresses(spec)
   if (isRecord(spec) && isExported(given)) dropBindings(copy, spec)
   return copy
+}
+
+/** The entry's object before the check changed more than its metadata. */
+export function asWritten({ object: { apiVersion, metadata }, manifest }: Entry): KubeObject {
+  const { status: _, ...written } = isWorkload(manifest.object) ? withoutNulls(manifest.object) : manifest.object
+  return { ...written, apiVersion, metadata }
 }
 
 /** Owners and finalizers belong to controllers that do not run here. */
@@ -151,7 +158,13 @@ function dropBindings(object: KubeObject, spec: Record<string, unknown>): void {
   if (isKind(object, 'PersistentVolumeClaim')) delete object.metadata.annotations
   if (isKind(object, 'Pod'))
     for (const field of ['nodeName', 'priority', 'preemptionPolicy', 'overhead', 'ephemeralContainers']) delete spec[field]
-  if (!isKind(object, 'batch/Job') || spec['manualSelector']) return
+  dropJobSelector(object)
+}
+
+/** The API server derives it from the Job's uid. */
+export function dropJobSelector(object: KubeObject): void {
+  const { spec } = object
+  if (!isKind(object, 'batch/Job') || !isRecord(spec) || spec['manualSelector']) return
   delete spec['selector']
   for (const label of ['controller-uid', 'batch.kubernetes.io/controller-uid']) delete podMetadataOf(object).labels?.[label]
 }

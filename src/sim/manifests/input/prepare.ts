@@ -5,10 +5,9 @@ import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import {
   annotationOf,
   containersIn,
-  identityOf,
   isBatch,
-  isHook,
   isKind,
+  isManifestOf,
   isWorkload,
   itemsOf,
   numberAt,
@@ -18,49 +17,52 @@ import {
   scales,
   valueAt,
 } from '../objects.js'
-import { type RehearsalSpec, type Release, sizeLimits } from '../rehearsal-spec.js'
+import type { ChartRecording } from '../recording.js'
+import { type RehearsalSpec, type Sighting, sizeLimits } from '../rehearsal-spec.js'
 import { allSteps } from '../steps.js'
-import type { Manifest, ManifestCheckOptions } from '../types.js'
+import type { Manifest, ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
 import { Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
 import { ownNode } from './own-nodes.js'
-import { supplyStandIns } from './stand-ins.js'
+import { objectsOf } from './plan.js'
+import { completeReleases, planReleases } from './releases.js'
+
+interface Input {
+  /** With a recording, these surround the chart. */
+  readonly manifests: readonly Manifest[]
+  readonly upgradeTo?: readonly Manifest[] | undefined
+  readonly recording?: ChartRecording | undefined
+}
 
 export interface Prepared {
   /** With every step. */
   readonly spec: RehearsalSpec
-  /** The first release, and what exists after the upgrade. They are the same without one. */
-  readonly before: readonly Entry[]
+  /** What exists after the upgrade, or else after the installation, with the hooks that ran. */
   readonly after: readonly Entry[]
+  readonly locate: (sighting: Sighting) => SourceLocation
   readonly pods: number
   readonly assumed: readonly string[]
 }
 
-const objectsOf = (entries: readonly Entry[]): KubeObject[] => entries.map(({ object }) => object)
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
-const isFromHelm = ({ manifest }: Entry): boolean => manifest.helm !== undefined
 
 /** Throws 'InvalidManifest'. */
-export function prepare(
-  manifests: readonly Manifest[],
-  upgradeTo: readonly Manifest[] | undefined,
-  options: ManifestCheckOptions,
-): Prepared {
+export function prepare({ manifests, upgradeTo, recording }: Input, options: ManifestCheckOptions): Prepared {
   const { namespace = 'default', kubernetesVersion } = options
-  if (manifests.length === 0) refuse('the input has no Kubernetes object')
-  if (upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
-  checkSize('objects', Math.max(manifests.length, upgradeTo?.length ?? 0))
+  if (!recording && manifests.length === 0) refuse('the input has no Kubernetes object')
+  if (!recording && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
+  checkSize('objects', manifests.length + (recording?.install.rendered.length ?? 0))
+  checkSize('objects', (upgradeTo?.length ?? 0) + (recording?.upgrade?.rendered.length ?? 0))
   const assumed = new Assumptions()
   assumed.add('Every container starts within a second and passes its probes after their initial delay, and every Job succeeds')
   const given = entriesOf(manifests, namespace, 'install', assumed)
-  const before = given.filter((entry) => !isNode(entry))
   const next = upgradeTo && entriesOf(upgradeTo, namespace, 'upgrade', assumed)
   if (next?.some(isNode)) assumed.add('The nodes stay as they are, although the upgrade has Node objects')
-  const changed = next?.filter((entry) => !isNode(entry))
-  const { kept, removed } = changed ? leftBehind(before, changed, assumed) : { kept: before, removed: [] }
-  const after = [...kept, ...(changed ?? [])]
-  const everything = objectsOf([...before, ...(changed ?? [])]).filter(affectsPods)
+  const [first = [], second] = [given, next].map((entries) => entries?.filter((entry) => !isNode(entry)))
+  const plans = planReleases({ first, second, recording, namespace }, assumed)
+  const { before, after } = plans
+  const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
   const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))
   const podsOf = podCounter(everything, own.length || 3)
   const pods = Math.max(
@@ -82,16 +84,21 @@ export function prepare(
     kubernetesVersion,
     nodes,
     hasOwnNodes: own.length > 0,
-    release: releaseOf(before, [], assumed),
-    ...(changed && { upgrade: { ...releaseOf(changed, kept, assumed), removed: objectsOf(removed) } }),
+    ...completeReleases(plans, assumed),
     liveReplicas: objectsOf(exported)
       .filter((one) => !appliesReplicas(one))
       .map(describeObject),
     served: objectsOf(served).map(describeObject),
     longestWaitMs: 1_000 * Math.max(0, ...everything.map(waitSecondsOf)),
-    steps: allSteps(objectsOf(after), nodes, changed !== undefined),
+    steps: allSteps(objectsOf(after), nodes, next !== undefined),
   }
-  return { spec, before, after, pods, assumed: assumed.lines() }
+  const locate: Prepared['locate'] = ({ object: { kind, ...metadata }, field, isOld }) => {
+    const ofChart = [!isOld && recording?.upgrade, recording?.install].flatMap((one) => (one ? one.rendered : []))
+    const isIt = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
+    const manifest = ofChart.find(isIt) ?? (isOld ? before : [...after, ...before]).find(isIt)?.manifest
+    return manifest?.locate(field) ?? { file: 'the cluster' }
+  }
+  return { spec, after, locate, pods, assumed: assumed.lines() }
 }
 
 function refuse(problem: string): never {
@@ -100,26 +107,6 @@ function refuse(problem: string): never {
 
 function checkSize(what: keyof typeof sizeLimits, size: number): void {
   if (size > sizeLimits[what]) refuse(`they have ${size} ${what}, and the limit is ${sizeLimits[what]}. Check a part of them at a time`)
-}
-
-/** Helm deletes the objects that a release no longer has. kubectl apply keeps them. */
-function leftBehind(before: readonly Entry[], changed: readonly Entry[], assumed: Assumptions): { kept: Entry[]; removed: Entry[] } {
-  const present = new Set(objectsOf(changed).map(identityOf))
-  const left = before.filter(({ object }) => !present.has(identityOf(object)))
-  const prunes = left.length > 0 && changed.some(isFromHelm)
-  const mayStay = ({ object }: Entry): boolean =>
-    isHook(object) || isKind(object, 'Namespace') || annotationOf(object, 'helm.sh/resource-policy') === 'keep'
-  const removed = left.filter((entry) => prunes && isFromHelm(entry) && !mayStay(entry))
-  const kept = left.filter((entry) => !removed.includes(entry))
-  for (const { object } of kept)
-    if (!isHook(object)) assumed.add('The upgrade lacks these objects, and does not delete them', describeObject(object))
-  return { kept, removed }
-}
-
-function releaseOf(entries: readonly Entry[], kept: readonly Entry[], assumed: Assumptions): Release {
-  const objects = objectsOf(entries)
-  const standIns = supplyStandIns(objects, objectsOf(kept), assumed)
-  return { active: [...standIns, ...objects.filter(affectsPods)], passive: objects.filter((object) => !affectsPods(object)) }
 }
 
 function podCounter(objects: readonly KubeObject[], nodes: number): (workload: KubeObject) => number {

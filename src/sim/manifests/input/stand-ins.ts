@@ -2,91 +2,68 @@
 import { matchesLabels } from '../../../api/meta/labels.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { queryOf } from '../../../api/scheduling/pod-info.js'
-import type { PodSpec } from '../../../api/types/core-v1.js'
-import { isRecord } from '../../../base/records.js'
+import { grouped } from '../../../base/lists.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
-import { containersIn, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, podSpecOf, valueAt } from '../objects.js'
+import { keysOf, needsOf } from '../needs.js'
+import { containersIn, identityOf, isKind, isWorkload, itemsOf, namespaceObject, podMetadataOf, podSpecOf } from '../objects.js'
 import type { Assumptions } from './assumptions.js'
+import type { Entry } from './entries.js'
+import { objectsOf } from './plan.js'
 import { storageStandIns } from './storage.js'
 
 export const standInLabel = 'troupe.dev/stand-in'
 
 const builtIn = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** A Secret or ConfigMap that a pod cannot start without. */
-interface ConfigUse {
-  readonly kind: 'Secret' | 'ConfigMap'
-  readonly name: string
-  readonly keys: readonly string[]
+export interface Supply {
+  readonly standIns: readonly KubeObject[]
+  /** By identityOf(), why an object gets no stand-in. */
+  readonly absent: Readonly<Record<string, string>>
 }
 
-/** Returns the stand-ins for `objects`, and changes those that depend on outside controllers. `kept` exist already. */
-export function supplyStandIns(objects: readonly KubeObject[], kept: readonly KubeObject[], assumed: Assumptions): KubeObject[] {
-  const all = [...kept, ...objects]
-  const known = new Map(all.map((object) => [identityOf(object), object]))
+/**
+ * Returns the stand-ins for the entries, and changes the objects that depend on outside controllers. `contradictionOf` says why an object
+ * cannot be made elsewhere.
+ */
+export function supplyStandIns(
+  entries: readonly Entry[],
+  contradictionOf: (wanted: KubeObject) => string | undefined,
+  assumed: Assumptions,
+): Supply {
+  const all = objectsOf(entries)
+  const known = grouped(all, identityOf)
   const standIns: KubeObject[] = []
-  const need = (wanted: KubeObject): KubeObject => {
+  const absent: Record<string, string> = {}
+  const need = (wanted: KubeObject): readonly KubeObject[] => {
     const found = known.get(identityOf(wanted))
     if (found) return found
+    const contradiction = contradictionOf(wanted)
+    known.set(identityOf(wanted), contradiction ? [] : [wanted])
+    if (contradiction) {
+      absent[identityOf(wanted)] = contradiction
+      return []
+    }
     wanted.metadata.labels = { [standInLabel]: 'true' }
-    known.set(identityOf(wanted), wanted)
     standIns.push(wanted)
     if (wanted.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', wanted.metadata.name)
     else if (!wanted.metadata.annotations) assumed.add('These are made elsewhere', describeObject(wanted))
-    return wanted
+    return [wanted]
   }
-  for (const {
-    metadata: { namespace },
-  } of all)
-    if (namespace && !builtIn.includes(namespace)) need({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
+  for (const { metadata } of all) if (metadata.namespace && !builtIn.includes(metadata.namespace)) need(namespaceObject(metadata.namespace))
   const workloads = all.filter(isWorkload)
-  const empty = new Set(objects.filter((object) => isKind(object, 'Secret', 'ConfigMap') && keysOf(object).length === 0))
-  for (const workload of workloads) {
-    const [spec, { namespace }] = [podSpecOf(workload), workload.metadata]
-    for (const object of classesAndAccountOf(spec, namespace)) need(object)
-    for (const { kind, name, keys } of configUsesOf(spec)) {
-      const source = need({ apiVersion: 'v1', kind, metadata: { namespace, name } })
+  const empty = new Set(objectsOf(entries.filter(({ manifest }) => keysOf(manifest.object).length === 0)))
+  for (const { object, keys } of workloads.flatMap(needsOf).filter((one) => !isKind(one.object, 'PersistentVolumeClaim')))
+    for (const source of need(object)) {
       if (keys.length === 0 || !(empty.has(source) || standIns.includes(source))) continue
       source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
       if (empty.has(source)) assumed.add('These are empty, and are filled by another program', describeObject(source))
     }
-    dropOutsideNeeds(workload, workloads, assumed)
-  }
+  for (const workload of workloads) dropOutsideNeeds(workload, workloads, assumed)
   for (const object of storageStandIns(all, assumed)) need(object)
-  return standIns
+  return { standIns, absent }
 }
 
-const keysOf = (object: KubeObject): string[] => ['data', 'stringData', 'binaryData'].flatMap((field) => Object.keys(object[field] ?? {}))
-
-function* classesAndAccountOf(spec: PodSpec, namespace: string | undefined): Generator<KubeObject> {
-  const { priorityClassName: priority, runtimeClassName: runtime } = spec
-  const account = spec.serviceAccountName || spec.serviceAccount
-  if (account && account !== 'default') yield { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: account } }
-  if (runtime) yield { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: runtime }, handler: 'runc' }
-  if (priority && !String(priority).startsWith('system-'))
-    yield { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: { name: priority }, value: spec.priority ?? 0 }
-}
-
-function configUsesOf(spec: PodSpec): ConfigUse[] {
-  const volumes = itemsOf(spec.volumes)
-  const holders: unknown[] = [
-    ...volumes,
-    ...volumes.flatMap(({ projected }) => itemsOf(projected?.sources)),
-    ...containersIn(spec).flatMap(({ env, envFrom }) => [...itemsOf(envFrom), ...itemsOf(env).map(({ valueFrom }) => valueFrom)]),
-  ]
-  return holders.flatMap((holder) =>
-    ['secret', 'secretRef', 'secretKeyRef', 'configMap', 'configMapRef', 'configMapKeyRef'].flatMap((field): ConfigUse[] => {
-      const reference = valueAt(holder, field)
-      if (!isRecord(reference) || reference['optional']) return []
-      const name = reference['secretName'] ?? reference['name']
-      if (typeof name !== 'string' || name === '' || name === 'kube-root-ca.crt') return []
-      const keys = [reference, ...itemsOf(reference['items'] as { key?: unknown }[])]
-        .map(({ key }) => key)
-        .filter((key) => typeof key === 'string')
-      return [{ kind: field.startsWith('secret') ? 'Secret' : 'ConfigMap', name, keys }]
-    }),
-  )
-}
+export const isStandIn = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[standInLabel] !== undefined
 
 const outsideFields = {
   readinessGates: 'The readiness gates of these workloads open at once',

@@ -1,12 +1,14 @@
-/** Has the API server validate the objects that do not affect pods, and their upgrade. */
+/** Has the API server validate the objects that the installation left out or changed, and their upgrade. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject } from '../../../checks/invariants/cluster-state.js'
+import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../lean.js'
-import { identityOf, isHook, isKind, valueAt } from '../objects.js'
+import { affectsPods } from '../input/entries.js'
+import { reportRefusal } from '../install/writes.js'
+import { identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
+import { type Refusal, withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
-import { reportRefusal } from './release.js'
+import { rangeOf, withoutIpv6 } from '../service-ranges.js'
 
-const isDefinition = (object: KubeObject): boolean => isKind(object, 'apiextensions.k8s.io/CustomResourceDefinition')
 /** These would change how the API server treats the other objects. */
 const extendsServer = ({ apiVersion }: KubeObject): boolean =>
   /^(admissionregistration|apiregistration|flowcontrol\.apiserver)\.k8s\.io\//.test(apiVersion)
@@ -17,19 +19,21 @@ export async function validate(run: Rehearsal): Promise<void> {
     installer,
     spec: { release, upgrade, steps },
   } = run
-  if (!steps.includes('validate') || release.passive.length + (upgrade?.passive.length ?? 0) === 0) return
+  const releases = upgrade ? [release, upgrade] : [release]
+  const all = releases.flatMap(({ unvalidated }) => unvalidated)
+  if (!steps.includes('validate') || all.length === 0) return
   ledger.beginPhase('validate')
   // It would watch every new resource.
   await run.sim.supervisor.stopChild(collectorActor)
-  const created = new Set<string>()
-  const replaced = new Set([...(upgrade?.passive ?? []), ...(upgrade?.removed ?? [])].map(identityOf))
-  for (const { passive } of upgrade ? [release, upgrade] : [release]) {
-    const isFirst = passive === release.passive
-    ledger.act(isFirst ? 'The manifests are applied' : 'The new manifests are applied')
-    for (const objects of [passive.filter(isDefinition), passive.filter((one) => !isDefinition(one))]) {
+  await removeRewritten(run, all.filter(affectsPods))
+  const created = new Map<string, KubeObject>()
+  const replaced = new Set([...(upgrade?.unvalidated ?? []), ...(upgrade?.removed ?? [])].map(identityOf))
+  for (const [i, { unvalidated }] of releases.entries()) {
+    ledger.act(i === 0 ? 'The manifests are applied' : 'The new manifests are applied')
+    for (const objects of [unvalidated.filter(isDefinition), unvalidated.filter((one) => !isDefinition(one))]) {
       for (const object of objects) {
-        ledger.isOld = isFirst && replaced.has(identityOf(object))
-        await validateOne(run, object, created)
+        ledger.isOld = i === 0 && replaced.has(identityOf(object))
+        await (affectsPods(object) ? validateAsWritten : validateOne)(run, object, created)
       }
       if (objects.some(isDefinition)) await run.settle().then(() => installer.discover())
     }
@@ -37,7 +41,50 @@ export async function validate(run: Rehearsal): Promise<void> {
   ledger.isOld = false
 }
 
-async function validateOne(run: Rehearsal, object: KubeObject, created: Set<string>): Promise<void> {
+const podMakers = ['daemonset', 'deployment', 'job', 'replicaset', 'replicationcontroller', 'statefulset']
+
+/** Makes way for these objects as they were written. No controller acts on them. */
+async function removeRewritten({ sim, installer, cluster, applied, watchers }: Rehearsal, objects: readonly KubeObject[]): Promise<void> {
+  if (objects.length === 0) return
+  watchers.clear()
+  applied.clear()
+  for (const name of [...podMakers, 'persistentvolume-binder']) await sim.supervisor.stopChild(`${name}-controller`)
+  // The other Services have random ports and addresses, which could be those that a manifest asks for.
+  const services = cluster.all('Service').filter(({ metadata }) => metadata.name !== 'kubernetes')
+  for (const object of [...services, ...objects].filter(
+    (one) => !isKind(one, 'Pod') && cluster.get(groupKindOf(one), one.metadata.namespace, one.metadata.name),
+  )) {
+    await installer.delete(object)
+    await installer.patch(object, { metadata: { finalizers: null } })
+  }
+}
+
+/** Only the validity of the fields counts. The installation has shown whether quotas and policies allow the object. */
+async function validateAsWritten(run: Rehearsal, written: KubeObject, created: Map<string, KubeObject>): Promise<void> {
+  const previous = created.get(identityOf(written))
+  const range = isKind(written, 'Service') && rangeOf(written)
+  if (range) await run.installer.apply(range).then(() => run.sleep(1_000))
+  const isDryRun = isKind(written, 'Pod') || isHook(written) || isTemporary(written)
+  const object = comparable(written, previous)
+  const refusal = await run.installer.apply(object, isDryRun)
+  if (refusal?.isInvalid) report(run, written, refusal, previous)
+  else if (!refusal && !isDryRun) created.set(identityOf(written), written)
+}
+
+function comparable(written: KubeObject, previous: KubeObject | undefined): KubeObject {
+  if (isKind(written, 'Service')) return withoutIpv6(written)
+  // The rewritten Pod still has the name.
+  if (isKind(written, 'Pod')) return { ...written, metadata: { ...written.metadata, name: 'as-written' } }
+  if (!previous || !isKind(written, 'PersistentVolumeClaim')) return written
+  // These can change only in a claim that is bound.
+  const [resources, volumeAttributesClassName] = ['resources', 'volumeAttributesClassName'].map((field) => valueAt(previous, 'spec', field))
+  return { ...written, spec: { ...(written['spec'] as object), resources, volumeAttributesClassName } }
+}
+
+const report = (run: Rehearsal, object: KubeObject, refusal: Refusal, previous: KubeObject | undefined): void =>
+  reportRefusal(run, { rule: previous ? 'upgrade-refused' : 'refused', object, ...withChanges(refusal, previous, object) })
+
+async function validateOne(run: Rehearsal, object: KubeObject, created: Map<string, KubeObject>): Promise<void> {
   const { ledger, installer, spec } = run
   if (installer.isCustom(object)) {
     ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
@@ -54,6 +101,6 @@ async function validateOne(run: Rehearsal, object: KubeObject, created: Set<stri
   const isDryRun = extendsServer(object) || (isHook(object) && !isDefinition(object))
   const refusal = await installer.apply(object, isDryRun)
   ledger.hit('validate')
-  if (refusal) reportRefusal(run, object, refusal, created.has(identityOf(object)))
-  else if (!isDryRun) created.add(identityOf(object))
+  if (refusal) report(run, object, refusal, created.get(identityOf(object)))
+  else if (!isDryRun) created.set(identityOf(object), object)
 }

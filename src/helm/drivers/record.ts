@@ -1,0 +1,155 @@
+/** Has the user's Helm install and upgrade a chart on a temporary cluster, and returns what it did. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { type ApiFrame, type ApiRequest, userOfActor } from '../../apiserver/protocol.js'
+import { defined } from '../../base/assert.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { grouped } from '../../base/lists.js'
+import { groupKindOf } from '../../checks/invariants/cluster-state.js'
+import { internals } from '../../cluster/cluster.js'
+import { openApiGateway } from '../../cluster/drivers/gateway.js'
+import { cannotRender, chartArguments, type HelmRelease, helmTemplate, runHelm } from '../../cluster/handle/drivers/helm.js'
+import type { Cluster } from '../../cluster/types.js'
+import { defines, groupOf, isManifestOf } from '../../sim/manifests/objects.js'
+import type { ChartRecording, Recording } from '../../sim/manifests/recording.js'
+import type { Manifest } from '../../sim/manifests/types.js'
+import { failuresOf, releaseObject, unknownKindsIn } from './failures.js'
+import { Recorder } from './recorder.js'
+import { ageRelease, applySurroundings, ignoreRefusal, type KindRef, standInDefinition, startServer } from './server.js'
+import { emptyChart, readOutput, renderChart, templateFile } from './templates.js'
+
+/** An installation or an upgrade. The release's `installed` objects are applied before it. */
+interface Operation {
+  readonly release: HelmRelease
+  /** From `helm template`, which fails for a chart that needs `lookup`. */
+  readonly template: readonly Manifest[] | undefined
+}
+
+interface Outcome extends Omit<Recording, 'helm'> {
+  readonly unknownKinds: readonly KindRef[]
+}
+
+export async function recordChart(
+  install: HelmRelease,
+  upgrade: HelmRelease | undefined,
+  kubernetesVersion: string,
+): Promise<ChartRecording> {
+  const releases = upgrade ? [install, upgrade] : [install]
+  const helm = `Helm ${/\d+\.\d+\.\d+/.exec((await runHelm(install, ['version', '--short'])).stdout) ?? ''}`.trim()
+  const further: KindRef[] = []
+  // Each further round has a CRD for a kind that `helm template` did not show.
+  for (;;) {
+    const starting = startServer(kubernetesVersion)
+    try {
+      const [cluster, operations, isOwnName] = await Promise.all([starting, Promise.all(releases.map(operationOf)), ownNamesOf(releases)])
+      const { outcomes, assumed, unexpected } = await recordOn(cluster, operations, further)
+      const [first, second] = outcomes.map((outcome): Recording => ({ ...outcome, helm }))
+      if (first && unexpected.length === 0)
+        return { install: first, upgrade: second, assumedKinds: assumed.map(({ kind }) => kind), isOwnName }
+      further.push(...unexpected)
+    } finally {
+      await (await starting).stop()
+    }
+  }
+}
+
+interface Round {
+  readonly outcomes: readonly Outcome[]
+  /** The custom kinds that the input does not define: those that got a stand-in CRD, and those that Helm missed. */
+  readonly assumed: readonly KindRef[]
+  readonly unexpected: readonly KindRef[]
+}
+
+async function recordOn(cluster: Cluster, operations: readonly Operation[], further: readonly KindRef[]): Promise<Round> {
+  const objects = operations.flatMap(({ template = [] }) => template.map(({ object }) => object))
+  const input = [...objects, ...operations.flatMap(({ release }) => release.installed)]
+  const builtIn = (await cluster.client.apiVersions()).map((apiVersion) => groupOf({ apiVersion }))
+  const lacksDefinition = (one: KindRef): boolean =>
+    groupOf(one).includes('.') && !builtIn.includes(groupOf(one)) && !input.some((object) => defines(object, one))
+  const assumed = [...objects, ...further].filter(lacksDefinition)
+  for (const uses of grouped(assumed, groupKindOf).values()) await cluster.apply(standInDefinition(uses)).catch(ignoreRefusal)
+  const outcomes: Outcome[] = []
+  for (const operation of operations) outcomes.push(await perform(cluster, operation, outcomes[0]))
+  const isNew = (one: KindRef): boolean => !assumed.some(({ apiVersion, kind }) => apiVersion === one.apiVersion && kind === one.kind)
+  return {
+    outcomes,
+    assumed,
+    unexpected: outcomes.flatMap(({ unknownKinds }) => unknownKinds).filter((one) => isNew(one) && lacksDefinition(one)),
+  }
+}
+
+function ignoreInvalid(error: unknown): undefined {
+  if (codeOf(error) !== 'InvalidManifest') throw error
+  return undefined
+}
+
+const operationOf = async (release: HelmRelease): Promise<Operation> => ({
+  release,
+  template: await renderChart(release).catch(ignoreInvalid),
+})
+
+/** A name can contain the release's name by chance. It is then also in the output for a release with another name. */
+async function ownNamesOf(releases: readonly HelmRelease[]): Promise<ChartRecording['isOwnName']> {
+  const others = await Promise.all(releases.map((release) => helmTemplate({ ...release, name: 'another' }).catch(ignoreInvalid)))
+  return (name) => releases.every((release, i) => name.includes(release.name) && others[i]?.includes(name) === false)
+}
+
+/** `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read or rendered. */
+async function perform(cluster: Cluster, { release, template }: Operation, installation: Outcome | undefined): Promise<Outcome> {
+  if (installation?.failures.length) return { rendered: template ?? [], requests: [], failures: [], unknownKinds: [] }
+  const { chart, namespace, installed } = release
+  await applySurroundings(cluster, installed, namespace)
+  if (installation) await ageRelease(cluster)
+  const { recorder, error } = await runRecorded(cluster, release)
+  const unknownKinds = unknownKindsIn(error ?? '')
+  if (error !== undefined && !template && !recorder.hasRevision && unknownKinds.length === 0) throw cannotRender(release, error)
+  const objects = withStored(template ?? [], recorder.hasRevision ? await storedManifests(cluster, release) : [], namespace)
+  if (error === undefined && objects.length === 0) throw emptyChart(chart)
+  const file = templateFile(chart, /[\w./-]+\/templates\/[\w./-]+/.exec(error ?? '')?.[0] ?? chart)
+  const rendered = [...objects, { object: releaseObject(release), locate: () => ({ file }) }]
+  const previous = installation?.rendered ?? []
+  const failures = error === undefined ? [] : failuresOf({ release, error, refused: recorder.refused, rendered, previous })
+  return { rendered, requests: recorder.requests(), failures, unknownKinds }
+}
+
+/** Without --wait, because no pod runs here. The simulated runs add that wait. */
+async function runRecorded(
+  cluster: Cluster,
+  release: HelmRelease,
+): Promise<{ readonly recorder: Recorder; readonly error: string | undefined }> {
+  const system = defined(internals.get(cluster), 'the cluster has started')
+  const recorder = new Recorder(cluster, system.transport)
+  // A fault of the recorder breaks Helm's connection, which must not count against the chart.
+  const broken = new AbortController()
+  async function* serve(request: ApiRequest, closed: AbortSignal): AsyncGenerator<ApiFrame> {
+    try {
+      yield* recorder.serve(request, closed)
+    } catch (cause) {
+      if (!closed.aborted)
+        broken.abort(new CodedError('Internal', `Cannot serve Helm's ${request.method} ${request.path}: ${messageOf(cause)}`, { cause }))
+    }
+  }
+  const gateway = await openApiGateway(system, { name: 'helm', namespace: release.namespace, user: userOfActor('cluster', ''), serve })
+  const command = release.isUpgrade ? ['upgrade'] : ['install', '--create-namespace']
+  const signal = AbortSignal.any([broken.signal, release.signal ?? broken.signal])
+  const { error } = await runHelm({ ...release, signal }, [...command, ...chartArguments(release)], gateway.kubeconfigPath).finally(() => {
+    gateway.close()
+    broken.signal.throwIfAborted()
+  })
+  return { recorder, error }
+}
+
+/** The objects and hooks of the latest revision. There are none if the server refused to store it. */
+async function storedManifests({ kubeconfigPath }: Cluster, release: HelmRelease): Promise<Manifest[]> {
+  const parts = await Promise.all(['manifest', 'hooks'].map((part) => runHelm(release, ['get', part, '--', release.name], kubeconfigPath)))
+  return (await Promise.all(parts.map(({ stdout }) => readOutput(release.chart, stdout).catch(ignoreInvalid)))).flatMap((all) => all ?? [])
+}
+
+/** The stored revision has the real objects. `helm template` adds crds/, and has the line numbers that the user can look up. */
+function withStored(template: readonly Manifest[], stored: readonly Manifest[], namespace: string): Manifest[] {
+  const byName = grouped(template, ({ object }) => object.metadata.name)
+  const twinOf = (object: KubeObject): Manifest | undefined =>
+    byName.get(object.metadata.name)?.findLast((one) => isManifestOf(one.object, object, namespace))
+  const twins = new Set(stored.map(({ object }) => twinOf(object)))
+  const others = template.filter((one) => !twins.has(one) && (stored.length === 0 || one.locate([]).file.includes('crds')))
+  return [...others, ...stored.map((one) => ({ ...(twinOf(one.object) ?? one), object: one.object }))]
+}

@@ -1,0 +1,106 @@
+/** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { distance } from '../../../base/nearest.js'
+import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
+import { needsOf } from '../needs.js'
+import { containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+
+export interface Evidence {
+  /** What the release writes or keeps. */
+  readonly objects: readonly KubeObject[]
+  /** By identityOf(), the objects that the input has at another time, with a clause that says when. */
+  readonly atOtherTimes: ReadonlyMap<string, string>
+  /** Names say nothing about an export, which is a part of a cluster that works. */
+  readonly isExport: boolean
+  readonly isOwnName: ((name: string) => boolean) | undefined
+}
+
+/** The result continues a sentence that names the object. */
+export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, isOwnName }: Evidence): string | undefined {
+  const { name, namespace } = wanted.metadata
+  const mayCreate = objects.some((one) => allowsCreating(one, wanted))
+  if (typeof name !== 'string' || objects.some((one) => asksFor(one, wanted) || (mayCreate && isToldOf(one, name)))) return undefined
+  const known = atOtherTimes.get(identityOf(wanted))
+  if (known || isExport) return known
+  const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted))
+  const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
+  const although = (similar: KubeObject): string => `which the input lacks, although it has ${describeObject(similar)}`
+  const misspelled = siblings.find(({ metadata }) => isMisspelling(name, metadata.name))
+  if (misspelled) return although(misspelled)
+  // An operator names what it creates after its custom resource, or after itself.
+  const hasOperator =
+    (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isOperated(one) && name.includes(one.metadata.name))
+  if (!namespace || hasOperator) return undefined
+  const similar = [
+    ...siblings.filter(({ metadata }) => differsByWords(name, metadata.name)),
+    ...sameKind.filter(({ metadata }) => metadata.name === name),
+  ]
+  const unused = similar.find((one) => !isUsed(one, objects))
+  if (unused) return although(unused)
+  return isOwnName?.(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+const stringsIn = (value: unknown): string[] =>
+  typeof value === 'string' ? [value] : value && typeof value === 'object' ? Object.values(value).flatMap(stringsIn) : []
+
+/** The built-in groups have no dot, or end in k8s.io. */
+const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
+const isOperated = (object: KubeObject): boolean => isCustom(object) && !/(Monitor|Rule|Policy|Route)$/.test(object.kind)
+
+/** Whether a controller makes the Secret or ConfigMap for this object, as for a Certificate, an ExternalSecret or an annotated Service. */
+function asksFor(object: KubeObject, wanted: KubeObject): boolean {
+  if (!isKind(wanted, 'Secret', 'ConfigMap')) return false
+  const { name } = wanted.metadata
+  const annotations = Object.entries(object.metadata.annotations ?? {})
+  if (annotations.some(([key, value]) => value === name && /(cert|generate).*secret/.test(key))) return true
+  if (object.kind === wanted.kind && object.metadata.name === name) return annotations.some(([key]) => /reflect|replicat|kubed/.test(key))
+  const isIssued = object.kind === 'Ingress' && annotations.some(([key]) => /cert-manager|tls-acme/.test(key))
+  const isMaker = isIssued || (isCustom(object) && /Secret|Certificate|Bundle|Password|User/.test(object.kind))
+  return isMaker && [object.metadata.name, ...stringsIn(object['spec'])].includes(name)
+}
+
+function allowsCreating(role: KubeObject, { kind }: KubeObject): boolean {
+  const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
+  const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
+  return rules.some(
+    ({ apiGroups, verbs, resources }) => has(apiGroups, '') && has(verbs, 'create') && has(resources, `${kind.toLowerCase()}s`),
+  )
+}
+
+/** Whether a Job has the name in its command line or environment. */
+const isToldOf = (job: KubeObject, name: string): boolean =>
+  isKind(job, 'batch/Job') &&
+  containersIn(podSpecOf(job)).some(({ command, args, env }) =>
+    stringsIn([command, args, itemsOf(env).map(({ value }) => value)]).some((text) => text.split(/[^\w.-]+/).includes(name)),
+  )
+
+/** A Secret can also serve an Ingress, a custom resource or an image pull. */
+function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
+  if (isKind(candidate, 'Secret') && /docker|service-account/.test(String(candidate['type']))) return true
+  return objects.some((one) =>
+    isWorkload(one)
+      ? needsOf(one).some(({ object }) => identityOf(object) === identityOf(candidate))
+      : (one.kind === 'Ingress' || isOperated(one)) &&
+        isKind(candidate, 'Secret') &&
+        stringsIn(one['spec']).includes(candidate.metadata.name),
+  )
+}
+
+const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-._]/)
+
+/** Numbers and short words tell real objects apart, as in db-1 and db-2, or db-ro and db-rw. */
+function isMisspelling(a: string, b: string): boolean {
+  const [left, right] = [wordsOf(a), wordsOf(b)]
+  if (left.join('') === right.join('')) return true
+  const [pair, another] = left.map((word, i) => [word, right[i] ?? ''] as const).filter(([one, other]) => one !== other)
+  if (!pair || another || left.length !== right.length) return false
+  const [one = '', other = ''] = pair.map((word) => word.replace(/\d/g, ''))
+  const isSwap = distance(one, other) === 2 && [...one].sort().join() === [...other].sort().join()
+  return Math.max(one.length, other.length) >= 4 && (distance(one, other) === 1 || isSwap)
+}
+
+/** Whether one name is the other with further words, as db and shop-db. */
+function differsByWords(a: string, b: string): boolean {
+  const [short = [], long = []] = [wordsOf(a), wordsOf(b)].sort((one, other) => one.length - other.length)
+  return short.every((word) => long.includes(word))
+}

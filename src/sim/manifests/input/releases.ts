@@ -1,0 +1,151 @@
+/** Plans the installation and the upgrade, and gives each its stand-ins. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
+import { isSame } from '../../../checks/invariants/kubernetes/same.js'
+import { annotationList, defines, identityOf, isDefinition, isHook, isKind } from '../objects.js'
+import type { ChartRecording } from '../recording.js'
+import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
+import { annotatedPlan } from './annotated-plan.js'
+import type { Assumptions } from './assumptions.js'
+import { contradictionOf } from './contradictions.js'
+import { affectsPods, asWritten, type Entry, isExported, type ReleaseEvent } from './entries.js'
+import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
+import { recordedPlan } from './recorded-plan.js'
+import { type Supply, supplyStandIns } from './stand-ins.js'
+
+interface Input {
+  /** The manifests of the two releases, apart from a recorded chart. */
+  readonly first: readonly Entry[]
+  readonly second: readonly Entry[] | undefined
+  readonly recording: ChartRecording | undefined
+  readonly namespace: string
+}
+
+interface Plans extends Input {
+  readonly install: Plan
+  readonly upgrade: Plan | undefined
+  /** The objects of the installation, and those after the upgrade. Both include the hooks that ran. */
+  readonly before: readonly Entry[]
+  readonly after: readonly Entry[]
+}
+
+const identitiesOf = (entries: readonly Entry[]): Set<string> => new Set(objectsOf(entries).map(identityOf))
+const latest = (entries: readonly Entry[]): Entry[] => [...new Map(entries.map((entry) => [identityOf(entry.object), entry])).values()]
+
+export function planReleases(input: Input, assumed: Assumptions): Plans {
+  const { first, second, recording } = input
+  for (const kind of recording?.assumedKinds ?? [])
+    assumed.add('These kinds of custom resource have a CRD in the cluster, and are valid', kind)
+  const install = planOf(input, 'install', first, [], assumed)
+  const before = latest(install.entries)
+  if (!second) return { ...input, install, upgrade: undefined, before, after: before }
+  const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(first, second, assumed), assumed)
+  const deleted = deletedBy(upgrade.actions)
+  const after = latest([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
+  return { ...input, install, upgrade, before, after }
+}
+
+/** The manifests beside a chart come first, and so do the chart's namespaces that they are in. */
+function planOf(
+  { recording, namespace }: Input,
+  event: ReleaseEvent,
+  entries: readonly Entry[],
+  left: KubeObject[],
+  assumed: Assumptions,
+): Plan {
+  const plain = annotatedPlan(entries, event, left, assumed)
+  const recorded = recording?.[event]
+  if (!recorded) return plain
+  const chart = recordedPlan(recorded, event, namespace)
+  const inUse = new Set(entries.map(({ object }) => object.metadata.namespace))
+  const isShared = (action: Action): boolean =>
+    (action.type === 'apply' || action.type === 'create') && isKind(action.object, 'Namespace') && inUse.has(action.object.metadata.name)
+  return {
+    entries: [...plain.entries, ...chart.entries],
+    actions: [...chart.actions.filter(isShared), ...plain.actions, ...chart.actions.filter((action) => !isShared(action))],
+    idleHooks: [...plain.idleHooks, ...chart.idleHooks],
+  }
+}
+
+/** If Helm rendered both releases, the upgrade deletes the objects that it no longer has. kubectl apply keeps them. */
+function pruned(first: readonly Entry[], second: readonly Entry[], assumed: Assumptions): KubeObject[] {
+  const present = identitiesOf(second)
+  const prunes = second.some(({ manifest }) => manifest.helm)
+  const left = first.filter(({ object }) => !present.has(identityOf(object)) && !isHook(object))
+  const stays = ({ object, manifest }: Entry): boolean =>
+    !prunes || !manifest.helm || annotationList(object, 'helm.sh/resource-policy').includes('keep')
+  for (const { object } of left.filter(stays))
+    assumed.add('The upgrade lacks these objects, and does not delete them', describeObject(object))
+  return objectsOf(left.filter((entry) => !stays(entry)))
+}
+
+/** This changes the objects, so the nodes must have been chosen. */
+export function completeReleases(plans: Plans, assumed: Assumptions): Pick<RehearsalSpec, 'release' | 'upgrade'> {
+  const { install, upgrade, after } = plans
+  const idle = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>
+    clauses(idleHooks, `which is a hook that does not run at an ${event}`)
+  // Helm refuses to take over an object that was made elsewhere.
+  const later = clauses(objectsOf(upgrade?.entries.filter(({ isValidated }) => isValidated) ?? []), 'which only the upgrade creates')
+  const first = supply(plans, install.entries, [...later, ...idle(install, 'install')], [], assumed)
+  if (!upgrade) return { release: releaseOf(plans, install, first) }
+  const deleted = deletedBy([...install.actions, ...upgrade.actions])
+  const kept = after.filter((entry) => !upgrade.entries.includes(entry) && !deleted.has(identityOf(entry.object)))
+  const gone = [...deleted].map(([identity, object]): Clause => [identity, deletionClause(object)])
+  const second = supply(plans, [...kept, ...upgrade.entries], [...idle(upgrade, 'upgrade'), ...gone], first.standIns, assumed)
+  const removed = [...deletedBy(upgrade.actions).values()].filter((object) => !isHook(object))
+  return { release: releaseOf(plans, install, first), upgrade: { ...releaseOf(plans, upgrade, second), removed } }
+}
+
+type Clause = readonly [identity: string, text: string]
+const clauses = (objects: readonly KubeObject[], text: string): Clause[] => objects.map((object) => [identityOf(object), text])
+
+function supply(
+  { recording }: Plans,
+  entries: readonly Entry[],
+  atOtherTimes: readonly Clause[],
+  earlierStandIns: readonly KubeObject[],
+  assumed: Assumptions,
+): Supply {
+  const evidence = {
+    objects: objectsOf(entries),
+    atOtherTimes: new Map(atOtherTimes),
+    isExport: entries.some(({ manifest }) => isExported(manifest.object)),
+    isOwnName: recording?.isOwnName,
+  }
+  const granted = new Set(earlierStandIns.map(identityOf))
+  return supplyStandIns(entries, (wanted) => (granted.has(identityOf(wanted)) ? undefined : contradictionOf(wanted, evidence)), assumed)
+}
+
+function releaseOf(plans: Plans, plan: Plan, { standIns, absent }: Supply): Release {
+  const entries = latest(plan.entries)
+  const replaced = new Set(standIns.map(identityOf))
+  // A controller creates such an object again as soon as it is deleted.
+  const actions = plan.actions.filter((action) => action.type !== 'delete' || !replaced.has(identityOf(action.object)))
+  const [head, ...tail] = actions
+  return {
+    helm: plans.recording?.install.helm,
+    actions:
+      head?.type === 'sync'
+        ? [{ type: 'sync', objects: [...standIns, ...head.objects] }, ...tail]
+        : [{ type: 'sync', objects: standIns }, ...actions],
+    absent,
+    active: [...standIns, ...objectsOf(entries).filter(affectsPods)],
+    passive: objectsOf(entries).filter((object) => !affectsPods(object)),
+    unvalidated: unvalidatedOf(plans, entries),
+  }
+}
+
+function unvalidatedOf({ first, second = [] }: Plans, entries: readonly Entry[]): KubeObject[] {
+  const plain = [...first, ...second]
+  const exported = identitiesOf(plain.filter(({ manifest }) => isExported(manifest.object)))
+  const rewritten = identitiesOf(
+    plain.filter((entry) => !isKind(entry.object, 'Secret', 'ConfigMap') && !isSame(entry.object, asWritten(entry))),
+  )
+  return entries.flatMap((entry) => {
+    const { object, isValidated } = entry
+    // The custom resources beside a chart need its definitions.
+    if (isValidated) return isDefinition(object) && plain.some((one) => defines(object, one.object)) ? object : []
+    if (!affectsPods(object)) return object
+    return rewritten.has(identityOf(object)) && !exported.has(identityOf(object)) ? asWritten(entry) : []
+  })
+}
