@@ -1,6 +1,7 @@
-/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN. docs/contributing.md has the options. */
+/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN, or with Helm. docs/contributing.md has the options. */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
+import { compareCharts } from './charts/part.js'
 import { compare, type Score } from './compare.js'
 import { startPlanes } from './controllers/planes.js'
 import { compareControllers, namesOf, sequenceNamed } from './controllers/sequences.js'
@@ -103,7 +104,7 @@ function hasFailed({ status, message, invalid, valid, panic, sequences, controll
   )
 }
 
-try {
+async function compareWithUpstream(): Promise<boolean> {
   const options = parseOptions()
   const missing = noOracle || (options.parts.includes('recorded') && noReference)
   if (missing) throw new Error(String(missing))
@@ -114,7 +115,13 @@ try {
   if (Object.values(scores).every(({ compared }) => compared === 0)) throw new Error('a kind that is not stored has no sequences')
   if (options.json) console.log(JSON.stringify({ release, ...scores }))
   else print(release, scores, options.self ? 'upstream' : 'Troupe')
-  process.exitCode = hasFailed(scores) ? 1 : 0
+  return !hasFailed(scores)
+}
+
+try {
+  const [part, ...args] = process.argv.slice(2)
+  const hasPassed = await (part === 'charts' ? compareCharts(args) : compareWithUpstream())
+  process.exitCode = hasPassed ? 0 : 1
 } catch (error) {
   console.error(`Cannot compare: ${(error as Error).message}`)
   process.exitCode = 2
