@@ -5,6 +5,7 @@
 
 import type { NodeInfo } from '../api/scheduling/node-info.js'
 import type { PodInfo } from '../api/scheduling/pod-info.js'
+import type { Pod } from '../api/types/core-v1.js'
 import type { Random } from '../base/random.js'
 import { type CandidateReview, candidateReview } from './framework/candidates.js'
 import { bindCause } from './framework/cause.js'
@@ -63,6 +64,8 @@ export interface CycleOptions {
   readonly percentageOfNodesToScore: number
   /** Overrides, by scheduler name. */
   readonly profilePercentages?: ReadonlyMap<string, number | undefined>
+  /** Lets a simulation narrow the feasible nodes before they are scored. */
+  readonly preferNodes?: ((pod: Pod, feasible: readonly NodeInfo[]) => readonly NodeInfo[]) | undefined
 }
 
 export interface Scheduler {
@@ -72,7 +75,7 @@ export interface Scheduler {
 }
 
 /** Creates the scheduling algorithm. Its only state is the index at which the next node search starts. */
-export function createCycle({ random, percentageOfNodesToScore, profilePercentages }: CycleOptions): Scheduler {
+export function createCycle({ random, percentageOfNodesToScore, profilePercentages, preferNodes }: CycleOptions): Scheduler {
   let startIndex = 0
 
   /** Filters nodes, starting where the last search ended, until enough are feasible. */
@@ -111,12 +114,14 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
       const state = new CycleState()
       if (reviewCandidates) state.write(candidateReview, reviewCandidates)
       const diagnosis = new Diagnosis(among)
-      const feasible = findFeasible({ framework, pod, snapshot, among, state, diagnosis, extraFilter, stopsAtNominated: true })
-      if ('code' in feasible) return { type: 'failed', message: messageOfStatus(feasible) }
+      const found = findFeasible({ framework, pod, snapshot, among, state, diagnosis, extraFilter, stopsAtNominated: true })
+      if ('code' in found) return { type: 'failed', message: messageOfStatus(found) }
+      const feasible = preferNodes?.(pod.pod, found) ?? found
       const [first] = feasible
       const evidence: Evidence = { framework, state, diagnosis, feasible }
       if (!first) return fitFailure(evidence, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
-      state.write(bindCause, { reason: first.name === pod.pod.status?.nominatedNodeName ? 'its nominated node' : 'the only node that fit' })
+      const only = found.length === 1 ? 'the only node that fit' : `one of ${found.length} nodes that fit`
+      state.write(bindCause, { reason: first.name === pod.pod.status?.nominatedNodeName ? 'its nominated node' : only })
       if (feasible.length === 1) return { type: 'node', node: first.name, state, evidence }
       const scoring = framework.score(state, pod, feasible)
       if (scoring.status.code !== 'Success') return { type: 'failed', message: messageOfStatus(scoring.status) }

@@ -20,7 +20,7 @@ import type { Context } from '../kernel/context.js'
 import { type BindingOptions, bind, type Placement, reserve } from './binding.js'
 import { createCache } from './cache.js'
 import type { SchedulerConfig } from './config.js'
-import { createCycle, type Decision, type Failure, failureFromStatus, type Search } from './cycle.js'
+import { type CycleOptions, createCycle, type Decision, type Failure, failureFromStatus, type Search } from './cycle.js'
 import { createDeviceLedger } from './devices/ledger.js'
 import { Explanations } from './explanations.js'
 import { callExtenders, extenderPlugin } from './extenders/cycle.js'
@@ -36,7 +36,7 @@ import { createSchedulingQueue, type QueuedPod } from './queue.js'
 import { watchSources } from './sources.js'
 import { createStatusWriter } from './status-writer.js'
 
-export interface SchedulerPorts {
+export interface SchedulerPorts extends Pick<CycleOptions, 'preferNodes'> {
   /** Absent in the simulator. */
   readonly postToExtender?: ExtenderTransport
 }
@@ -100,6 +100,7 @@ class SchedulerLoop {
     this.#metrics = metricsOf(context)
     this.#cycle = createCycle({
       random: context.random,
+      preferNodes: ports?.preferNodes,
       percentageOfNodesToScore: config.percentageOfNodesToScore ?? 0,
       profilePercentages: new Map(config.profiles?.map((one) => [one.schedulerName, one.percentageOfNodesToScore])),
     })

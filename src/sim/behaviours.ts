@@ -21,6 +21,7 @@ import { createSimDisk, type SimDisk } from './disk.js'
 import type { ActorBinding } from './host.js'
 import type { Components } from './mutants/load.js'
 import { createRaftInspector, type RaftInspector } from './raft-probe.js'
+import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
 
 export interface SimulatedPorts {
@@ -35,7 +36,12 @@ export interface SimulatedPorts {
   readonly causes: CauseHistory
 }
 
-export function createSimulatedPorts(timeline: Timeline, components: Components, isLean = false): SimulatedPorts {
+export function createSimulatedPorts(
+  timeline: Timeline,
+  components: Components,
+  isLean = false,
+  surroundings?: Surroundings,
+): SimulatedPorts {
   const { apiServerActor, controllerActor, kubeletActor, schedulerActor, storeActor } = components
   const disks = new Map<string, SimDisk>()
   const machines = new Map<string, { readonly machine: SimulatedMachine; readonly random: Random }>()
@@ -79,7 +85,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
     }),
     elector: () => ({ behaviour: electorActor, ports: {} }),
     activator: () => ({ behaviour: activatorActor, ports: {} }),
-    scheduler: () => ({ behaviour: schedulerActor, ports: {} }),
+    scheduler: () => ({ behaviour: schedulerActor, ports: { preferNodes: surroundings?.preferNodes } }),
     controller: () => ({ behaviour: controllerActor, ports: controllerPorts }),
     'metrics-addon': () => ({ behaviour: metricsActor, ports: {} }),
     kubelet: ({ config }) => ({
@@ -91,8 +97,8 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
           kubelets.add(node)
           return createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
         },
-        volumes: () => createSimulatedVolumes(),
-        prober: () => createSimulatedProber(),
+        volumes: () => ({ ...createSimulatedVolumes(), attach: surroundings?.attach }),
+        prober: () => ({ ...createSimulatedProber(), failureOf: surroundings?.failureOf }),
         forwarder: () => createSimulatedForwarder(),
       },
     }),

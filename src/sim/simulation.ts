@@ -22,6 +22,7 @@ import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
+import type { Surroundings } from './surroundings.js'
 import type { RunEnd } from './tally.js'
 import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
 import { type TreeOptions, treeOf } from './tree.js'
@@ -50,6 +51,8 @@ export interface SimulateOptions extends TreeOptions {
   readonly schedule?: Schedule | undefined
   /** Records every message, lifecycle event and violation. */
   readonly trace?: TraceRecorder
+  /** Default: the scheduler chooses freely, and every volume and network probe works. */
+  readonly surroundings?: Surroundings
   /** The scenario's own actors. */
   readonly own?: readonly OwnActor[] | undefined
   /** Called before the run starts. Returns a function that is called after every event. */
@@ -117,7 +120,7 @@ export function simulationHeader(seed: string, presentation?: TracePresentation)
 export async function simulate(options: SimulateOptions, scenario: (sim: ScenarioContext) => Promise<void>): Promise<SimulationResult> {
   const components = await loadComponents(options.mutants)
   const timeline = createTimeline(options)
-  const ports = createSimulatedPorts(timeline, components, options.isLean)
+  const ports = createSimulatedPorts(timeline, components, options.isLean, options.surroundings)
   const { onLog, trace, limits = defaultLimits } = options
   const watch = createCrashWatch(options.expectedCrashes)
   const warnings = new Set<string>()

@@ -112,6 +112,7 @@ export async function setUpVolumes(
     let persistent: PersistentVolume | undefined
     try {
       persistent = await boundVolume(parts, state, volume, setup.arrivedAt)
+      parts.volumes.attach?.(state.pod, volume)
       if (volume.image && !isGateOn('ImageVolume', parts.config))
         throw new Error('no volume plugin matched: the ImageVolume feature gate is off')
       const content = await (persistent ? persistentContent(persistent, sources) : volumeContent(volume, sources))

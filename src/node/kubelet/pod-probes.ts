@@ -39,13 +39,14 @@ export function createPodProbes(
       parts.recorder.event(containerReference(state, name), 'Warning', reason, `${titles[kind]} probe ${text}`)
     const isBrief = skipsWaits(parts.config)
     const what = `the ${kind} probe of container ${name} in pod ${keyOf(state.pod)}`
+    const failure = parts.prober.failureOf?.(state.pod, container)
     const loop = startProbeLoop({
       what,
       clock,
       probe: isBrief ? { ...probe, initialDelaySeconds: 0, successThreshold: 1 } : probe,
       ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
       eager: kind !== 'liveness',
-      cannotFail: parts.prober.isConstant && !probe.exec,
+      cannotFail: parts.prober.isConstant && !probe.exec && !failure,
       async run() {
         // Only the newest status is written, so a slow write could hide the state before the probe.
         if (isBrief && !record.ready) await untilReported().then(() => sleep(clock, briefWaitMs))
@@ -56,6 +57,7 @@ export function createPodProbes(
           warn('Unhealthy', `errored and resulted in unknown state: ${result.message}`)
           return result
         }
+        if (failure) return { ok: false, message: failure }
         const labels = { container: name, probe_type: titles[kind], result: result.ok ? 'successful' : 'failed' }
         const key = Object.values(labels).join()
         counts.set(key, { labels, count: (counts.get(key)?.count ?? 0) + 1 })

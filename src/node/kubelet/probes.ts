@@ -5,7 +5,7 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { expand } from '../../api/pods/environment.js'
-import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1.js'
+import type { Container, LifecycleHandler, Pod, Probe } from '../../api/types/core-v1.js'
 import { asCheck, asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
@@ -37,6 +37,8 @@ export interface HttpRequest {
 export interface Prober {
   /** A simulated probe that has succeeded once need not be repeated. */
   readonly isConstant?: boolean
+  /** Why a simulated container fails all its probes, if it does. */
+  readonly failureOf?: ((pod: Pod, container: Container) => string | undefined) | undefined
   /** Succeeds for status 200 to 399. Certificates are not verified, and redirects to other hosts are not followed. */
   http(request: HttpRequest): Promise<ProbeResult>
   tcp(target: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<ProbeResult>

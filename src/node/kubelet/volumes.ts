@@ -78,6 +78,8 @@ export interface MountedVolume {
 
 /** Creates a pod's directories and files. Paths are absolute. Error messages are shown to users. */
 export interface Volumes {
+  /** Stands in for the storage drivers in a simulation. Throws if this node cannot have the volume yet. */
+  readonly attach?: ((pod: Pod, volume: Volume) => void) | undefined
   /** Creates or refreshes one volume in `directory`, and returns the host path to mount. */
   setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' | 'local' }>): Promise<string>
   /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */

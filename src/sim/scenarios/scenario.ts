@@ -58,7 +58,7 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** Cluster settings, which may depend on the seed. */
-  readonly settings?: (seed: string) => Omit<TreeOptions, 'topology'> & Pick<SimulateOptions, 'limits'>
+  readonly settings?: (seed: string) => Omit<TreeOptions, 'topology'> & Pick<SimulateOptions, 'limits' | 'surroundings'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */
