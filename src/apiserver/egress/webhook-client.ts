@@ -71,8 +71,8 @@ export function createWebhookClient({ outbound, lookup, random, gates = {} }: We
     const endpoint = endpointOf(client, sendsTimeout ? `?timeout=${Math.ceil(timeoutMs / 1000)}s` : '')
     let response: OutboundResponse
     try {
-      if (!outbound) throw new Error('dial tcp: network is unreachable')
       const at = service && serviceAddress(lookup, random, service, idle.get(endpoint)?.pop())
+      if (!outbound) throw new Error('dial tcp: network is unreachable')
       response = await outbound.request(endpoint, { method: 'POST', body: exactJson(review), timeoutMs, userAgent, at, signal })
       if (at) idle.get(endpoint)?.push(at)
     } catch (error) {
