@@ -286,7 +286,7 @@ export const filters = {
   'placement-outage': {
     hides: 'outages that follow from the nodes',
     objects: 'Replicated workloads',
-    when: 'When the cluster has one node, or earlier steps moved the pods together',
+    when: 'When the cluster has one node, or earlier steps moved the pods together and they cannot return to their first nodes',
     why: 'The manifests did not cause the placement',
   },
   'unserved-outage': {
@@ -294,6 +294,18 @@ export const filters = {
     objects: 'Pods that no Service selects, and only replicas',
     when: 'Always',
     why: 'Nothing in the manifests asks for them to stay ready',
+  },
+  'surviving-webhook': {
+    hides: 'lockouts of webhooks that always kept a pod',
+    objects: 'Admission webhooks that must admit their own pods',
+    when: 'When no rollout, drain or stop took all those pods',
+    why: 'The remaining pod admits the new ones',
+  },
+  'unknown-namespace-labels': {
+    hides: 'lockouts that a label on a namespace could prevent',
+    objects: 'Admission webhooks whose `namespaceSelector` exempts namespaces by a label',
+    when: "When the input lacks the webhook's own Namespace",
+    why: 'The real namespace may have that label',
   },
 } as const satisfies Record<string, Filter>
 

@@ -6,7 +6,7 @@ import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { some } from '../../checks/report/parts.js'
 import type { CallOptions } from '../../client/client.js'
 import { keyOf, nodes, pathOf, pods } from '../../client/resources.js'
-import { userAgent } from '../fault-target.js'
+import { type FaultTarget, userAgent } from '../fault-target.js'
 import { holdMsDefault, type OperationOf } from '../faults/operations.js'
 import { selectNodes } from '../nodes/select.js'
 import type { OperationRun } from './operation-run.js'
@@ -54,7 +54,7 @@ async function evictAll(run: OperationRun, node: string, operation: Drain): Prom
     const present = new Set((await list(options)).map(({ metadata }) => metadata.uid))
     const left = evictions.filter(({ pod }) => present.has(pod.metadata.uid))
     for (const eviction of left.filter(({ dueMs }) => dueMs <= clock.monotonic())) {
-      const refusal = await evict(run, eviction.pod)
+      const refusal = await evict(run.context.cluster, eviction.pod, run.signal)
       if (refusal === undefined && !isTerminal(eviction.pod)) run.hit()
       eviction.dueMs = refusal === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + evictionRetryMs
       eviction.obstacle = `pod ${keyOf(eviction.pod)} on ${node} ${refusal === undefined ? 'is terminating' : `is not evicted: ${refusal}`}`
@@ -65,9 +65,11 @@ async function evictAll(run: OperationRun, node: string, operation: Drain): Prom
 }
 
 /** Resolves with the server's refusal. It bypasses the client, whose own retries would hide the disruption budget's message. */
-async function evict({ context, signal }: OperationRun, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
-  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
-  const { status, body } = await context.cluster.transport.request(
+export async function evict({ transport }: FaultTarget, pod: Pod, signal: AbortSignal, isDryRun = false): Promise<string | undefined> {
+  const { namespace, name, uid } = pod.metadata
+  const deleteOptions = { preconditions: { uid }, ...(isDryRun && { dryRun: ['All'] }) }
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions }
+  const { status, body } = await transport.request(
     {
       method: 'POST',
       path: pathOf(pods, namespace, name, 'eviction'),

@@ -11,17 +11,22 @@ import { ofKind } from '../../checks/invariants/kinds.js'
 import { podChurn } from '../../checks/invariants/kubernetes/pod-churn.js'
 import { createMonitor } from '../../checks/invariants/monitor.js'
 import type { ObjectEvent } from '../../checks/invariants/observed.js'
+import { pods } from '../../client/resources.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import { createStoreClient } from '../../store/client.js'
 import { autoscalerPeriodMs, collectorActor, observerActor } from '../lean.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from '../scenarios/observer.js'
+import { Disks } from './disks.js'
 import { Installer } from './installer.js'
 import { Ledger } from './ledger.js'
 import { identityOf, isWorkload, scales } from './objects.js'
+import { Placement } from './placement.js'
 import { PodTracker, type TrackedPod, topOwnerOf } from './pod-tracker.js'
 import type { RehearsalSpec } from './rehearsal-spec.js'
 import { autoscalerActor, Rest } from './rest.js'
 import { isCrashing, shortfallOf } from './shortfall.js'
+import { slowStartsIn } from './slow-starts.js'
 
 export type Autoscaler = KubeObject & HorizontalPodAutoscaler
 
@@ -48,6 +53,8 @@ export class Rehearsal {
   readonly rest: Rest
   readonly ledger: Ledger
   readonly installer: Installer
+  readonly disks: Disks
+  readonly placement = new Placement(this)
   readonly watchers = new Set<Watcher>()
   /** The manifests of the workloads, by identityOf(). */
   readonly applied = new Map<string, KubeObject>()
@@ -70,11 +77,12 @@ export class Rehearsal {
     )
     this.ledger = new Ledger(sim, this.pods)
     this.installer = new Installer(sim.client)
+    this.disks = new Disks(this.cluster, this.pods, spec)
     this.rest = new Rest({
       sim,
       longestWaitMs: spec.longestWaitMs,
       isConverged: () => this.workloads().every((workload) => !this.shortfallOf(workload)),
-      autoscalingMs: () => this.#autoscalingMs(),
+      reactionMs: () => (this.#awaitsProbe() ? Number.POSITIVE_INFINITY : this.#autoscalingMs()),
     })
   }
 
@@ -138,6 +146,14 @@ export class Rehearsal {
     this.#isAutoscaling = wasAutoscaling
   }
 
+  /** Deletes the pods with a short grace period, and waits until they are gone. */
+  async deletePods(doomed: readonly TrackedPod[]): Promise<void> {
+    for (const { name, namespace = '' } of doomed.map(({ pod }) => pod.metadata))
+      await this.sim.client.delete(pods, name, { namespace, gracePeriodSeconds: 1 }).catch(ignoreNotFound)
+    if (!(await this.rest.wait(() => doomed.every(({ state }) => state === 'gone'))))
+      this.ledger.doubts.add('a pod that the check deleted did not go away')
+  }
+
   sleep(ms: number): Promise<void> {
     return sleep(this.sim.context.clock, ms)
   }
@@ -182,6 +198,12 @@ export class Rehearsal {
       if (error instanceof Stalled || this.broken.has(workload ?? '')) return false
       throw error
     }
+  }
+
+  /** A pod without a readiness probe is ready until its liveness probe ends it. */
+  #awaitsProbe(): boolean {
+    const isFailing = (one: TrackedPod): boolean => one.state === 'ready' && !isCrashing(one) && slowStartsIn(one.pod).length > 0
+    return this.pods.present().some((one) => !this.broken.has(one.workload) && isFailing(one))
   }
 
   #autoscalingMs(): number {

@@ -12,10 +12,10 @@ const retriesMs = 11 * 60_000
 interface RestOptions {
   readonly sim: ScenarioContext
   readonly longestWaitMs: number
-  /** Whether every workload has what it wants. Only an eviction or an autoscaler can end that. */
+  /** Whether every workload has what it wants. Only an eviction, an autoscaler or a liveness probe can end that. */
   readonly isConverged: () => boolean
-  /** How long the autoscalers need to react to a change. */
-  readonly autoscalingMs: () => number
+  /** How long the autoscalers and liveness probes need to react to a change. */
+  readonly reactionMs: () => number
 }
 
 export class Rest {
@@ -54,7 +54,7 @@ export class Rest {
       sim: { context, supervisor },
       longestWaitMs,
       isConverged,
-      autoscalingMs,
+      reactionMs,
     } = this.#options
     const since = this.#progressAt
     this.#askAt = Number.POSITIVE_INFINITY
@@ -66,9 +66,9 @@ export class Rest {
     const isAwaited = ({ actor, inMs }: PendingTimer): boolean =>
       actor === 'taint-eviction-controller' || (waitsForTimers && actor !== autoscalerActor && quietMs + inMs <= horizonMs)
     const next = timers.find(isAwaited)
-    const scalingMs = Math.min(autoscalingMs(), horizonMs) - quietMs
-    if (busy.length === 0 && !next && scalingMs <= 0) return true
-    this.#askAt = this.#now + (next ? Math.max(next.inMs, Math.min(quietMs, horizonMs - quietMs)) : Math.max(scalingMs, tickMs))
+    const reactingMs = Math.min(reactionMs(), horizonMs) - quietMs
+    if (busy.length === 0 && !next && reactingMs <= 0) return true
+    this.#askAt = this.#now + (next ? Math.max(next.inMs, Math.min(quietMs, horizonMs - quietMs)) : Math.max(reactingMs, tickMs))
     return false
   }
 }

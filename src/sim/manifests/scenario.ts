@@ -7,6 +7,7 @@ import { kubeletLabelsOf } from '../../cluster/config/node-config.js'
 import type { SimNode } from '../nodes.js'
 import type { Scenario } from '../scenarios/scenario.js'
 import { watchClaims } from './checks/claims.js'
+import { LockoutWatch } from './checks/lockouts.js'
 import { LoopWatch } from './checks/loops.js'
 import { isBatch } from './objects.js'
 import { drain } from './phases/drain.js'
@@ -18,10 +19,12 @@ import { scale } from './phases/scale.js'
 import { validate } from './phases/validate.js'
 import { Rehearsal } from './rehearsal.js'
 import type { NodeModel, RehearsalSpec } from './rehearsal-spec.js'
+import { probeFailureOf } from './slow-starts.js'
 
 const limits = { virtualMs: 96 * 3_600_000, events: 30_000_000 }
 
 export function manifestsScenario(spec: RehearsalSpec): Scenario {
+  let current: Rehearsal | undefined
   return {
     name: 'manifests',
     description: 'installs manifests, and rehearses rollouts, scaling, drains and the loss of nodes',
@@ -35,9 +38,15 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       hasMetrics: true,
       isLean: true,
       limits,
+      surroundings: {
+        preferNodes: (pod, feasible) => current?.placement.preferNodes(pod, feasible) ?? feasible,
+        attach: (pod, volume) => current?.disks.attach(pod, volume),
+        failureOf: probeFailureOf,
+      },
     }),
     async run(sim, { seed, onRehearsal }) {
       const run = new Rehearsal(sim, spec)
+      current = run
       onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
       run.watchers.add(new LoopWatch(run)).add(watchClaims(run))
       await run.startObserving()
@@ -49,16 +58,28 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
         .filter((one) => !isBatch(one))
         .map(describeObject))
         if (!run.pods.all.some(({ workload }) => workload === name)) run.ledger.skipped.add(`${name}: it has no pods`)
-      const [onOneNode, inOneZone] = [concentrated(run, 'node'), concentrated(run, 'zone')]
-      // It reads every change of a pod, and only a stopped node needs a further controller.
-      await sim.supervisor.stopChild('activator')
-      for (const phase of [reapply, restart, scale, drain]) await phase(run)
-      await sim.supervisor.activate('taint-eviction-controller')
-      await lose(run, 'node', onOneNode)
-      await lose(run, 'zone', inOneZone)
+      await disrupt(run)
       await validate(run)
     },
   }
+}
+
+async function disrupt(run: Rehearsal): Promise<void> {
+  const { supervisor } = run.sim
+  run.placement.save()
+  const atFirst = { node: concentrated(run, 'node'), zone: concentrated(run, 'zone') }
+  // It reads every change of a pod, and only a stopped node needs a further controller.
+  await supervisor.stopChild('activator')
+  const lockouts = new LockoutWatch(run)
+  await lockouts.check(run.spec.upgrade ? 'upgrade' : 'install')
+  await reapply(run)
+  await lockouts.during('restart', () => restart(run))
+  await scale(run)
+  await lockouts.during('drain', () => drain(run))
+  await supervisor.activate('taint-eviction-controller')
+  for (const scope of ['node', 'zone'] as const)
+    await lockouts.during(`stop-${scope}`, () => lose(run, scope, atFirst[scope], lockouts.services()))
+  await lockouts.finish()
 }
 
 /** A kubelet restores these labels, and may not set some of the others. */

@@ -220,3 +220,31 @@ t.test('a skew that another workload causes from the start is noted', async (t) 
     ['install-skew web'],
   )
 })
+
+t.test('a probe that ends a container before its stated start time', async (t) => {
+  const probe = (more = {}) => ({ httpGet: { port: 80 }, ...more })
+  const slow = (name, container, pod = {}) => workload(name, { annotations: { 'troupe.dev/start-seconds': '95' }, container, pod })
+  const fieldsOf = async (objects) =>
+    (await rehearse(objects, { steps: ['install'] })).findings.map(({ rule, object, field }) => `${rule} ${object.name} ${field}`).sort()
+  t.same(
+    await fieldsOf([
+      slow('live', { livenessProbe: probe(), readinessProbe: probe() }),
+      slow('sidecar', {}, { initContainers: [{ name: 's', image: 'x', restartPolicy: 'Always', startupProbe: probe() }] }),
+      slow('startup', { startupProbe: probe({ failureThreshold: 9 }), livenessProbe: probe({ initialDelaySeconds: 200 }) }),
+      slow('guarded', { startupProbe: probe({ failureThreshold: 10 }), livenessProbe: probe() }),
+      slow('delayed', { livenessProbe: probe({ initialDelaySeconds: 70 }) }),
+      slow('unready', { readinessProbe: probe() }),
+      workload('unstated', { container: { livenessProbe: probe(), readinessProbe: probe({ initialDelaySeconds: 95 }) } }),
+    ]),
+    [
+      'never-ready live spec.template.spec.containers[0].livenessProbe',
+      'never-ready sidecar spec.template.spec.initContainers[0].startupProbe',
+      'never-ready startup spec.template.spec.containers[0].startupProbe',
+    ],
+  )
+  t.same(
+    await fieldsOf([slow('exec', { livenessProbe: { exec: { command: ['check'] }, initialDelaySeconds: 30 } })]),
+    ['never-ready exec spec.template.spec.containers[0].livenessProbe'],
+    'although the pod is ready at first',
+  )
+})

@@ -1,42 +1,30 @@
-/** Notes pods that work only because the assumed volumes can be mounted on several nodes. */
+/** Notes pods that work only because a volume of unknown type is assumed to allow several nodes. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import type { PersistentVolumeClaim } from '../../../api/types/core-v1.js'
 import { podSpecPath, replicasOf } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal, Watcher } from '../rehearsal.js'
-
-const claimsOf = ({ pod }: TrackedPod): string[] =>
-  pod.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
+import { remedyOf, singleAttach } from './stuck.js'
 
 export function watchClaims(run: Rehearsal): Watcher {
-  const { cluster, pods, ledger } = run
+  const { disks, pods, ledger } = run
   const isScaledByHand = (owner: KubeObject): boolean =>
     replicasOf(owner) > replicasOf(run.manifestOf(owner)) && run.autoscalers(owner).length === 0
   return {
     onPod(tracked) {
-      const {
-        state,
-        owner,
-        workload,
-        pod: {
-          metadata: { namespace },
-        },
-      } = tracked
-      for (const name of state === 'ready' ? claimsOf(tracked) : []) {
-        const modes = cluster.get<PersistentVolumeClaim>('PersistentVolumeClaim', namespace, name)?.spec?.accessModes
-        const isElsewhere = (other: TrackedPod): boolean =>
-          other.state === 'ready' &&
-          other.pod.metadata.namespace === namespace &&
-          nodeOf(other) !== nodeOf(tracked) &&
-          claimsOf(other).includes(name)
-        if (modes?.join() !== 'ReadWriteOnce' || isScaledByHand(owner) || !pods.present().some(isElsewhere)) continue
+      const { state, owner, workload, pod } = tracked
+      if (state !== 'ready') return
+      for (const disk of disks.of(pod)) {
+        const isElsewhere = (one: TrackedPod): boolean =>
+          one.state === 'ready' && nodeOf(one) !== nodeOf(tracked) && disks.isUsedBy(one.pod, disk)
+        const other = pods.present().find(isElsewhere)
+        if (!other || isScaledByHand(owner)) continue
         ledger.add({
           rule: 'shared-claim',
           isNote: true,
           object: owner,
           field: [...podSpecPath(owner), 'volumes'],
-          message: `${workload} needs the ReadWriteOnce claim ${name} on two nodes at once. With a cloud disk, its new pod would wait for ever.`,
-          remedy: 'Use the strategy Recreate with one replica, a StatefulSet, or ReadWriteMany.',
+          message: `${workload} needs the ReadWriteOnce claim ${disk.name} on two nodes at once. With a cloud disk, its new pod would wait for ever.`,
+          remedy: remedyOf(singleAttach, other.workload === workload && owner.kind === 'Deployment' && replicasOf(owner) === 1),
           fromMs: ledger.now(),
         })
       }

@@ -2,9 +2,11 @@
 import type { Blocker, Explanation } from '../../../api/causes/explanation.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject, uidOf } from '../../../checks/invariants/cluster-state.js'
+import { restartsOf } from '../../../checks/invariants/pod-health.js'
 import type { Problem } from '../ledger.js'
 import { isBatch, podSpecOf, podSpecPath, replicasOf } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
+import { type SlowStart, slowStartsIn } from '../slow-starts.js'
 import type { FieldPath } from '../types.js'
 
 interface Cause {
@@ -23,6 +25,14 @@ const capacity: Cause = {
   field: resources,
   because: 'no node has room for a pod',
   remedy: 'Lower the requests, or add a node.',
+  isHeld: true,
+}
+
+export const singleAttach: Cause = {
+  reasons: ['MultiAttach'],
+  field: ['volumes'],
+  because: 'its disk attaches to one node at a time, and a pod on another node has it',
+  remedy: 'Give each pod its own claim, as a StatefulSet does, or use storage that supports ReadWriteMany.',
   isHeld: true,
 }
 
@@ -47,6 +57,7 @@ const causes: readonly Cause[] = [
     because: 'its spread constraints conflict',
     remedy: 'Set whenUnsatisfiable: ScheduleAnyway on one constraint, or give each zone the same number of nodes.',
   },
+  singleAttach,
   {
     reasons: ['ClaimInUse'],
     field: ['volumes'],
@@ -121,6 +132,23 @@ const unknown: Cause = {
   remedy: 'Correct what the explanation names.',
 }
 
+function earlyProbe(workload: KubeObject, { container: { name }, probe, startSeconds, allowedSeconds }: SlowStart): Cause {
+  const spec = podSpecOf(workload)
+  const list = spec.initContainers?.some((one) => one.name === name) ? 'initContainers' : 'containers'
+  return {
+    reasons: [],
+    field: [list, spec[list]?.findIndex((one) => one.name === name) ?? 0, probe],
+    because: `container ${name} needs ${startSeconds} s to start, and its ${probe} kills it in less than ${allowedSeconds} s`,
+    remedy: `Give it a startupProbe whose failureThreshold times periodSeconds is well above ${startSeconds}.`,
+  }
+}
+
+/** Server-side apply refuses to change an existing Deployment to the strategy Recreate, so that is no remedy for a surge. */
+export function remedyOf({ remedy }: Cause, surges: boolean): string {
+  const noSurge = 'Set rollingUpdate.maxUnavailable to 1 and maxSurge to 0, so that an old pod leaves first.'
+  return surges ? `${noSurge} Or ${remedy.replace(/^./, (first) => first.toLowerCase())}` : remedy
+}
+
 const reasonsIn = (blockers: readonly Blocker[] = []): string[] => blockers.flatMap((one) => [one.reason, ...reasonsIn(one.blockers)])
 
 function isOnePerNode(workload: KubeObject, reasons: readonly string[]): boolean {
@@ -136,23 +164,33 @@ export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'remedy'> 
   readonly because: string
   /** The size or number of nodes that the input does not describe is the cause. */
   readonly isGuess: boolean
-  /** Those of the blockers. */
+  /** Those of the blockers, and MultiAttach if a pod waits for a disk. */
   readonly reasons: readonly string[]
 }
 
-export async function diagnose({ ledger, cluster, spec }: Rehearsal, workload: KubeObject, isRollout = false): Promise<Diagnosis> {
+export async function diagnose(
+  { ledger, cluster, spec, pods, disks }: Rehearsal,
+  workload: KubeObject,
+  isRollout = false,
+): Promise<Diagnosis> {
   const why = await ledger.why(cluster.dependents(uidOf(workload), 'batch/Job').at(-1) ?? workload)
-  const reasons = reasonsIn(why?.blockers)
-  const cause = causes.find((one) => one.reasons.some((reason) => reasons.includes(reason))) ?? unknown
+  const own = pods.present(describeObject(workload))
+  const reasons = [...reasonsIn(why?.blockers), ...(own.some((one) => disks.isWaiting(one)) ? singleAttach.reasons : [])]
+  const slow = own
+    .filter(({ pod }) => restartsOf(pod) > 0)
+    .flatMap(({ pod }) => slowStartsIn(pod))
+    .at(-1)
+  const cause = slow
+    ? earlyProbe(workload, slow)
+    : (causes.find((one) => one.reasons.some((reason) => reasons.includes(reason))) ?? unknown)
   const field = cause.field[0] === 'nodeSelector' && !podSpecOf(workload).nodeSelector ? ['affinity', 'nodeAffinity'] : cause.field
-  const surges = isRollout && cause.isHeld && workload.kind !== 'StatefulSet'
-  const noSurge = 'Set rollingUpdate.maxUnavailable to 1 and maxSurge to 0, so that an old pod leaves first.'
+  const surges = isRollout && cause.isHeld === true && workload.kind !== 'StatefulSet'
   return {
     object: workload,
     why,
     field: [...podSpecPath(workload), ...field],
     because: cause.because,
-    remedy: surges ? `${noSurge} Or ${cause.remedy.replace(/^./, (first) => first.toLowerCase())}` : cause.remedy,
+    remedy: remedyOf(cause, surges),
     isGuess: !spec.hasOwnNodes && (cause === capacity || (isOnePerNode(workload, reasons) && replicasOf(workload) > spec.nodes.length)),
     reasons,
   }

@@ -29,7 +29,7 @@ export function assumedNodes(
   assumed: Assumptions,
 ): NodeModel[] {
   const workloads = objects.filter(isWorkload)
-  const first = Array.from({ length: 3 * Math.max(1, Math.ceil(pods / podsPerPool)) }, (_, i) => draftAt(i))
+  const first = Array.from({ length: 3 * Math.max(hasZonalDisk(objects) ? 2 : 1, Math.ceil(pods / podsPerPool)) }, (_, i) => draftAt(i))
   assumed.add(`The cluster has ${first.length} nodes in 3 zones. Add Node objects to the input to describe yours`)
   const nodes = withSelected(first, selectionsOf(objects), assumed)
   for (const key of new Set(workloads.flatMap((one) => topologyKeysOf(podSpecOf(one)))))
@@ -47,6 +47,18 @@ function draftAt(index: number, name = `node-${index + 1}`): Draft {
     [`${prefix}kubernetes.io/arch`, 'amd64'],
   ])
   return { name, labels: { ...Object.fromEntries(platform), [hostLabel]: name, [zoneLabel]: zoneAt(index) } }
+}
+
+/** With one node in its zone, a Deployment's new pod could only land on the node that has its disk. */
+function hasZonalDisk(objects: readonly KubeObject[]): boolean {
+  const users = objects.filter(
+    (one) => isKind(one, 'apps/Deployment') && itemsOf(podSpecOf(one).volumes).some((volume) => volume.persistentVolumeClaim),
+  )
+  if (users.length === 0) return false
+  const fitting = (selection: Selection, count: number): number =>
+    Array.from({ length: count }, (_, i) => draftAt(i)).filter((node) => fits(selection, node)).length
+  const selections = selectionsOf([...users, ...objects.filter((one) => isKind(one, 'PersistentVolume'))])
+  return selections.some(({ selection }) => fitting(selection, 3) === 1 && fitting(selection, 6) === 2)
 }
 
 /** A DaemonSet needs no node, so it gets none of its own. */

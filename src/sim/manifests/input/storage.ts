@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../../api/types/core-v1.js'
 import { isRecord } from '../../../base/records.js'
+import { provisionerAnnotation } from '../disk-drivers.js'
 import { annotationOf, containersIn, isKind, isWorkload, itemsOf, podSpecOf, valueAt } from '../objects.js'
 import type { Assumptions } from './assumptions.js'
 
@@ -25,9 +26,13 @@ export function* storageStandIns(objects: readonly KubeObject[], assumed: Assump
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))
   const [claims, mounted] = [objects.flatMap(claimsIn), objects.filter(isWorkload).flatMap(mountedClaimsOf)]
   if (claims.length + mounted.length === 0) return
-  assumed.add('A claim without a PersistentVolume in the input gets a volume at once, and any number of nodes can mount it')
+  assumed.add(
+    'A claim without a PersistentVolume in the input gets a volume at once. Any number of nodes can mount a volume of unknown type',
+  )
   for (const one of classes) {
     if (one['provisioner'] === 'kubernetes.io/no-provisioner' && hasVolumes(one.metadata.name)) continue
+    const annotations = { [provisionerAnnotation]: String(one['provisioner']), ...one.metadata.annotations }
+    one.metadata = { ...one.metadata, annotations }
     one['provisioner'] = provisioner
     for (const field of ['mountOptions', 'allowedTopologies']) delete one[field]
   }

@@ -2,10 +2,11 @@
 import { findCondition } from '../../../api/meta/conditions.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.js'
-import { evictionRetryMs, staysOnDrainedNode } from '../../../chaos/operations/drain.js'
+import { evict, evictionRetryMs, staysOnDrainedNode } from '../../../chaos/operations/drain.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { isActive } from '../../../checks/invariants/kubernetes/pods.js'
 import { count } from '../../../checks/report/parts.js'
+import * as api from '../../../client/resources.js'
 import { AvailabilityWatch, remedies } from '../checks/availability.js'
 import { budgetKind, type Group, groupsOf, selectorOf, workloadsOf } from '../checks/groups.js'
 import { diagnose, tooLarge } from '../checks/stuck.js'
@@ -13,11 +14,16 @@ import type { Problem } from '../ledger.js'
 import { isKind } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import { type Rehearsal, Stalled } from '../rehearsal.js'
+import type { PodState } from '../types.js'
 import { runPhase } from './phase.js'
 
 type Budget = KubeObject & PodDisruptionBudget
 
 const pauseMs = 5_000
+const shortestDrainMs = 1_000
+const phase = { step: 'drain', occasion: 'when a node is drained' }
+
+const unfinished = (node: string): string => `the drain of ${node} did not finish, although no budget refused it`
 
 export async function drain(run: Rehearsal): Promise<void> {
   const { ledger, spec } = run
@@ -27,27 +33,107 @@ export async function drain(run: Rehearsal): Promise<void> {
   await run.stopAutoscaling()
   const groups = groupsOf(run)
   const watch = new AvailabilityWatch(run, 'drain')
-  await runPhase(run, { step: 'drain', occasion: 'when a node is drained' }, async () => {
-    for (const node of nodes) await drainNode(run, node, watch).then(() => run.sleep(pauseMs))
+  await runPhase(run, phase, async () => {
+    if (spec.nodes.length > 1) for (const node of nodes) await tryAsFirst(run, node, watch)
+    for (const node of bareFirst(run, nodes)) await drainNode(run, node, watch).then(() => run.sleep(pauseMs))
   })
   await watch.finish(() => (spec.nodes.length === 1 ? 'The cluster has only one node.' : undefined))
-  noteUnprotected(run, groups)
+  const survivors = unprotected(groups).filter(({ members }) => !members.some(({ owner }) => ledger.has('drain-outage', owner)))
+  await drainAlone(
+    run,
+    survivors.filter(({ members }) => members.some((pod) => startMsOf(pod) > pauseMs + shortestDrainMs)),
+    nodes,
+  )
+  noteUnprotected(run, survivors)
+}
+
+/** The Services of one replicated workload without a budget, whose pods were all evicted. */
+function unprotected(groups: readonly Group[]): Group[] {
+  const budgeted = groups.filter(({ object }) => isKind(object, budgetKind)).flatMap(({ members }) => members)
+  return groups.filter(
+    ({ object, members }) =>
+      object.kind === 'Service' &&
+      members.length > 1 &&
+      workloadsOf(members).length === 1 &&
+      members.every((pod) => pod.state === 'gone' && !budgeted.includes(pod)),
+  )
+}
+
+function startMsOf({ states }: TrackedPod): number {
+  const timeOf = (wanted: PodState): number => states.find(({ state }) => state === wanted)?.atMs ?? 0
+  return timeOf('ready') - timeOf('starting')
+}
+
+/**
+ * A slow workload may have stayed up only because other pods, or nodes without its pods, happened to delay the drains. So its own nodes are
+ * drained again, as if they had no other pods.
+ */
+async function drainAlone(run: Rehearsal, groups: readonly Group[], selected: readonly string[]): Promise<void> {
+  const workloads = workloadsOf(groups.flatMap(({ members }) => members)).filter((name) => !run.broken.has(name))
+  if (workloads.length === 0) return
+  await run.placement.restore('drain')
+  const watch = new AvailabilityWatch(run, 'drain')
+  await runPhase(run, { ...phase, title: 'drain again' }, async () => {
+    for (const workload of workloads) {
+      const own = run.pods.present(workload).map(nodeOf)
+      for (const node of selected.filter((name) => own.includes(name))) await evictFrom(run, node, workload)
+    }
+  })
+  await watch.finish()
+}
+
+async function evictFrom(run: Rehearsal, node: string, workload: string): Promise<void> {
+  const { client, faultTarget, context } = run.sim
+  const leaving = leavingPods(run, node).filter((one) => one.workload === workload)
+  const { spec } = await client.get(api.nodes, node)
+  run.ledger.act(`A drain of ${node} starts`, leaving[0]?.owner)
+  await client.patch(api.nodes, node, 'merge', { spec: { unschedulable: true } })
+  for (const { pod } of leaving) await evict(faultTarget, pod, context.signal)
+  if (!(await run.rest.wait(() => leaving.every(({ state }) => state === 'gone')))) run.ledger.doubts.add(unfinished(node))
+  await client.patch(api.nodes, node, 'merge', { spec: { unschedulable: spec?.unschedulable ?? null } })
+  await run.sleep(pauseMs)
 }
 
 /** The real time that a pod needs to start is unknown. */
 function noteUnprotected({ ledger }: Rehearsal, groups: readonly Group[]): void {
-  const budgeted = groups.filter(({ object }) => isKind(object, budgetKind)).flatMap(({ members }) => members)
-  for (const { object, members } of groups.filter((one) => one.object.kind === 'Service' && one.members.length > 1)) {
+  for (const { object, members } of groups) {
     const { owner } = members[0] as TrackedPod
-    if (!members.every((pod) => pod.state === 'gone' && pod.owner.metadata.uid === owner.metadata.uid && !budgeted.includes(pod))) continue
     const message = `${describeObject(object)} has no disruption budget, and outlasts the drains only if its pods start within seconds.`
     ledger.add({ rule: 'drain-outage', isNote: true, object: owner, field: ['spec', 'replicas'], message, remedy: remedies.drain })
   }
 }
 
+const leavingPods = (run: Rehearsal, node: string): TrackedPod[] =>
+  run.pods.present().filter((one) => nodeOf(one) === node && isActive(one.pod) && !staysOnDrainedNode(one.pod))
+
+const cannotCount = ({ status }: Budget): boolean =>
+  findCondition(status?.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed' || status?.expectedPods === 0
+
+/** A pod without a controller does not come back, so its budget has less to spare in the later drains. */
+function bareFirst(run: Rehearsal, nodes: readonly string[]): string[] {
+  return [...new Set([...nodes.filter((node) => leavingPods(run, node).some(({ owner }) => owner.kind === 'Pod')), ...nodes])]
+}
+
+/**
+ * A Job's finished pod keeps a budget from counting, until a drain happens to delete that pod. It could be on any node, so the evictions
+ * under such a budget are tried before the first drain, as dry runs.
+ */
+async function tryAsFirst(run: Rehearsal, node: string, watch: AvailabilityWatch): Promise<void> {
+  const finished = run.pods.present().filter(({ state }) => state === 'finished')
+  const budgets = run.cluster.all<Budget>(budgetKind).filter((one) => cannotCount(one) && finished.some(selectorOf(one)))
+  const { faultTarget, context } = run.sim
+  const held: TrackedPod[] = []
+  for (const one of leavingPods(run, node))
+    if (budgets.some((budget) => selectorOf(budget)(one)) && (await evict(faultTarget, one.pod, context.signal, true))) held.push(one)
+  if (held.length === 0) return
+  run.ledger.act(`A drain of ${node} starts, while the finished pod of a Job remains`)
+  await unblock(run, node, held, watch)
+  await run.settle()
+}
+
 async function drainNode(run: Rehearsal, node: string, watch: AvailabilityWatch): Promise<void> {
   const step = `drain:${node}`
-  const leaving = run.pods.present().filter((one) => nodeOf(one) === node && isActive(one.pod) && !staysOnDrainedNode(one.pod))
+  const leaving = leavingPods(run, node)
   run.ledger.act(`A drain of ${node} starts`)
   for (const { owner: object, workload } of leaving.filter(({ owner }) => owner.kind === 'Pod')) {
     const message = `${workload} has no controller, so kubectl drain needs --force, and the pod does not come back.`
@@ -75,8 +161,7 @@ async function drainNode(run: Rehearsal, node: string, watch: AvailabilityWatch)
     await run.sleep(evictionRetryMs)
   }
   const operation = { type: 'drain', nodes: [node], mode: 'all', hold: 0, force: true, deleteEmptyDirData: true } as const
-  if (!(await run.operate(step, operation, undefined, onRest)))
-    run.ledger.doubts.add(`the drain of ${node} did not finish, although no budget refused it`)
+  if (!(await run.operate(step, operation, undefined, onRest))) run.ledger.doubts.add(unfinished(node))
 }
 
 /** Reports the budgets that hold the pods, and deletes them so that the other drains can be tried. */
@@ -122,14 +207,14 @@ async function explain(
       message: `${name} and ${describeObject(other)} select the same pod`,
       remedy: 'Give each pod one budget at most.',
     }
-  if (findCondition(budget.status?.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed' || budget.status?.expectedPods === 0)
+  if (cannotCount(budget))
     return {
       field: selector,
       message: `${name} cannot count its pods: some have no controller that can be scaled`,
       remedy: 'Narrow the selector so that it leaves out the pods of Jobs and DaemonSets, or use a number for minAvailable.',
     }
   const field = ['spec', budget.spec?.maxUnavailable === undefined ? 'minAvailable' : 'maxUnavailable']
-  const waiting = members.find(({ state }) => state === 'pending')
+  const waiting = members.find((one) => one.state === 'pending' || run.disks.isWaiting(one))
   if (!waiting)
     return {
       field,

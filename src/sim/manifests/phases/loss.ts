@@ -16,17 +16,19 @@ const replacementMs = (nodes: number): number => detectionMs + 310_000 + nodes *
 
 const domainOf = (run: Rehearsal, scope: Scope, node: string): string => (scope === 'node' ? node : (run.pods.nodes.get(node)?.zone ?? ''))
 
-/** By name, the replicated groups that have all their pods on one node or in one zone, with that place. */
-export function concentrated(run: Rehearsal, scope: Scope): Map<string, string> {
+/** By name, the groups that have all their pods on one node or in one zone, with that place. One pod counts only in a `vital` group. */
+export function concentrated(run: Rehearsal, scope: Scope, vital: readonly string[] = []): Map<string, string> {
   const found = groupsOf(run).flatMap(({ object, members }) => {
     const [only, ...others] = new Set(members.map((pod) => domainOf(run, scope, nodeOf(pod))))
-    return only && others.length === 0 && members.length > 1 ? [[describeObject(object), only] as const] : []
+    return only && others.length === 0 && (members.length > 1 || vital.includes(describeObject(object)))
+      ? [[describeObject(object), only] as const]
+      : []
   })
   return new Map(found)
 }
 
-/** `atFirst` is the result of concentrated() after the installation. */
-export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>): Promise<void> {
+/** `atFirst` is the result of concentrated() after the installation. `vital` names the Services that must not lose even their only pod. */
+export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>, vital: readonly string[]): Promise<void> {
   const { ledger, spec } = run
   if (!spec.steps.includes(`stop-${scope}`)) return
   const domains = grouped(
@@ -36,17 +38,21 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   domains.delete('')
   if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
   await run.stopAutoscaling()
+  await run.placement.restore(`stop-${scope}`)
   const load = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
   const [busiest = ''] = [...domains.keys()].sort((a, b) => (load.get(b)?.length ?? 0) - (load.get(a)?.length ?? 0))
-  const critical = [...concentrated(run, scope)].flatMap(([name, domain]) => (atFirst.has(name) && domain !== busiest ? domain : []))
+  const critical = [...concentrated(run, scope, vital)].flatMap(([name, domain]) =>
+    (atFirst.has(name) || vital.includes(name)) && domain !== busiest ? domain : [],
+  )
   const excuseOf = ({ object }: Group): string | undefined =>
     atFirst.has(describeObject(object)) ? undefined : 'They were spread when they were installed, and earlier steps moved them together.'
-  // The short stops move no pod.
   for (const domain of [...new Set(critical), busiest]) {
     const watch = new AvailabilityWatch(run, scope)
     const phase = { step: `stop-${scope}`, title: `stop ${domain}`, occasion: `when a ${scope} stops`, mayPreempt: () => true }
     await runPhase(run, phase, () => stop(run, scope, domain, domains.get(domain) ?? [], domain === busiest))
     await watch.finish(excuseOf)
+    // A short stop moves the pods that tolerate it for only a few seconds.
+    if (domain !== busiest) await run.placement.restore(phase.step)
   }
 }
 
@@ -66,7 +72,9 @@ async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonl
 function noteWaiting(run: Rehearsal, scope: Scope): void {
   for (const object of run.workloads().filter((one) => isKind(one, 'apps/Deployment', 'apps/StatefulSet'))) {
     const name = describeObject(object)
-    const running = run.pods.present(name).filter(({ state }) => state === 'ready' || state === 'starting').length
+    const running = run.pods
+      .present(name)
+      .filter((one) => one.state === 'ready' || (one.state === 'starting' && !run.disks.isWaiting(one))).length
     if (running === 0 || running >= replicasOf(object)) continue
     run.ledger.add({
       rule: 'waits-for-node',

@@ -109,7 +109,7 @@ async function reportStall(run: Rehearsal, workload: KubeObject, replicas: numbe
   run.ledger.add({
     ...problem,
     rule: 'scale-stuck',
-    isNote: !isWanted || !(run.spec.hasOwnNodes || reasons.includes('Refused')),
+    isNote: !isWanted || !(run.spec.hasOwnNodes || reasons.includes('Refused') || reasons.includes('MultiAttach')),
     message: `${describeObject(workload)} cannot grow to ${replicas} replicas${isAutoscaled ? ' as its autoscaler allows' : ''}, because ${because}.`,
   })
 }

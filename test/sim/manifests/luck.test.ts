@@ -1,0 +1,60 @@
+/** Results that the order of drains, or the moves of earlier steps, must not decide. */
+import t from 'tap'
+import { affinity, budget, object, service, spread, workload } from './objects.js'
+import { rehearse } from './rehearse.js'
+
+t.test('a budget that also selects a finished or bare pod blocks a drain under every seed', async (t) => {
+  const withJob = (app, replicas, spec?) => [workload(app, { replicas }), workload(`${app}-job`, { kind: 'Job', app }), budget(app, spec)]
+  const bare = object('v1', 'Pod', 'bare', { spec: workload('bare').spec.template.spec }, { labels: { app: 'bare' } })
+  const { findings } = await rehearse(
+    [
+      ...[...withJob('one', 1), ...withJob('two', 2), ...withJob('number', 2, { minAvailable: 1 })],
+      ...[bare, workload('bare'), budget('bare', { minAvailable: 1 })],
+    ],
+    { steps: ['drain'], seeds: 4 },
+  )
+  t.same(
+    findings.map(({ rule, object, seeds }) => `${rule} ${object.name} ${seeds.length}`).sort(),
+    ['bare', 'one', 'two'].map((name) => `drain-blocked ${name} 4`),
+  )
+})
+
+t.test("another workload's budget does not save a slow Service under any seed", async (t) => {
+  const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 20 } }
+  const served = (name, more) => [workload(name, { replicas: 2, ...more }), service(name)]
+  const { found, findings } = await rehearse(
+    [
+      ...[...served('paced', { replicas: 3, container }), budget('paced')],
+      ...served('slow', { container: { readinessProbe: { ...container.readinessProbe, initialDelaySeconds: 10 } } }),
+      ...served('lingering', { container: { ...container, lifecycle: { preStop: { sleep: { seconds: 25 } } } } }),
+    ],
+    { steps: ['drain'], seeds: 3 },
+  )
+  t.same([found, findings[0]?.seeds.length], [['drain-outage slow'], 3])
+})
+
+t.test('a node and a zone stop with the pods where they were installed', async (t) => {
+  const { found, noted, timelines } = await rehearse(
+    [
+      ...[workload('web', { replicas: 3 }), budget('web'), workload('db', { kind: 'StatefulSet', replicas: 3 }), budget('db')],
+      workload('apart', { replicas: 2, pod: affinity('podAntiAffinity', 'apart') }),
+      workload('beside', { pod: affinity('podAffinity', 'apart') }),
+      workload('even', { replicas: 4, pod: spread('even') }),
+    ],
+    { steps: ['drain', 'stop-node', 'stop-zone'] },
+  )
+  const [{ phases, pods }] = timelines
+  const placementAt = (ms) =>
+    pods
+      .filter(({ states }) => states.findLast(({ atMs }) => atMs < ms)?.state === 'ready')
+      .map(({ workload, node }) => `${workload} ${node}`)
+      .sort()
+  const drain = phases.find(({ title }) => title === 'drain')
+  const installed = placementAt(drain.fromMs)
+  t.notSame(placementAt(drain.toMs), installed, 'the drains move pods')
+  t.same(
+    phases.filter(({ title }) => title.startsWith('stop ')).map(({ fromMs }) => placementAt(fromMs)),
+    [installed, installed],
+  )
+  t.same([found, noted.filter((one) => one.startsWith('budget-broken'))], [[], []])
+})
