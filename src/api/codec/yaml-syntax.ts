@@ -1,5 +1,6 @@
-/** YAML text to syntax trees. The `yaml` package follows YAML 1.2, so this adapts it where go-yaml accepts more or reads differently. */
-import { Composer, CST, type Document, Lexer, Parser } from 'yaml'
+/** YAML text to syntax trees, with limits on their size. */
+import { Composer, CST, type Document, Parser } from 'yaml'
+import { lexemesOf } from './yaml-lexer.js'
 
 /** YAML or JSON that cannot be read. The message begins with `yaml: ` or `json: `. */
 export class YamlError extends Error {
@@ -74,7 +75,7 @@ function createComposer(): Composer {
 function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, void> {
   const parser = new Parser()
   let count = 0
-  for (const lexeme of lexemesOf(source)) {
+  for (const lexeme of lexemesOf(source.text, source.rules === 'kubectl', parser)) {
     for (const token of parser.next(lexeme)) {
       yield token
       if (token.type === 'error') return
@@ -84,61 +85,4 @@ function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, 
     if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlError(`yaml: document has more than ${tokensMax} tokens; use JSON`)
   }
   yield* parser.end()
-}
-
-/** The private members of Lexer that are used here. test/api/codec/yaml.test.ts fails if they change. */
-interface LexerState {
-  indentNext: number
-  readonly flowLevel: number
-  parseFlowCollection(): Generator<string, unknown>
-  parseQuotedScalar(): Generator<string, unknown>
-}
-
-/** go-yaml ignores indentation inside brackets and quotes, and many manifests rely on that. */
-function createLexer(): Pick<Lexer, 'lex'> & LexerState {
-  const lexer = new Lexer() as unknown as Pick<Lexer, 'lex'> & LexerState
-  for (const method of ['parseFlowCollection', 'parseQuotedScalar'] as const) {
-    const parse = lexer[method]
-    lexer[method] = function* () {
-      const { indentNext } = lexer
-      lexer.indentNext = 0
-      const next = yield* parse.call(lexer)
-      lexer.indentNext = indentNext
-      return next
-    }
-  }
-  return lexer
-}
-
-/** The lexemes, with the same total length as the text so that offsets stay right. */
-function* lexemesOf({ text, rules }: YamlSource): Generator<string, void> {
-  const lexer = createLexer()
-  const lexemes = lexer.lex(text)
-  const endsItem = (offset: number): boolean => lexer.flowLevel > 0 && /[,\]}]/.test(text.charAt(offset))
-  let end = 0
-  for (const lexeme of lexemes) {
-    if (lexeme === CST.SCALAR) {
-      let scalar = lexemes.next().value ?? ''
-      if (scalar === '' && lexer.flowLevel > 0) continue
-      end += scalar.length
-      if (rules === 'kubectl' && text[end] === ':' && endsItem(end + 1)) [scalar, end] = [scalar + lexemes.next().value, end + 1]
-      yield* [CST.SCALAR, scalar]
-      continue
-    }
-    if (lexeme !== CST.DOCUMENT && lexeme !== CST.FLOW_END) end += lexeme.length
-    // As in `[cat, -]`.
-    if (lexeme === '-' && endsItem(end)) yield CST.SCALAR
-    const adapted = lexeme.startsWith('"') ? withPortableEscapes(lexeme) : lexeme
-    yield adapted
-    if (adapted.length < lexeme.length) yield ' '.repeat(lexeme.length - adapted.length)
-  }
-}
-
-/** go-yaml knows `\'`, and keeps the empty lines after an escaped line break. */
-function withPortableEscapes(quoted: string): string {
-  return quoted.replace(/(\n[ \t]*|[ \t]?)\\\n(?=[ \t]*\n)|\\./gs, (match, before?: string) => {
-    if (before === undefined) return match === "\\'" ? "'" : match
-    if (before.startsWith('\n')) return match
-    return before === '' ? '\n' : `\\${before}\n`
-  })
 }

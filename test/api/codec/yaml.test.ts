@@ -1,6 +1,6 @@
 /** Reading YAML. yaml-kubectl.test.ts compares many more inputs with the real kubectl. */
 import t from 'tap'
-import { parseYaml, parseYamlDocuments } from '../../../src/api/codec/yaml.js'
+import { parseLocatedDocuments, parseYaml, parseYamlDocuments } from '../../../src/api/codec/yaml.js'
 import { toYaml } from '../../../src/api/codec/yaml-text.js'
 
 const values = (text: string, rules?: 'specification') => parseYamlDocuments(text, rules).map(({ value }) => value)
@@ -16,6 +16,27 @@ t.test('scalars, keys and tags have the types that kubectl gives them', async (t
   ])
     t.strictSame(values(text), [value], text)
   t.equal(parseYaml('a: |\n  x').value.a, 'x', 'a body gets no final line break')
+})
+
+t.test('layouts that go-yaml accepts, with every set of rules', async (t) => {
+  for (const [text, value] of [
+    ['a:\n  b:\n  |\n    x\n  c:\n  # note\n  >-\n   y\n   z\n', { a: { b: 'x\n', c: 'y z' } }],
+    ['-\n|1\n  x\n- b\n', [' x\n', 'b']],
+    ['a:\n#note\n  x\nb: [1,#note\n]\n', { a: 'x', b: [1] }],
+    ['---# note\n\ufeffa: 1\n%YAML 1.1\n', { a: 1 }],
+  ])
+    t.strictSame([...values(text), ...values(text, 'specification'), parseYaml(text).value], [value, value, value], text)
+  for (const text of ['a: 1\n|\n  x', 'a:\n  b:\n|\n    x', 'a:\n|\nx']) t.throws(() => values(text), { name: 'YamlError' }, text)
+})
+
+t.test('a manifest ignores the text between ... and ---, and its lines still count', async (t) => {
+  const text = 'a: &k b\n*k: 1\n...\nc: 2\n---\nd:\n|\n  x\ne: 3'
+  t.strictSame(values(text), [
+    { a: 'b', b: 1 },
+    { d: 'x\n', e: 3 },
+  ])
+  t.equal(parseLocatedDocuments(text.replace('c: 2', '{[c]: *no'))[1].lineOf(['e']), 9)
+  t.strictSame(values('a: 1\n...\nb: 2', 'specification'), [{ a: 1 }, { b: 2 }])
 })
 
 t.test('a merge key overrides earlier keys in a manifest, and not in a plan', async (t) => {
