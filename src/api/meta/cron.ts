@@ -92,9 +92,12 @@ interface Local {
   readonly minute: number
 }
 
+/** Intl knows neither Go's `Local` nor the tz database's `Factory`. */
+export const isUtcAlias = (zone: string): boolean => ['UTC', 'Local', 'Factory'].includes(zone)
+
 /** Returns a function that converts a time to the zone's wall clock. */
 function localTime(zone: string): (ms: number) => Local {
-  if (zone === 'UTC' || zone === 'Local') return utc
+  if (isUtcAlias(zone)) return utc
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone: zone,
     hourCycle: 'h23',

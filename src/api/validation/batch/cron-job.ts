@@ -4,8 +4,9 @@ import type { CronJob, CronJobSpec, JobSpec, JobTemplateSpec } from '../../types
 import { nonNegative, requiredOneOf, selectorValue, validateKubeFinalizers } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required } from '../field-path.js'
 import { byteLength } from '../names.js'
-import { isTimeZone, scheduleError } from './cron-schedule.js'
+import { scheduleError } from './cron-schedule.js'
 import { validateJobSpec } from './job-spec.js'
+import { isTimeZone } from './time-zone.js'
 
 /** The controller appends 11 characters to form a Job's name, which is limited to 63. */
 const nameBytesMax = 52

@@ -1,5 +1,6 @@
 /** Validates cron schedules, with the messages of the parser that Kubernetes uses (robfig/cron v3, standard format). */
 import { durationError, parseDuration } from '../../meta/duration.js'
+import { isTimeZone } from './time-zone.js'
 
 interface Bounds {
   readonly min: number
@@ -39,16 +40,6 @@ export function scheduleError(schedule: string, { allowsSeconds = false } = {}):
       if (error !== undefined) return error
     }
   return undefined
-}
-
-export function isTimeZone(name: string): boolean {
-  if (name === '' || name === 'UTC' || name === 'Local') return true
-  try {
-    new Intl.DateTimeFormat('en', { timeZone: name })
-    return /^[A-Za-z]/.test(name)
-  } catch {
-    return false
-  }
 }
 
 function descriptorError(text: string): string | undefined {

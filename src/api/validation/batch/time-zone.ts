@@ -1,0 +1,30 @@
+/** Validates the name of a time zone as Go's time.LoadLocation does. Intl knows the zones, but ignores case and has more names. */
+import { isUtcAlias } from '../../meta/cron.js'
+
+/** The tz database has removed these. */
+const onlyInIcu = /^(SystemV\/.*|Canada\/East-Saskatchewan|US\/Pacific-New)$/i
+
+/** The zones with three letters. ICU also has Java's, such as PST. */
+const abbreviations: readonly string[] = 'CET EET EST GMT HST MET MST PRC ROC ROK UCT UTC WET'.split(' ')
+
+/** The words of the tz database that are not simply capitalized. */
+const irregularWords: readonly string[] = [
+  ...abbreviations,
+  'ACT CDT CHAT CST EDT GB IN LHI MDT NSW NZ PDT PST SU US',
+  'BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo au es of',
+].flatMap((line) => line.split(' '))
+
+const spellingOf = (word: string): string =>
+  irregularWords.find((one) => one.toLowerCase() === word.toLowerCase()) ?? word.charAt(0).toUpperCase() + word.slice(1).toLowerCase()
+
+export function isTimeZone(name: string): boolean {
+  if (name === '' || isUtcAlias(name)) return true
+  if (!/^[A-Z]/.test(name) || onlyInIcu.test(name) || name.replace(/[a-z]+/gi, spellingOf) !== name) return false
+  if (name.length === 3) return abbreviations.includes(name)
+  try {
+    new Intl.DateTimeFormat('en', { timeZone: name })
+    return true
+  } catch {
+    return false
+  }
+}
