@@ -1,5 +1,6 @@
 /** The text and JUnit reports of a check of manifests. */
 import t from 'tap'
+import { manifestReportHtml } from '../../../src/sim/manifests/report/html.js'
 import { manifestReportJunit } from '../../../src/sim/manifests/report/junit.js'
 import { findingLines, manifestReportText } from '../../../src/sim/manifests/report/text.js'
 import type { ManifestFinding, ManifestResult } from '../../../src/sim/manifests/types.js'
@@ -59,6 +60,17 @@ Stale entry: old (Once) was not found. Remove it from the accepted findings.
 Version: Troupe 9
 Outcome: failed (1 finding, 1 accepted, 1 note; 1 workload on 3 nodes in 3 zones, 1 seed)`,
   )
+})
+
+t.test('notes about one replica share a line', async (t) => {
+  const single = ['a', 'b'].map((name) => ({ ...finding, rule: 'single-replica', message: 'Alone', object: { ...object, name } }))
+  for (const format of [manifestReportText, manifestReportHtml]) {
+    const report = format({ ...passed, notes: [finding, ...single] })
+    t.match(report, /It is stuck.*2 workloads have one replica[^\n]*: Deployment shop.a, Deployment shop.b/s)
+    t.notMatch(report, /Alone/)
+    t.match(format({ ...passed, notes: single.slice(1) }), /Alone/, 'a single note keeps its own text')
+    t.notMatch(format({ ...failed, findings: single }), /workloads have one replica/, 'findings stay apart')
+  }
 })
 
 t.test('a long finding fits a screen', async (t) => {

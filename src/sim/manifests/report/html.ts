@@ -6,7 +6,7 @@ import { count, some, table, text } from '../../../checks/report/parts.js'
 import type { ManifestFinding, ManifestResult, StoryLine } from '../types.js'
 import { podChart } from './chart.js'
 import { manifestStyle } from './style.js'
-import { isOpen, type ManifestReportOptions, placeOf } from './text.js'
+import { foldNotes, isOpen, type ManifestReportOptions, nameOf, placeOf } from './text.js'
 import { clockTime } from './time-axis.js'
 
 /** These bound the size of the page. `entries` is for each section, and `chartCharacters` for the charts of all findings and notes. */
@@ -19,13 +19,15 @@ export function manifestReportHtml(result: ManifestResult, options: ManifestRepo
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
   const accepted = findings.filter((finding) => !isOpen(finding))
+  const notes = foldNotes(result.notes)
   const chartOf = budgetedCharts(result)
-  const section = (title: string, all: readonly ManifestFinding[], lead = ''): string => {
+  const section = (title: string, all: readonly ManifestFinding[], lead = '', lines: readonly string[] = []): string => {
     const entries = all.slice(0, limits.entries).map((finding, i) => {
       const attributes = all === failing ? `class="finding failing"${i < findingsOpen ? ' open' : ''}` : 'class="finding"'
       return `<details ${attributes}>${summaryOf(finding)}${factsOf(finding, options)}${chartOf(finding)}</details>`
     })
-    return all.length > 0 ? `<section><h2>${title}</h2>${lead && remark(lead)}${entries.join('\n')}${overflow(all)}</section>` : ''
+    entries.push(...lines.map((line) => `<p>${clipped(line, limits.whyCharacters)}</p>`))
+    return entries.length > 0 ? `<section><h2>${title}</h2>${lead && remark(lead)}${entries.join('\n')}${overflow(all)}</section>` : ''
   }
   const facts = [
     producerOf(result),
@@ -39,7 +41,7 @@ export function manifestReportHtml(result: ManifestResult, options: ManifestRepo
     `<header><h1>Manifest check</h1><p class="verdict ${outcome}">${clipped(headline(result, failing.length))}</p>${remark(facts.join(' · '))}</header>
 ${section('Findings', failing)}
 ${section('Accepted findings', accepted)}${unmatchedSection(result)}
-${section('Notes', result.notes, 'Notes are expected consequences, or depend on a guess. They do not fail the check.')}
+${section('Notes', notes.separate, 'Notes are expected consequences, or depend on a guess. They do not fail the check.', notes.shared)}
 ${timelines[0] ? `<section><h2>Pods on nodes</h2>${podChart(timelines[0])}</section>` : ''}
 ${boundedList('Assumed', result.assumed)}${boundedList('Checked', result.checked)}${boundedList('Not checked', result.notChecked)}`,
     manifestStyle,
@@ -75,7 +77,7 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
   const steps = replay.steps ? `, steps: ${replay.steps.join(', ') || 'none'}` : ''
   const facts = {
     Accepted: clipped(finding.accepted ?? ''),
-    Object: clipped(`${object.kind} ${object.namespace && `${object.namespace}/`}${object.name}`),
+    Object: clipped(nameOf(object)),
     Field: field && `<code>${clipped(field)}</code>`,
     Story: storyList(finding.story),
     Why: explanation && indentedBlock(cut(explanation, limits.whyCharacters)),

@@ -4,7 +4,7 @@ import { blockerLines, explanationLines, printable } from '../../../api/causes/f
 import { entryLine, unusedEntries } from '../../../base/accepted.js'
 import { producerOf } from '../../../base/version.js'
 import { count } from '../../../checks/report/parts.js'
-import type { ManifestFinding, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+import type { ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
 
 export interface ManifestReportOptions {
   /** The command that repeats a finding. Default: its `replay` options. */
@@ -37,7 +37,7 @@ export const acceptedLine = ({ id, accepted = '' }: ManifestFinding): string => 
 export function findingLines(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
   const { location, object, field, message, story, why, remedy, replay, id } = finding
   return [
-    `${placeOf(location)}: ${object.kind} ${object.namespace && `${object.namespace}/`}${object.name}${field && `, ${field}`}`,
+    `${placeOf(location)}: ${nameOf(object)}${field && `, ${field}`}`,
     `  ${message}`,
     ...labelled('Story:', folded(storyLines(story), linesMax.story)),
     ...labelled('Why:', why ? whyLines(why) : []),
@@ -47,9 +47,23 @@ export function findingLines(finding: ManifestFinding, { replayOf, replayHint }:
   ].map(oneLine)
 }
 
+/** Many workloads have one replica on purpose. Two or more such notes share a line, so that they do not hide the others. */
+export function foldNotes(notes: readonly ManifestFinding[]): { readonly separate: readonly ManifestFinding[]; readonly shared: string[] } {
+  const names = notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object))
+  if (names.length < 2) return { separate: notes, shared: [] }
+  return {
+    separate: notes.filter(({ rule }) => rule !== 'single-replica'),
+    shared: [`${names.length} workloads have one replica, so each has no ready pod while that is replaced: ${names.join(', ')}.`],
+  }
+}
+
+export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${kind} ${namespace && `${namespace}/`}${name}`
+
 export function scopeLines({ notes, assumed, checked, notChecked }: ManifestResult): string[] {
+  const { separate, shared } = foldNotes(notes)
   return [
-    ...notes.map(({ location, message }) => `Note: ${placeOf(location)}: ${message}`),
+    ...separate.map(({ location, message }) => `Note: ${placeOf(location)}: ${message}`),
+    ...shared.map((line) => `Note: ${line}`),
     ...assumed.map((line) => `Assumed: ${line}`),
     ...checked.map((line) => `Checked: ${line}`),
     ...notChecked.map((line) => `Not checked: ${line}`),
