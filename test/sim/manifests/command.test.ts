@@ -32,6 +32,8 @@ t.test('wrong command lines', async (t) => {
     ['--manifests web.yaml --strategy random', 2, '--strategy: it has no effect'],
     ['--junit out.xml', 2, '--junit: it requires --manifests'],
     ['--manifests web.yaml --set a=b', 2, '--set: it requires a chart'],
+    ['--manifests web.yaml --fail-on bare-pod,single', 2, '--fail-on: "single" is not a rule'],
+    ["--manifests web.yaml --exclude ''", 2, '--exclude: a pattern is empty'],
     ['--manifests chart', 2, 'Use --chart'],
     ['--chart chart --chart chart', 2, 'only once'],
     ['--manifests - --upgrade-to -', 2, 'only once'],
@@ -46,6 +48,13 @@ t.test('wrong command lines', async (t) => {
   ])
     t.match(sh(`troupe sim ${flags}`), { status, stderr, stdout: /^$/ }, JSON.stringify(flags))
   t.match(sh('PATH=/absent; troupe sim --chart chart'), { status: 8, stderr: 'helm is not on the PATH' })
+})
+
+t.test('a replay keeps --fail-on and --exclude', async (t) => {
+  const input = deployment.replace('replicas: 2', 'replicas: 1')
+  const first = sh(`troupe sim --manifests - bad.yaml --exclude 'b*.yaml' --fail-on single-replica ${short} --json`, input)
+  t.equal(first.status, 1)
+  t.match(sh(JSON.parse(first.stdout).findings[0].replayCommand, input), { status: 1, stdout: /Id: +single-replica.*--exclude: bad.yaml/s })
 })
 
 t.test('a finding, its replay and its reports', async (t) => {

@@ -60,7 +60,6 @@ t.test('a chart that replaces manifests is rendered', needs('helm'), async (t) =
 t.test('misplaced charts and their options', async (t) => {
   const dir = t.testdir({ chart })
   await t.rejects(readInput(join(dir, 'chart'), {}), { code: 'InvalidOption', message: /Use the chart option/ })
-  await t.rejects(readInput(dir, {}), { code: 'InvalidManifest', message: /chart": it is a Helm chart/ })
   for (const options of [
     { set: ['a=b'] },
     { release: 'a' },

@@ -1,11 +1,8 @@
-/** Finds the objects that kustomize built in the local files that they came from. */
-import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { parseYamlDocuments } from '../../../api/codec/yaml.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
 import { type FieldPath, type Manifest, parseManifestText } from '../../../client/manifest-text.js'
-import { kustomizationNames } from './kustomize.js'
+import { fieldsIn, kustomizationIn, orNone } from './kustomize-tree.js'
 
 /** kustomize has validated it. Any field can be null. */
 interface Kustomization {
@@ -65,14 +62,14 @@ const contains = (built: unknown, written: unknown): boolean =>
 
 /** A component also changes the objects that it `inherited`. */
 function sourcesOf(file: string, inherited: readonly Source[], depth: number): readonly Source[] {
-  const [document] = orNone(() => parseYamlDocuments(readTextFile(file, fileOptions)))
-  if (!document || depth > depthMax) return inherited
-  const { resources, bases, components, patches, patchesStrategicMerge, namePrefix, nameSuffix, namespace } =
-    document.value as Kustomization
+  if (depth > depthMax) return inherited
+  const { resources, bases, components, patches, patchesStrategicMerge, namePrefix, nameSuffix, namespace } = fieldsIn(
+    file,
+  ) as Kustomization
   const beside = (entry: string): string => join(dirname(file), entry)
   let sources = inherited
   for (const entry of [resources, bases, components].flatMap((entries) => entries ?? []).map(String)) {
-    const nested = kustomizationNames.map((name) => join(beside(entry), name)).find(existsSync)
+    const nested = kustomizationIn(beside(entry))
     if (nested && components?.includes(entry)) sources = sourcesOf(nested, sources, depth + 1)
     else sources = sources.concat(nested ? sourcesOf(nested, [], depth + 1) : manifestsIn(beside(entry)).map(sourceOf))
   }
@@ -100,12 +97,3 @@ function isPatchOf({ manifest: { object }, names, namespace }: Source, { object:
 }
 
 const manifestsIn = (file: string): Manifest[] => orNone(() => parseManifestText(readTextFile(file, fileOptions), file, { isSaved: true }))
-
-/** An entry can also be a URL, an inline patch or a JSON patch. None of them gives a location. */
-function orNone<T>(read: () => T[]): T[] {
-  try {
-    return read()
-  } catch {
-    return []
-  }
-}

@@ -1,6 +1,6 @@
 /** Builds a kustomization with the user's own `kustomize` or `kubectl`. */
 import { execFile } from 'node:child_process'
-import { dirname, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
@@ -14,14 +14,15 @@ const builders = [
 /** A remote base is fetched with git, which can hang. */
 const timeoutMs = 120_000
 
-/** The YAML that the kustomization `file` produces. Throws 'InvalidManifest', or 'FileUnusable' if neither program is installed. */
-export async function buildKustomization(file: string, maxMiB: number, signal?: AbortSignal): Promise<string> {
-  const options = { maxBuffer: maxMiB * 2 ** 20, timeout: timeoutMs, windowsHide: true, signal }
+/** The YAML that `folder` produces. Errors name `file`. Throws 'InvalidManifest', or 'FileUnusable' if neither program is installed. */
+export async function buildKustomization(file: string, folder: string, maxMiB: number, signal?: AbortSignal): Promise<string> {
+  // Node leaves a listener on the signal for each program that is not installed, and warns about more than ten.
+  const options = { maxBuffer: maxMiB * 2 ** 20, timeout: timeoutMs, windowsHide: true, signal: signal && AbortSignal.any([signal]) }
   const failure = (code: string, problem: string, cause?: unknown): CodedError =>
     new CodedError(code, `Cannot build the kustomization "${file}": ${problem}`, { cause, details: { path: file } })
   for (const [program, verb] of builders) {
     try {
-      return (await promisify(execFile)(program, [verb, resolve(dirname(file))], options)).stdout
+      return (await promisify(execFile)(program, [verb, resolve(folder)], options)).stdout
     } catch (cause) {
       const { killed, stderr = '' } = cause as { killed?: boolean; stderr?: string }
       if (isNotInstalled(program, cause)) continue

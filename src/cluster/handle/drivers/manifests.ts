@@ -1,6 +1,6 @@
 /** Reads Kubernetes objects from text, files, folders, kustomizations and plain objects. */
-import { readdir, stat } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { stat } from 'node:fs/promises'
+import { basename, dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
@@ -9,26 +9,18 @@ import type { Manifest, TextOptions } from '../../../client/manifest-text.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
 import { isManifestPath, type ManifestSource, sourceText } from '../options.js'
-import { buildKustomization, kustomizationNames } from './kustomize.js'
+import type { FileFilter } from './file-filter.js'
+import { buildKustomization } from './kustomize.js'
+import { isChartFile, isKustomization, manifestFilesIn } from './manifest-folder.js'
 
 export const manifestMiBMax = 64
 const fileOptions = { maxMiB: manifestMiBMax, regularOnly: true }
-
-export type SkipReason = 'excluded' | 'foreign' | 'encrypted' | 'chart' | 'component'
-
-export interface FileFilter {
-  /** Whether the user excluded this file or folder. */
-  excludes(path: string): boolean
-  skip(path: string, reason: SkipReason): void
-}
 
 export interface ReadOptions {
   readonly signal?: AbortSignal | undefined
   /** With a filter, what is not a manifest in a folder is skipped. Without one it is an error, as in kubectl. */
   readonly filter?: FileFilter | undefined
 }
-
-const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
 /** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
@@ -59,56 +51,58 @@ export async function readPart(part: unknown, options: ReadOptions): Promise<Man
   return isManifestPath(text) ? readPath(text, options) : readText(dedent(text), '<text>', { origin: 'the manifest text' })
 }
 
-export async function readPath(given: string, { signal, filter }: ReadOptions): Promise<Manifest[]> {
+export async function readPath(given: string, options: ReadOptions): Promise<Manifest[]> {
+  const { filter } = options
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
-    const files = (await stat(path)).isDirectory() ? await manifestFilesIn(path, filter) : [path]
-    if (files.length === 0) throw new Error('the folder has no .yaml, .yml or .json manifest')
-    rejectOverlays(given, files.filter(isKustomization))
-    const parts: Manifest[][] = []
-    for (const file of files) parts.push(await (isKustomization(file) ? readKustomization(file, signal) : readFile(file)))
-    return parts.flat()
+    const isFolder = (await stat(path)).isDirectory()
+    if (filter?.excludes(path)) return []
+    filter?.use(path)
+    if (!isFolder) return await readFiles(path, [path], readFile, options)
+    const files = await manifestFilesIn(path, filter)
+    if (files.length === 0 && !filter?.hasSkippedIn(path)) throw new Error('the folder has no .yaml, .yml or .json manifest')
+    if (!filter) return await readFiles(path, files, readFile, options)
+    return await readFiles(path, files, (file) => readOrSkip(file, filter), options).catch((error: unknown) => {
+      if (error instanceof CodedError && files.length > 1) error.message += `\n${filter.hint}`
+      throw error
+    })
   } catch (error) {
     throw error instanceof CodedError ? error : unreadable(given, error)
   }
 }
 
+async function readFiles(path: string, files: readonly string[], read: typeof readFile, options: ReadOptions): Promise<Manifest[]> {
+  const built = await buildAll(path, files.filter(isKustomization), options)
+  const parts: Manifest[][] = []
+  for (const file of files) parts.push(built.get(resolve(file)) ?? (await read(file)))
+  return parts.flat()
+}
+
 async function readFile(file: string): Promise<Manifest[]> {
+  if (isChartFile(file)) throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
+  return readText(readTextFile(file, fileOptions), file, { isSaved: true })
+}
+
+async function readOrSkip(file: string, filter: FileFilter): Promise<Manifest[]> {
+  const { isForeignFile, isToolConfiguration } = await import('../../../client/foreign-files.js')
   const text = readTextFile(file, fileOptions)
-  if (basename(file) === 'Chart.yaml' && /^name:/m.test(text) && !/^kind:/m.test(text))
-    throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
-  return readText(text, file, { isSaved: true })
-}
-
-async function readKustomization(file: string, signal: AbortSignal | undefined): Promise<Manifest[]> {
-  const output = await buildKustomization(file, manifestMiBMax, signal)
-  const { locatedInSources } = await import('./kustomize-sources.js')
-  return locatedInSources(file, await readText(output, file, { origin: `the output of "${file}"`, isSaved: true }))
-}
-
-/** Recursive, in order of name. A kustomization stands for its whole folder. Links to folders are not followed. */
-async function manifestFilesIn(folder: string, filter: FileFilter | undefined): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true })
-  const kustomization = entries.find((entry) => isKustomization(entry.name) && !entry.isDirectory())
-  if (kustomization) return [join(folder, kustomization.name)]
-  const files: string[] = []
-  for (const entry of entries) {
-    if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
-    if (filter?.excludes(join(folder, entry.name))) continue
-    if (entry.isDirectory()) files.push(...(await manifestFilesIn(join(folder, entry.name), filter)))
-    else if (/\.(ya?ml|json)$/.test(entry.name)) files.push(join(folder, entry.name))
+  try {
+    const manifests = await readText(text, file, { isSaved: true })
+    if (manifests.length === 0 || !manifests.every(({ object }) => isToolConfiguration(object))) return manifests
+  } catch (error) {
+    if (!isForeignFile(basename(file), text)) throw error
   }
-  return files.sort()
+  filter.skip(file, 'foreign')
+  return []
 }
 
-/** A base and its overlays are alternatives. Building all of them would apply each object in several variants. */
-function rejectOverlays(folder: string, kustomizations: readonly string[]): void {
-  if (kustomizations.length < 2 || !kustomizations.some((file) => /^[^#\n]*\.\.(\/|\s*$)/m.test(readTextFile(file, fileOptions)))) return
-  throw invalidManifest(
-    `"${folder}"`,
-    `it contains kustomizations that build on others. Name one of: ${kustomizations.map(dirname).join(', ')}`,
-  )
+async function buildAll(path: string, files: readonly string[], { signal, filter }: ReadOptions): Promise<Map<string, Manifest[]>> {
+  if (files.length === 0) return new Map()
+  const { readKustomizations } = await import('./kustomize-folder.js')
+  const build = async (file: string, folder: string): Promise<Manifest[]> =>
+    readText(await buildKustomization(file, folder, manifestMiBMax, signal), file, { origin: `the output of "${file}"`, isSaved: true })
+  return readKustomizations(path, files, build, filter)
 }
 
 export async function readText(text: string, file: string, options: TextOptions): Promise<Manifest[]> {

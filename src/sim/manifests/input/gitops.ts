@@ -1,15 +1,27 @@
 /** Accounts for the controllers between a repository and its cluster, which do not run in a check. */
+
+import type { KubeObject } from '../../../api/meta/object.js'
 import { CodedError } from '../../../base/errors.js'
 import { grouped } from '../../../base/lists.js'
-import { getOwn } from '../../../base/records.js'
-import { groupKindOf } from '../../../checks/invariants/cluster-state.js'
+import { getOwn, isRecord } from '../../../base/records.js'
+import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import type { Manifest, ManifestCheckOptions } from '../types.js'
+import { Assumptions } from './assumptions.js'
+import { secretsMadeFrom } from './operator-secrets.js'
 import { type InputRemarks, listLines } from './remarks.js'
+import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
   readonly remarks?: InputRemarks | undefined
+}
+
+interface Delivery {
+  readonly assumed: Assumptions
+  readonly leftOut: [title: string, name: string][]
+  readonly usesFlux: boolean
+  readonly namespace: string
 }
 
 /** The kinds that make a controller deploy other objects. */
@@ -27,21 +39,51 @@ const deployers: Readonly<Record<string, string>> = {
 
 /** The input as its cluster would receive it. Throws 'InvalidManifest' if all of it was skipped. */
 export function asDelivered(input: CheckInput & ManifestCheckOptions): CheckInput & { readonly remarks: InputRemarks } {
-  const { manifests, upgradeTo, remarks = { assumed: [], notChecked: [] } } = input
-  const notChecked = [...deployerLines([...manifests, ...(upgradeTo ?? [])]), ...remarks.notChecked]
+  const { remarks = { assumed: [], notChecked: [] }, namespace = 'default' } = input
+  const all = [...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
+  const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some((one) => deployerOf(one) === 'Flux'), namespace }
+  for (const one of all) if (deployerOf(one)) delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
+  const deliver = (given: readonly Manifest[]): Manifest[] => withSecrets(given, delivery).flatMap((one) => resolved(one, delivery) ?? [])
+  const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
+  const notChecked = [...listLines(delivery.leftOut), ...remarks.notChecked]
   if (manifests.length === 0 && notChecked.length > 0)
     throw new CodedError(
       'InvalidManifest',
       ['Cannot check the manifests: the input has no Kubernetes object', ...notChecked].join('\n  Skipped '),
     )
-  return { manifests, upgradeTo, remarks: { ...remarks, notChecked } }
+  return { manifests, upgradeTo, remarks: { ...remarks, assumed: [...remarks.assumed, ...delivery.assumed.lines()], notChecked } }
 }
 
-function deployerLines(manifests: readonly Manifest[]): string[] {
-  return [...grouped(manifests, ({ object }) => getOwn(deployers, groupKindOf(object)))].flatMap(([deployer, all]) => {
-    const names = all.map(
-      ({ object: { kind, metadata } }) => `${kind} ${metadata.namespace ? `${metadata.namespace}/` : ''}${metadata.name}`,
-    )
-    return deployer ? listLines(`what ${deployer} deploys for`, [...new Set(names)].sort()) : []
+const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
+
+/** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
+function withSecrets(manifests: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
+  const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind} ${metadata.namespace || namespace}/${metadata.name}`
+  const written = new Set(manifests.map(keyOf))
+  const made = manifests
+    .filter(({ helm }) => helm !== 'chart')
+    .flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object })))
+  const added = [...grouped(made, keyOf)].flatMap(([key, [first, other]]) => {
+    if (!first || written.has(key)) return []
+    assumed.add('An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)
+    return other ? { ...first, object: { ...first.object, data: {} } } : first
   })
+  return [...manifests, ...added]
+}
+
+/** The manifest without unknown values, or undefined if it cannot be checked without them. */
+function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery): Manifest | undefined {
+  const { sops, ...rest } = manifest.object
+  // Without its `sops` field, nothing can decrypt an object.
+  const hasSops = isRecord(sops) && manifest.helm !== 'chart'
+  const given = hasSops ? (rest as KubeObject) : manifest.object
+  const substitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'
+  if (!hasSops && !(substitutes && unknownFields(given, hasVariable).length > 0)) return manifest
+  const object = withKnownValues(given, (text) => (hasSops && isEncrypted(text)) || (substitutes && hasVariable(text)))
+  const isAnonymous = unknownFields([given.kind, given.metadata.name, given.metadata.namespace], isEncrypted).length > 0
+  const name = isAnonymous ? manifest.locate([]).file : describeObject(given)
+  if (object && hasSops) assumed.add('These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
+  if (!object && !deployerOf(given))
+    leftOut.push([`objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"}`, name])
+  return object && { ...manifest, object }
 }

@@ -1,4 +1,5 @@
 /** What a check assumed and left out while it read its input. */
+import { grouped } from '../../../base/lists.js'
 
 export interface InputRemarks {
   /** Lines for the result's fields of the same names. */
@@ -10,6 +11,10 @@ export interface InputRemarks {
 
 const namesPerLine = 8
 
-/** Names every item, on as many lines as that takes. */
-export const listLines = (title: string, names: readonly string[]): string[] =>
-  names.flatMap((_, i) => (i % namesPerLine === 0 ? `${title}: ${names.slice(i, i + namesPerLine).join(', ')}` : []))
+/** Names every item after its title, on as many lines as that takes. */
+export function listLines(items: readonly (readonly [title: string, name: string])[]): string[] {
+  return [...grouped(items, ([title]) => title)].flatMap(([title, all]) => {
+    const names = [...new Set(all.map(([, name]) => name))].sort()
+    return names.flatMap((_, i) => (i % namesPerLine === 0 ? `${title}: ${names.slice(i, i + namesPerLine).join(', ')}` : []))
+  })
+}

@@ -1,0 +1,107 @@
+/** Decides which kustomizations of a folder to build. Siblings belong together, but the overlays of one base are alternatives. */
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { isRecord } from '../../../base/records.js'
+import { invalidManifest } from '../../../client/manifest-objects.js'
+import type { Manifest } from '../../../client/manifest-text.js'
+import type { FileFilter } from './file-filter.js'
+import { withoutKsops } from './kustomize-ksops.js'
+import { locatedInSources } from './kustomize-sources.js'
+import { type KustomizeTree, stringsIn, treeOf } from './kustomize-tree.js'
+import { unusedIn } from './manifest-folder.js'
+
+/** Builds `folder`, which has the kustomization `file` or a copy of it. */
+type Build = (file: string, folder: string) => Promise<Manifest[]>
+
+interface Built extends KustomizeTree {
+  readonly manifests: Manifest[]
+}
+
+/**
+ * The objects that each file contributes, by absolute path, for the kustomizations `files` in `path` and all that they use. With a filter,
+ * a base is read through the kustomizations that use it. Without one, the user must choose between them. Throws 'InvalidManifest'.
+ */
+export async function readKustomizations(
+  path: string,
+  files: readonly string[],
+  build: Build,
+  filter: FileFilter | undefined,
+): Promise<Map<string, Manifest[]>> {
+  const trees = files.map(treeOf)
+  const isNamed = ({ file }: KustomizeTree): boolean => [file, dirname(file)].some((one) => relative(path, one) === '')
+  const isUsed = ({ file }: KustomizeTree): boolean => trees.some(({ uses }) => uses.has(resolve(file)))
+  if (!filter)
+    rejectVariants(
+      path,
+      trees.filter((tree) => !tree.isComponent),
+      sharesBase,
+    )
+  // If some components are in use, the others are options that are switched off.
+  const skipsComponents = filter !== undefined || trees.some((one) => one.isComponent && isUsed(one))
+  const built: Built[] = []
+  for (const tree of trees) {
+    // A cycle is built, so that kustomize reports it.
+    if (isUsed(tree) && !tree.uses.has(resolve(tree.file))) continue
+    if (tree.isComponent && skipsComponents && !isNamed(tree)) filter?.skip(dirname(tree.file), 'unused')
+    else if (filter && hasCharts(tree)) filter.skip(dirname(tree.file), 'inflated')
+    else built.push({ ...tree, manifests: await readTree(tree, build, filter) })
+  }
+  rejectVariants(path, built, buildsVariants)
+  const used = trees.flatMap(({ file, uses }) => [resolve(file), ...uses])
+  if (filter)
+    for (const { file } of built)
+      for (const other of await unusedIn(dirname(file), used)) if (!filter.excludes(other)) filter.skip(other, 'unused')
+  const byFile = new Map(built.map(({ file, manifests }) => [resolve(file), manifests]))
+  return new Map(used.map((file) => [file, byFile.get(file) ?? []]))
+}
+
+const hasCharts = ({ kustomizations }: KustomizeTree): boolean =>
+  [...kustomizations.values()].some((fields) => stringsIn(fields['helmCharts']).length > 0)
+
+async function readTree(tree: KustomizeTree, build: Build, filter: FileFilter | undefined): Promise<Manifest[]> {
+  const { file } = tree
+  const folder = dirname(file)
+  if (!filter) return locatedInSources(file, await build(file, folder))
+  const manifests = locatedInSources(file, await withoutKsops(tree, filter, (copy) => build(file, copy)))
+  // A base outside the folder stays, because the overlay would be empty without it.
+  const excluded = [...tree.resources].filter((resource) => {
+    const names = relative(folder, resource).split(sep)
+    return names[0] !== '..' && names.some((_, i) => filter.excludes(join(folder, ...names.slice(0, i + 1))))
+  })
+  return excluded.length === 0 ? manifests : manifests.filter((one) => !excluded.includes(resolve(one.locate([]).file)))
+}
+
+function rejectVariants<T extends KustomizeTree>(path: string, trees: readonly T[], areVariants: (a: T, b: T) => boolean): void {
+  const folders = trees.filter((a) => trees.some((b) => a !== b && areVariants(a, b))).map(({ file }) => dirname(file))
+  if (folders.length > 0)
+    throw invalidManifest(
+      `"${path}"`,
+      `it contains kustomizations that build variants of the same objects. Name one of: ${folders.join(', ')}`,
+    )
+}
+
+const overlap = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean => [...a].some((one) => b.has(one))
+
+const sharesBase = (a: KustomizeTree, b: KustomizeTree): boolean =>
+  a.resources.has(resolve(b.file)) || b.resources.has(resolve(a.file)) || overlap(a.resources, b.resources)
+
+/** Whether they build one object in two ways. */
+function buildsVariants(a: Built, b: Built): boolean {
+  if (!overlap(a.uses, b.uses)) return false
+  const base = new Set([...a.resources].filter((file) => b.resources.has(file)))
+  const ofA = new Map(a.manifests.flatMap((one) => variantKeys(one, base).map((key) => [key, one.object] as const)))
+  return b.manifests.some((one) => variantKeys(one, base).some((key) => ofA.has(key) && !isDeepStrictEqual(ofA.get(key), one.object)))
+}
+
+/** Siblings may label a shared Namespace differently, or each rename a shared ConfigMap. A renamed workload is still a variant. */
+function variantKeys({ object, locate }: Manifest, base: ReadonlySet<string>): string[] {
+  const name = `${object.kind} ${object.metadata.namespace}/${object.metadata.name}`
+  const source = base.size > 0 ? locate([]) : undefined
+  if (!source || !base.has(resolve(source.file))) return runsPods(object) ? [name] : []
+  if (runsPods(object)) return [name, `${resolve(source.file)}:${source.line}`]
+  return object.kind === 'Namespace' ? [] : [name]
+}
+
+const runsPods = ({ kind, spec }: KubeObject): boolean =>
+  ['Pod', 'CronJob'].includes(kind) || (isRecord(spec) && isRecord(spec['template']) && 'spec' in spec['template'])

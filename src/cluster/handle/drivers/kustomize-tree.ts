@@ -1,0 +1,61 @@
+/** Follows the local references of a kustomization. kustomize reports what is wrong with one, so nothing here fails. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { parseYamlDocuments } from '../../../api/codec/yaml.js'
+import { isRecord } from '../../../base/records.js'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import { kustomizationNames } from './kustomize.js'
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** All paths but `file` are absolute. */
+export interface KustomizeTree {
+  readonly file: string
+  readonly isComponent: boolean
+  /** This kustomization and those that it includes, by file. */
+  readonly kustomizations: ReadonlyMap<string, Fields>
+  /** Every other file that it needs. */
+  readonly uses: ReadonlySet<string>
+  /** Those that it has as resources, and not through a component. */
+  readonly resources: ReadonlySet<string>
+}
+
+const resourceFields = ['resources', 'bases']
+const folderFields = [...resourceFields, 'components', 'generators', 'transformers', 'validators']
+
+export function treeOf(file: string): KustomizeTree {
+  const root = resolve(file)
+  const kustomizations = new Map([[root, fieldsIn(root)]])
+  const [uses, resources] = [new Set<string>(), new Set<string>()]
+  // The loop also visits the entries that it adds.
+  for (const [parent, fields] of kustomizations)
+    for (const [field, entry] of Object.entries(fields).flatMap(([key, value]) => stringsIn(value).map((one) => [key, one] as const))) {
+      // A generator's file can be given as KEY=PATH.
+      const path = resolve(dirname(parent), field.endsWith('Generator') ? entry.replace(/^[^=]*=/, '') : entry)
+      const nested = folderFields.includes(field) ? kustomizationIn(path) : undefined
+      if (!nested && !(existsSync(path) && statSync(path).isFile())) continue
+      uses.add(nested ?? path)
+      if (resourceFields.includes(field) && (parent === root || resources.has(parent))) resources.add(nested ?? path)
+      if (nested && !kustomizations.has(nested)) kustomizations.set(nested, fieldsIn(nested))
+    }
+  return { file, isComponent: kustomizations.get(root)?.['kind'] === 'Component', kustomizations, uses, resources }
+}
+
+export const kustomizationIn = (folder: string): string | undefined => kustomizationNames.map((name) => join(folder, name)).find(existsSync)
+
+export const stringsIn = (value: unknown): string[] => (typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(stringsIn))
+
+/** The fields of a file's first document. */
+export function fieldsIn(file: string): Fields {
+  const [document] = orNone(() => parseYamlDocuments(readTextFile(file, { regularOnly: true })))
+  return isRecord(document?.value) ? document.value : {}
+}
+
+/** An entry of a kustomization can also be a URL, an inline patch or a JSON patch. */
+export function orNone<T>(read: () => T[]): T[] {
+  try {
+    return read()
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,49 @@
+/** Finds the files of a folder that can hold manifests. */
+import { readdir } from 'node:fs/promises'
+import { basename, join, resolve, sep } from 'node:path'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import type { FileFilter } from './file-filter.js'
+import { kustomizationNames } from './kustomize.js'
+
+export const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
+
+export function isChartFile(file: string): boolean {
+  const text = basename(file) === 'Chart.yaml' ? readTextFile(file, { regularOnly: true }) : ''
+  return /^name:/m.test(text) && !/^kind:/m.test(text)
+}
+
+/** Recursive, in order of name. A kustomization stands for its whole folder. Links to folders are not followed. */
+export async function manifestFilesIn(folder: string, filter: FileFilter | undefined): Promise<string[]> {
+  const entries = await readdir(folder, { withFileTypes: true })
+  const own = entries.filter((entry) => !entry.isDirectory()).map(({ name }) => join(folder, name))
+  const kustomization = own.find(isKustomization)
+  if (kustomization && !filter?.excludes(kustomization)) return [kustomization]
+  if (filter && own.some(isChartFile)) {
+    filter.skip(folder, 'chart')
+    return []
+  }
+  const files: string[] = []
+  for (const entry of entries) {
+    const path = join(folder, entry.name)
+    if (!(entry.isDirectory() || /\.(ya?ml|json)$/.test(entry.name)) || filter?.excludes(path)) continue
+    if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
+    if (filter && entry.name === 'node_modules') filter.skip(path, 'foreign')
+    else files.push(...(entry.isDirectory() ? await manifestFilesIn(path, filter) : [path]))
+  }
+  return files.sort()
+}
+
+/** The YAML files in a kustomization's folder that are not `used`. A subfolder stands for its files if none is used. */
+export async function unusedIn(folder: string, used: readonly string[]): Promise<string[]> {
+  const unused: string[] = []
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    const path = join(folder, entry.name)
+    if (entry.name.startsWith('.') || entry.name === 'node_modules') continue
+    if (entry.isDirectory()) {
+      // kustomize did not need the folder, so it may be unreadable.
+      const [within, prefix] = [await unusedIn(path, used).catch(() => [path]), resolve(path) + sep]
+      unused.push(...(within.length === 0 || used.some((file) => file.startsWith(prefix)) ? within : [path]))
+    } else if (/\.ya?ml$/.test(entry.name) && !used.includes(resolve(path))) unused.push(path)
+  }
+  return unused
+}
