@@ -1,15 +1,15 @@
-/** The `yaml` package follows YAML 1.2. This adapts its lexer where kubectl and go-yaml accept more or read differently. */
-import { CST, Lexer, type Parser } from 'yaml'
+/** Makes the lexer of the `yaml` package divide a text as go-yaml does. */
 
 type Step<Result> = () => Generator<string, Result>
 
 /** The private members of Lexer that are used here. test/api/codec/yaml.test.ts fails if they change. */
-interface LexerState extends Pick<Lexer, 'lex'> {
+export interface LexerState {
   readonly buffer: string
   pos: number
   /** The least indentation of a line that continues the current value. */
   indentNext: number
   readonly flowLevel: number
+  lex(text: string): Generator<string, void>
   parseFlowCollection: Step<string>
   parseQuotedScalar: Step<string>
   parsePlainScalar: Step<string>
@@ -19,61 +19,21 @@ interface LexerState extends Pick<Lexer, 'lex'> {
   pushUntil(isEnd: (character: string) => boolean): Generator<string, number>
 }
 
-/** The same for Parser. */
-interface ParserState extends Pick<Parser, 'stack'> {
-  indent: number
-  offset: number
-}
-
-/**
- * The lexemes for a parser, which must take each before it asks for the next. Its offsets stay those of the text. `isKubectl` decides
- * where go-yaml and the specification give one text two meanings.
- */
-export function* lexemesOf(text: string, isKubectl: boolean, consumer: Parser): Generator<string, void> {
-  const [lexer, parser] = [new Lexer() as unknown as LexerState, consumer as unknown as ParserState]
+/** `isKubectl` decides where go-yaml and the specification give one text two meanings. */
+export function adaptLexer(original: object, isKubectl: boolean, isInValue: () => boolean): LexerState {
+  const lexer = original as LexerState
   ignoreIndentationInFlow(lexer)
   ignoreIndentationOfComments(lexer)
   if (isKubectl) splitWordsAsGo(lexer)
-  endDocumentsEarly(lexer, parser, isKubectl)
-  const lexemes = lexer.lex(withPlainSeparators(text))
-  const endsItem = (offset: number): boolean => lexer.flowLevel > 0 && /[,\]}]/.test(text.charAt(offset))
-  /** The first character of the last lexeme that was neither a space nor a plain scalar. */
-  let previous = ''
-  for (const lexeme of lexemes) {
-    if (lexeme === CST.SCALAR) {
-      let scalar = lexemes.next().value ?? ''
-      if (scalar === '' && lexer.flowLevel > 0 && !/[&!]/.test(previous)) continue
-      // As in `[a:]`.
-      const colon =
-        isKubectl && scalar !== '' && lexer.flowLevel > 0
-          ? ahead({ buffer: text, pos: parser.offset + scalar.length }, /\s*:(?=[,\]}])/y)
-          : ''
-      for (const length = scalar.length + colon.length; scalar.length < length; ) scalar += lexemes.next().value
-      yield* [CST.SCALAR, scalar]
-      continue
-    }
-    const [first, end] = [lexeme.charAt(0), parser.offset + lexeme.length]
-    // As in `[cat, -]`.
-    if (lexeme === '-' && endsItem(end)) yield CST.SCALAR
-    if (first === '|' || first === '>') placeBlockScalar(lexeme, lexer, parser)
-    yield first === '"' ? withPortableEscapes(lexeme) : first === '!' ? withPortableSuffix(lexeme) : lexeme
-    if (lexeme === CST.DOCUMENT || lexeme === CST.FLOW_END) continue
-    // go-yaml needs no space after an anchor, or before a comment.
-    if (first === '&' ? /[?:]/.test(text.charAt(end)) : text[end] === '#' && /\S/.test(first)) yield ' '
-    parser.offset = end
-    previous = first.trim() || previous
-  }
+  endDocumentsEarly(lexer, isKubectl, isInValue)
+  return lexer
 }
 
 /** What a sticky pattern matches at the lexer's position. */
-function ahead({ buffer, pos }: Pick<LexerState, 'buffer' | 'pos'>, pattern: RegExp): string {
+export function ahead({ buffer, pos }: Pick<LexerState, 'buffer' | 'pos'>, pattern: RegExp): string {
   pattern.lastIndex = pos
   return pattern.exec(buffer)?.[0] ?? ''
 }
-
-/** kubectl cuts a file at each `---` before it parses the parts. So a comment can touch the dashes, and each part can have a byte order mark. */
-const withPlainSeparators = (text: string): string =>
-  text.replace(/^---#.*/gm, (line) => '---'.padEnd(line.length)).replace(/^(---(?:[ \t].*)?)\n\ufeff/gm, '$1 \n')
 
 /** go-yaml ignores indentation inside brackets and quotes, and many manifests rely on that. */
 function ignoreIndentationInFlow(lexer: LexerState): void {
@@ -116,7 +76,7 @@ function splitWordsAsGo(lexer: LexerState): void {
 }
 
 /** kubectl reads one document between two `---` lines. `...` or a directive ends it, and the rest is ignored. */
-function endDocumentsEarly(lexer: LexerState, parser: ParserState, isKubectl: boolean): void {
+function endDocumentsEarly(lexer: LexerState, isKubectl: boolean, isInValue: () => boolean): void {
   const { parseLineStart } = lexer
   function* skip({ length }: string): Generator<string, string> {
     lexer.pos += length
@@ -125,35 +85,8 @@ function endDocumentsEarly(lexer: LexerState, parser: ParserState, isKubectl: bo
   }
   const ending = isKubectl ? /(\.\.\.|%YAML|%TAG)(?=\s).*?(?=\n---\s|$)/sy : /%(YAML|TAG) .*/y
   lexer.parseLineStart = () => {
-    const rest = parser.stack.length > 1 ? ahead(lexer, ending) : ''
+    const rest = isInValue() ? ahead(lexer, ending) : ''
     // Directives after `...` are valid YAML, and belong to the next document.
     return rest.startsWith('%') || /^[ \t]*[^\s#%]/m.test(rest.slice('...'.length)) ? skip(rest) : parseLineStart.call(lexer)
   }
-}
-
-/** In go-yaml, the header can be in the column of its key or dash, and leading blank lines count towards the text's indentation. */
-function placeBlockScalar(header: string, lexer: LexerState, parser: ParserState): void {
-  const parent = parser.stack.at(-1)
-  if ((parent?.type !== 'block-map' && parent?.type !== 'block-seq') || parser.indent < parent.indent) return
-  const { start = [], sep = [], value } = parent.items.at(-1) ?? {}
-  if (value || ![...start, ...sep].some(({ type }) => type.endsWith('-ind'))) return
-  parser.indent = parent.indent + 1
-  const blankLines = /\d/.test(header)
-    ? []
-    : ahead(lexer, /[^\n]*[ \n]*/y)
-        .split('\n')
-        .slice(1, -1)
-  lexer.indentNext = blankLines.reduce((most, { length }) => Math.max(most, length), parser.indent)
-}
-
-/** go-yaml allows `!` after the handle of a tag. Such a tag has no meaning, so its name does not matter. */
-const withPortableSuffix = (tag: string): string => tag.replace(/^![\w-]*!?|!/g, (match, at: number) => (at === 0 ? match : '-'))
-
-/** go-yaml knows `\'`, and keeps the empty lines after an escaped line break. */
-function withPortableEscapes(quoted: string): string {
-  return quoted.replace(/(\n[ \t]*|[ \t]?)\\\n(?=[ \t]*\n)|\\./gs, (match, before?: string) => {
-    if (before === undefined) return match === "\\'" ? "'" : match
-    if (before.startsWith('\n')) return match
-    return before === '' ? '\n' : `\\${before}\n`
-  })
 }

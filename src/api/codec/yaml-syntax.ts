@@ -1,6 +1,6 @@
-/** YAML text to syntax trees, with limits on their size. */
-import { Composer, CST, type Document, Parser } from 'yaml'
-import { lexemesOf } from './yaml-lexer.js'
+/** YAML text to syntax trees. The `yaml` package follows YAML 1.2, so this adapts it where go-yaml accepts more or reads differently. */
+import { Composer, CST, type Document, Lexer, Parser } from 'yaml'
+import { adaptLexer, ahead, type LexerState } from './yaml-lexer.js'
 
 /** YAML or JSON that cannot be read. The message begins with `yaml: ` or `json: `. */
 export class YamlError extends Error {
@@ -75,7 +75,7 @@ function createComposer(): Composer {
 function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, void> {
   const parser = new Parser()
   let count = 0
-  for (const lexeme of lexemesOf(source.text, source.rules === 'kubectl', parser)) {
+  for (const lexeme of lexemesOf(source, parser as unknown as ParserState)) {
     for (const token of parser.next(lexeme)) {
       yield token
       if (token.type === 'error') return
@@ -85,4 +85,75 @@ function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, 
     if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlError(`yaml: document has more than ${tokensMax} tokens; use JSON`)
   }
   yield* parser.end()
+}
+
+/** The private members of Parser that are used here. */
+interface ParserState extends Pick<Parser, 'stack'> {
+  indent: number
+  offset: number
+}
+
+/** The lexemes for a parser, which must take each before it asks for the next. Its offsets stay those of the text. */
+function* lexemesOf({ text, rules }: YamlSource, parser: ParserState): Generator<string, void> {
+  const isKubectl = rules === 'kubectl'
+  const lexer = adaptLexer(new Lexer(), isKubectl, () => parser.stack.length > 1)
+  const lexemes = lexer.lex(withPlainSeparators(text))
+  const endsItem = (offset: number): boolean => lexer.flowLevel > 0 && /[,\]}]/.test(text.charAt(offset))
+  /** The first character of the last lexeme that was neither a space nor a plain scalar. */
+  let previous = ''
+  for (const lexeme of lexemes) {
+    if (lexeme === CST.SCALAR) {
+      let scalar = lexemes.next().value ?? ''
+      if (scalar === '' && lexer.flowLevel > 0 && !/[&!]/.test(previous)) continue
+      // As in `[a:]`.
+      const colon =
+        isKubectl && scalar !== '' && lexer.flowLevel > 0
+          ? ahead({ buffer: text, pos: parser.offset + scalar.length }, /\s*:(?=[,\]}])/y)
+          : ''
+      for (const length = scalar.length + colon.length; scalar.length < length; ) scalar += lexemes.next().value
+      yield* [CST.SCALAR, scalar]
+      continue
+    }
+    const [first, end] = [lexeme.charAt(0), parser.offset + lexeme.length]
+    // As in `[cat, -]`.
+    if (lexeme === '-' && endsItem(end)) yield CST.SCALAR
+    if (first === '|' || first === '>') placeBlockScalar(lexeme, lexer, parser)
+    yield first === '"' ? withPortableEscapes(lexeme) : first === '!' ? withPortableSuffix(lexeme) : lexeme
+    if (lexeme === CST.DOCUMENT || lexeme === CST.FLOW_END) continue
+    // go-yaml needs no space after an anchor, or before a comment.
+    if (first === '&' ? /[?:]/.test(text.charAt(end)) : text[end] === '#' && /\S/.test(first)) yield ' '
+    parser.offset = end
+    previous = first.trim() || previous
+  }
+}
+
+/** kubectl cuts a file at each `---` before it parses the parts. So a comment can touch the dashes, and each part can have a byte order mark. */
+const withPlainSeparators = (text: string): string =>
+  text.replace(/^---#.*/gm, (line) => '---'.padEnd(line.length)).replace(/^(---(?:[ \t].*)?)\n\ufeff/gm, '$1 \n')
+
+/** In go-yaml, the header can be in the column of its key or dash, and leading blank lines count towards the text's indentation. */
+function placeBlockScalar(header: string, lexer: LexerState, parser: ParserState): void {
+  const parent = parser.stack.at(-1)
+  if ((parent?.type !== 'block-map' && parent?.type !== 'block-seq') || parser.indent < parent.indent) return
+  const { start = [], sep = [], value } = parent.items.at(-1) ?? {}
+  if (value || ![...start, ...sep].some(({ type }) => type.endsWith('-ind'))) return
+  parser.indent = parent.indent + 1
+  const blankLines = /\d/.test(header)
+    ? []
+    : ahead(lexer, /[^\n]*[ \n]*/y)
+        .split('\n')
+        .slice(1, -1)
+  lexer.indentNext = blankLines.reduce((most, { length }) => Math.max(most, length), parser.indent)
+}
+
+/** go-yaml allows `!` after the handle of a tag. Such a tag has no meaning, so its name does not matter. */
+const withPortableSuffix = (tag: string): string => tag.replace(/^![\w-]*!?|!/g, (match, at: number) => (at === 0 ? match : '-'))
+
+/** go-yaml knows `\'`, and keeps the empty lines after an escaped line break. */
+function withPortableEscapes(quoted: string): string {
+  return quoted.replace(/(\n[ \t]*|[ \t]?)\\\n(?=[ \t]*\n)|\\./gs, (match, before?: string) => {
+    if (before === undefined) return match === "\\'" ? "'" : match
+    if (before.startsWith('\n')) return match
+    return before === '' ? '\n' : `\\${before}\n`
+  })
 }

@@ -1,9 +1,8 @@
 /** Decides which paths a check of manifests excludes, and records all that it skips. */
-import { isAbsolute, relative, resolve, sep } from 'node:path'
+import { relative, resolve, sep } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import type { FileFilter, SkipReason } from '../../cluster/handle/drivers/file-filter.js'
-import { matchesGlob } from '../../kernel/faults.js'
-import { type InputRemarks, listLines } from '../../sim/manifests/input/remarks.js'
+import { type FileFilter, matchesPath, type SkipReason } from '../../cluster/handle/drivers/manifests.js'
+import type { ManifestCheck } from '../../sim/manifests/check.js'
 
 export class ManifestFilter implements FileFilter {
   readonly hint: string
@@ -39,11 +38,11 @@ export class ManifestFilter implements FileFilter {
   }
 
   hasSkippedIn(folder: string): boolean {
-    return [...this.#skipped.keys()].some((path) => namesOf(relative(folder, path))[0] !== '..')
+    return [...this.#skipped.keys()].some((path) => relative(folder, path).split(sep)[0] !== '..')
   }
 
   /** Call it after everything has been read. */
-  remarks(): InputRemarks {
+  remarks(): ManifestCheck['remarks'] {
     const titles: Record<SkipReason, string> = {
       excluded: `paths that match ${this.#nameOf('exclude')}`,
       foreign: 'files that are not Kubernetes objects',
@@ -58,26 +57,7 @@ export class ManifestFilter implements FileFilter {
       assumed: [...this.#unmatched].map(
         (pattern) => `The pattern "${pattern}" of ${this.#nameOf('exclude')} matches nothing in the input.`,
       ),
-      notChecked: listLines(skipped.map(([path, reason]) => [titles[reason], path])),
+      skipped: skipped.map(([path, reason]) => [titles[reason], path]),
     }
   }
-}
-
-const namesOf = (path: string): string[] => path.replaceAll(sep, '/').split('/').filter(Boolean)
-
-/** A pattern matches the last names of a path, unless it starts at the root or with `.` or `..`. */
-function matchesPath(pattern: string, path: string): boolean {
-  const isAnchored = isAbsolute(pattern) || ['.', '..'].includes(namesOf(pattern)[0] ?? '')
-  if (isAnchored) return matchesNames(namesOf(resolve(pattern)), namesOf(resolve(path)))
-  return matchesNames(['**', ...namesOf(pattern)], namesOf(relative('.', path)))
-}
-
-/** `**` stands for any number of names. */
-function matchesNames(globs: readonly string[], names: readonly string[]): boolean {
-  let reached = [true, ...names.map(() => false)]
-  for (const glob of globs)
-    reached = reached.map((_, i, all) =>
-      glob === '**' ? all.lastIndexOf(true, i) >= 0 : all[i - 1] === true && matchesGlob(glob, names[i - 1] ?? ''),
-    )
-  return reached.at(-1) === true
 }

@@ -51,6 +51,11 @@ t.test('encryption excuses nothing else', async (t) => {
   t.same(found, ['never-ready data', 'never-ready external', 'never-ready sealed', 'refused bare', 'refused mixed'])
 })
 
+t.test("an operator's Secret is in the sync wave of its source", async (t) => {
+  const inWave = (wave, one) => ({ ...one, metadata: { ...one.metadata, annotations: { 'argocd.argoproj.io/sync-wave': wave } } })
+  t.same((await rehearse([inWave('-2', external('early', {})), inWave('-1', reader('web', ['early']))], options)).found, [])
+})
+
 t.test('what Flux and Argo CD would do is listed', async (t) => {
   const releases = Array.from({ length: 20 }, (_, i) => object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', `r${i}`))
   const ingress = object('networking.k8s.io/v1', 'Ingress', 'host', { spec: { rules: [{ host: `shop.\${DOMAIN}` }] } })

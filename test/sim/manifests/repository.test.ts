@@ -11,13 +11,12 @@ const app = (name: string, more = '') => ({ 'kustomization.yaml': `resources: [a
 
 async function read(dir: string, ...exclude: string[]) {
   const { manifests, remarks } = await readInput(dir, { exclude })
-  const paths = remarks.notChecked.flatMap((line) => line.split(': ')[1].split(', '))
   return {
     names: manifests
       .map(({ object }) => object.metadata.name)
       .sort()
       .join(' '),
-    skipped: paths.map((path) => path.slice(dir.length + 1).replaceAll(sep, '/')).sort(),
+    skipped: remarks.skipped.map(([, path]) => path.slice(dir.length + 1).replaceAll(sep, '/')).sort(),
     assumed: remarks.assumed,
   }
 }
@@ -107,5 +106,5 @@ t.test('parts of a kustomization', needs('kubectl'), async (t) => {
   })
   t.same(await read(dir, 'b'), { names: 'a', skipped: ['all/a/ksops.yaml', 'all/b', 'all/c', 'inflated'], assumed: [] })
   const { remarks } = await readInput([dir, join(dir, 'all/c')], {})
-  t.notMatch(remarks.notChecked.join(), join(dir, 'all/c'), 'a path that is also named is checked')
+  t.notMatch(remarks.skipped.join(), join(dir, 'all/c'), 'a path that is also named is checked')
 })

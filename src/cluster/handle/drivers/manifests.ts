@@ -13,6 +13,8 @@ import type { FileFilter } from './file-filter.js'
 import { buildKustomization } from './kustomize.js'
 import { isChartFile, isKustomization, manifestFilesIn } from './manifest-folder.js'
 
+export { type FileFilter, matchesPath, type SkipReason } from './file-filter.js'
+
 export const manifestMiBMax = 64
 const fileOptions = { maxMiB: manifestMiBMax, regularOnly: true }
 

@@ -5,21 +5,23 @@ import { CodedError } from '../../../base/errors.js'
 import { grouped } from '../../../base/lists.js'
 import { getOwn, isRecord } from '../../../base/records.js'
 import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
+import type { ChartRecording } from '../recording.js'
 import type { Manifest, ManifestCheckOptions } from '../types.js'
 import { Assumptions } from './assumptions.js'
 import { secretsMadeFrom } from './operator-secrets.js'
-import { type InputRemarks, listLines } from './remarks.js'
+import { type InputRemarks, listLines, type Skipped } from './remarks.js'
 import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
-  readonly remarks?: InputRemarks | undefined
+  readonly recording?: ChartRecording | undefined
+  readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined
 }
 
 interface Delivery {
   readonly assumed: Assumptions
-  readonly leftOut: [title: string, name: string][]
+  readonly leftOut: Skipped[]
   readonly usesFlux: boolean
   readonly namespace: string
 }
@@ -38,15 +40,19 @@ const deployers: Readonly<Record<string, string>> = {
 }
 
 /** The input as its cluster would receive it. Throws 'InvalidManifest' if all of it was skipped. */
-export function asDelivered(input: CheckInput & ManifestCheckOptions): CheckInput & { readonly remarks: InputRemarks } {
-  const { remarks = { assumed: [], notChecked: [] }, namespace = 'default' } = input
-  const all = [...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
+export function asDelivered(
+  input: CheckInput & ManifestCheckOptions,
+): Pick<CheckInput, 'manifests' | 'upgradeTo'> & { readonly remarks: InputRemarks } {
+  const { remarks = { assumed: [], skipped: [] }, recording, namespace = 'default' } = input
+  const ofChart = [...(recording?.install.rendered ?? []), ...(recording?.upgrade?.rendered ?? [])]
+  const all = [...ofChart, ...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
   const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some((one) => deployerOf(one) === 'Flux'), namespace }
   for (const one of all) if (deployerOf(one)) delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
-  const deliver = (given: readonly Manifest[]): Manifest[] => withSecrets(given, delivery).flatMap((one) => resolved(one, delivery) ?? [])
+  const deliver = (given: readonly Manifest[]): Manifest[] =>
+    withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
   const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
-  const notChecked = [...listLines(delivery.leftOut), ...remarks.notChecked]
-  if (manifests.length === 0 && notChecked.length > 0)
+  const notChecked = listLines([...delivery.leftOut, ...remarks.skipped])
+  if (!recording && manifests.length === 0 && notChecked.length > 0)
     throw new CodedError(
       'InvalidManifest',
       ['Cannot check the manifests: the input has no Kubernetes object', ...notChecked].join('\n  Skipped '),
@@ -57,12 +63,10 @@ export function asDelivered(input: CheckInput & ManifestCheckOptions): CheckInpu
 const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
 
 /** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
-function withSecrets(manifests: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
+function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
   const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind} ${metadata.namespace || namespace}/${metadata.name}`
-  const written = new Set(manifests.map(keyOf))
-  const made = manifests
-    .filter(({ helm }) => helm !== 'chart')
-    .flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object })))
+  const written = new Set([...manifests, ...ofChart].map(keyOf))
+  const made = manifests.flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object })))
   const added = [...grouped(made, keyOf)].flatMap(([key, [first, other]]) => {
     if (!first || written.has(key)) return []
     assumed.add('An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)

@@ -10,14 +10,18 @@ interface Target {
   readonly keys: readonly string[]
 }
 
+/** A Secret appears in the same hook or sync wave as its source. */
+const orderAnnotation = /^(helm\.sh\/hook(-weight)?|argocd\.argoproj\.io\/(hook|sync-wave))$/
+
 export function secretsMadeFrom(object: KubeObject): KubeObject[] {
   const { namespace } = object.metadata
+  const annotations = Object.fromEntries(Object.entries(object.metadata.annotations ?? {}).filter(([key]) => orderAnnotation.test(key)))
   return targetsOf(object).flatMap(({ name, keys }) => {
     if (typeof name !== 'string' || !/^[a-z\d.-]+$/.test(name)) return []
     // A key can be a template.
     const known = keys.every((key) => /^[\w.-]+$/.test(key)) ? keys : []
     const data = Object.fromEntries(known.map((key) => [key, placeholder.base64]))
-    return { apiVersion: 'v1', kind: 'Secret', metadata: { name, ...(namespace && { namespace }) }, data }
+    return { apiVersion: 'v1', kind: 'Secret', metadata: { name, annotations, ...(namespace && { namespace }) }, data }
   })
 }
 

@@ -9,10 +9,12 @@ export interface InputRemarks {
   readonly hasExclusions?: boolean
 }
 
+export type Skipped = readonly [title: string, name: string]
+
 const namesPerLine = 8
 
 /** Names every item after its title, on as many lines as that takes. */
-export function listLines(items: readonly (readonly [title: string, name: string])[]): string[] {
+export function listLines(items: readonly Skipped[]): string[] {
   return [...grouped(items, ([title]) => title)].flatMap(([title, all]) => {
     const names = [...new Set(all.map(([, name]) => name))].sort()
     return names.flatMap((_, i) => (i % namesPerLine === 0 ? `${title}: ${names.slice(i, i + namesPerLine).join(', ')}` : []))
