@@ -52,7 +52,8 @@ export async function simManifests(flags: ManifestFlags): Promise<number> {
 async function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
   if (path === '-') return readStandardInput(options.signal)
   const manifests = await readPath(String(path), options)
-  if (manifests.length === 0) process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
+  if (manifests.length === 0 && !options.filter?.excludes(String(path)))
+    process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
   return manifests
 }
 

@@ -2,7 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 
 /** The most harmful is first. Reports follow this order. */
-export const manifestRules = [
+const manifestRules = [
   'helm-failed',
   'refused',
   'upgrade-refused',

@@ -71,6 +71,8 @@ t.test('what Flux and Argo CD would do is listed', async (t) => {
 
 t.test('notes are sorted by harm, and failOn makes findings of them', async (t) => {
   const input = [reader('web', []), object('v1', 'Pod', 'lone', { spec: { containers: [{ name: 'c', image: 'c' }] } })]
+  // So the restart shows the less harmful note first.
+  input[0].spec.strategy = { type: 'Recreate' }
   const steps = ['restart', 'drain']
   const plain = await rehearse(input, { steps, failOn: ['preemption'] })
   t.same([plain.outcome, ...plain.notes.map(({ rule }) => rule)], ['passed', 'bare-pod', 'single-replica'])
