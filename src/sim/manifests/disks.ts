@@ -1,5 +1,6 @@
 /** Stands in for the storage drivers of a rehearsal: a disk is attached to one node, for as long as a pod on that node uses it. */
 import type { KubeObject } from '../../api/meta/object.js'
+import { controllerOf } from '../../api/meta/owner-references.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.js'
 import { classOfClaim } from '../../api/volumes/matching.js'
 import type { ClusterState } from '../../checks/invariants/cluster-state.js'
@@ -18,6 +19,8 @@ export interface Disk {
   readonly isExclusive: boolean
   /** Its real PersistentVolume would keep its pods in one zone. */
   readonly isZonal?: boolean
+  /** It is provisioned for the node of its first pod. */
+  readonly waitsForPod?: boolean
 }
 
 /** The kubelet does not wait for a volume that no container uses. */
@@ -26,7 +29,11 @@ const isMounted = ({ spec }: Pod, volume: Volume): boolean =>
     [...volumeMounts, ...volumeDevices].some(({ name }) => name === volume.name),
   )
 
+/** A Job that starts together with another user of its disk would get through only by winning the race for it. */
+const jobAttachMs = 5_000
+
 export class Disks {
+  readonly #now: () => number
   readonly #cluster: ClusterState
   readonly #pods: PodTracker
   /** By the name of a CSIDriver of the input. */
@@ -34,7 +41,8 @@ export class Disks {
   /** The node that last attached each disk. */
   readonly #nodes = new Map<string, string>()
 
-  constructor(cluster: ClusterState, pods: PodTracker, { release, upgrade }: RehearsalSpec) {
+  constructor(cluster: ClusterState, pods: PodTracker, { release, upgrade }: RehearsalSpec, now: () => number) {
+    this.#now = now
     this.#cluster = cluster
     this.#pods = pods
     const drivers = [...release.passive, ...(upgrade?.passive ?? [])].filter((one) => isKind(one, 'storage.k8s.io/CSIDriver'))
@@ -49,18 +57,23 @@ export class Disks {
     return !isTerminal(pod) && this.of(pod).some((disk) => disk.id === id)
   }
 
-  /** Throws if another node has the disk. */
+  /** Throws if another node has the disk, or could still get it first. */
   attach(pod: Pod, volume: Volume): void {
     const disk = this.#diskOf(pod, volume)
     if (!disk?.isExclusive) return
     const holders = this.#holders(pod, disk).map((one) => one.pod.metadata.name)
     if (holders.length > 0) throw new Error(`Multi-Attach error: Volume is already used by pod(s) ${holders.join(', ')}`)
+    if (this.#isNewJob(pod)) throw new Error('the volume is not attached yet')
     this.#nodes.set(disk.id, pod.spec?.nodeName ?? '')
   }
 
   /** Whether another node has a disk that this scheduled pod needs. */
   isWaiting({ pod, state }: TrackedPod): boolean {
     return state === 'starting' && this.of(pod).some((disk) => this.#holders(pod, disk).length > 0)
+  }
+
+  #isNewJob(pod: Pod): boolean {
+    return controllerOf(pod)?.kind === 'Job' && this.#now() < this.#pods.createdMs(pod) + jobAttachMs
   }
 
   #holders(pod: Pod, disk: Disk): TrackedPod[] {
@@ -91,6 +104,7 @@ export class Disks {
       id: `${namespace}/${name}`,
       name,
       isExclusive: attachRequired ?? (isDiskDriver(driver) || isInTreeDisk(source)),
+      waitsForPod: isProvisioned && storageClass?.['volumeBindingMode'] === 'WaitForFirstConsumer',
       isZonal: isProvisioned && zonalDrivers.includes(driver),
     }
   }

@@ -4,11 +4,20 @@ import type { NodeInfo } from '../../api/scheduling/node-info.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { grouped } from '../../base/lists.js'
 import { isActive } from '../../checks/invariants/kubernetes/pods.js'
+import type { Disks } from './disks.js'
 import { isKind } from './objects.js'
-import { nodeOf, type TrackedPod } from './pod-tracker.js'
-import type { Rehearsal } from './rehearsal.js'
+import { nodeOf, type PodTracker, type TrackedPod } from './pod-tracker.js'
+import type { RehearsalSpec } from './rehearsal-spec.js'
 
-const schedulerActor = 'scheduler'
+interface PlacementParts {
+  readonly spec: RehearsalSpec
+  readonly pods: PodTracker
+  readonly disks: Disks
+  readonly broken: ReadonlySet<string>
+}
+
+/** While a volume is provisioned for one node, the scheduler puts all its pods there. That takes longer than with the built-in provisioner. */
+const provisioningMs = 500
 
 /** Only a StatefulSet's pods differ from each other. */
 const slotOf = ({ owner, workload, pod }: TrackedPod): string =>
@@ -24,13 +33,15 @@ function replacementKeyOf(pod: Pod): string {
 const take = (nodes: string[], node: string): boolean => nodes.includes(node) && nodes.splice(nodes.indexOf(node), 1).length > 0
 
 export class Placement {
-  readonly #run: Rehearsal
+  readonly #run: PlacementParts
   /** The nodes of each slot's pods. */
   #saved: ReadonlyMap<string, readonly string[]> = new Map()
   /** By replacementKeyOf(), the nodes that restore() has yet to fill. */
   readonly #vacancies = new Map<string, string[]>()
+  /** When the first pod of each disk was created. */
+  readonly #firstUseMs = new Map<string, number>()
 
-  constructor(run: Rehearsal) {
+  constructor(run: PlacementParts) {
     this.#run = run
   }
 
@@ -42,22 +53,15 @@ export class Placement {
     this.#saved = new Map([...this.#movable()].map(([slot, pods]) => [slot, pods.map(nodeOf)]))
   }
 
-  /** Replaces the pods that have moved since save(). One that no longer fits on its node goes where the scheduler puts it. */
-  async restore(step: string): Promise<void> {
-    const run = this.#run
+  /** Calls `replace` with the pods that have moved since save(), and meanwhile steers their replacements back. */
+  async restore(replace: (moved: readonly TrackedPod[]) => Promise<void>): Promise<void> {
     const moved = [...this.#movable()].flatMap(([slot, pods]) => {
       const vacant = [...(this.#saved.get(slot) ?? [])]
       const surplus = pods.filter((one) => !take(vacant, nodeOf(one))).slice(0, vacant.length)
       for (const { pod } of surplus) this.#vacancies.set(replacementKeyOf(pod), vacant)
       return surplus
     })
-    if (moved.length === 0) return
-    run.ledger.beginPhase(step, 'restore placement')
-    // The old pods could keep their replacements off a node.
-    await run.sim.supervisor.stopChild(schedulerActor)
-    await run.deletePods(moved)
-    await run.sim.supervisor.restart(schedulerActor)
-    await run.settle()
+    if (moved.length > 0) await replace(moved)
     this.#vacancies.clear()
   }
 
@@ -73,8 +77,11 @@ export class Placement {
     if (pod.spec?.affinity?.podAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.length) return feasible
     const zoneOf = ({ name }: NodeInfo): string | undefined => pods.nodes.get(name)?.zone
     for (const disk of disks.of(pod)) {
+      const firstUseMs = this.#firstUseMs.get(disk.id) ?? pods.createdMs(pod)
+      this.#firstUseMs.set(disk.id, firstUseMs)
       const holder = feasible.find((node) => [...node.pods.values()].some((one) => isActive(one.pod) && disks.isUsedBy(one.pod, disk)))
       if (!holder) continue
+      if (disk.waitsForPod && pods.createdMs(pod) < firstUseMs + provisioningMs) return [holder]
       // An assumed node stands for all the nodes of its zone.
       const others = feasible.filter((node) => node !== holder && !(disk.isZonal && spec.hasOwnNodes && zoneOf(node) !== zoneOf(holder)))
       return others.length > 0 ? others : [holder]

@@ -50,6 +50,11 @@ export class PodTracker {
     return [...this.#present.values()].filter((one) => workload === undefined || one.workload === workload)
   }
 
+  /** A pod that has not been observed yet is new. */
+  createdMs({ metadata }: Pod): number {
+    return this.#present.get(metadata.uid ?? '')?.states[0]?.atMs ?? this.#now()
+  }
+
   observePod(pod: KubeObject & Pod, isDeleted: boolean, cluster: ClusterState): TrackedPod {
     let tracked = this.#present.get(uidOf(pod))
     if (!tracked) {

@@ -54,7 +54,7 @@ export class Rehearsal {
   readonly ledger: Ledger
   readonly installer: Installer
   readonly disks: Disks
-  readonly placement = new Placement(this)
+  readonly placement: Placement = new Placement(this)
   readonly watchers = new Set<Watcher>()
   /** The manifests of the workloads, by identityOf(). */
   readonly applied = new Map<string, KubeObject>()
@@ -77,7 +77,7 @@ export class Rehearsal {
     )
     this.ledger = new Ledger(sim, this.pods)
     this.installer = new Installer(sim.client)
-    this.disks = new Disks(this.cluster, this.pods, spec)
+    this.disks = new Disks(this.cluster, this.pods, spec, () => this.ledger.now())
     this.rest = new Rest({
       sim,
       longestWaitMs: spec.longestWaitMs,

@@ -75,8 +75,31 @@ t.test('the remedy can be applied as an upgrade', async (t) => {
 })
 
 t.test('replicas cannot share a disk', async (t) => {
-  const objects = [...provisioned('two'), user('two', { replicas: 2 }), ...provisioned('grows'), user('grows'), autoscaler('grows', 1, 2)]
+  const objects = [
+    ...bound('two', csi('a')),
+    user('two', { replicas: 2 }),
+    ...provisioned('grows'),
+    user('grows'),
+    autoscaler('grows', 1, 2),
+  ]
   t.same((await rehearse(objects, { steps: ['scale'] })).found, ['never-ready two', 'scale-stuck grows'])
+})
+
+t.test('a Job cannot count on getting a shared disk first', async (t) => {
+  const job = (name, pod = {}) => [...bound(name, csi(name)), user(`${name}-job`, { kind: 'Job', claimName: name, pod })]
+  const objects = [...job('shared'), ...job('own'), ...job('beside', affinity('podAffinity', 'beside')), user('beside'), user('shared')]
+  const { found, findings } = await rehearse(objects, { steps: ['install'], seeds: 2 })
+  t.same([found, findings[0]?.seeds.length], [['never-ready shared-job'], 2])
+})
+
+t.test('pods that wait for the same new volume start on one node, until a rollout', async (t) => {
+  const once = [...provisioned('once'), user('job', { kind: 'Job', claimName: 'once' }), user('once', noSurge)]
+  const { found, findings } = await rehearse([...once, ...provisioned('two'), user('two', { replicas: 2 })], {
+    steps: ['restart'],
+    seeds: 3,
+  })
+  t.same([found, findings[0]?.seeds.length], [['rollout-stuck two'], 3])
+  t.notMatch(findings[0]?.remedy, /maxSurge/)
 })
 
 t.test('a zonal disk is safe only if the input shows that its zone has one node', async (t) => {

@@ -190,7 +190,7 @@ export async function diagnose(
     why,
     field: [...podSpecPath(workload), ...field],
     because: cause.because,
-    remedy: remedyOf(cause, surges),
+    remedy: remedyOf(cause, surges && (cause !== singleAttach || replicasOf(workload) === 1)),
     isGuess: !spec.hasOwnNodes && (cause === capacity || (isOnePerNode(workload, reasons) && replicasOf(workload) > spec.nodes.length)),
     reasons,
   }

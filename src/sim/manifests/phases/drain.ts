@@ -16,6 +16,7 @@ import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import { type Rehearsal, Stalled } from '../rehearsal.js'
 import type { PodState } from '../types.js'
 import { runPhase } from './phase.js'
+import { restorePlacement } from './restore.js'
 
 type Budget = KubeObject & PodDisruptionBudget
 
@@ -71,7 +72,7 @@ function startMsOf({ states }: TrackedPod): number {
 async function drainAlone(run: Rehearsal, groups: readonly Group[], selected: readonly string[]): Promise<void> {
   const workloads = workloadsOf(groups.flatMap(({ members }) => members)).filter((name) => !run.broken.has(name))
   if (workloads.length === 0) return
-  await run.placement.restore('drain')
+  await restorePlacement(run, 'drain')
   const watch = new AvailabilityWatch(run, 'drain')
   await runPhase(run, { ...phase, title: 'drain again' }, async () => {
     for (const workload of workloads) {

@@ -8,6 +8,7 @@ import { isKind, replicasOf } from '../objects.js'
 import { nodeOf } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { runPhase } from './phase.js'
+import { restorePlacement } from './restore.js'
 
 export type Scope = 'node' | 'zone'
 
@@ -38,7 +39,7 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   domains.delete('')
   if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
   await run.stopAutoscaling()
-  await run.placement.restore(`stop-${scope}`)
+  await restorePlacement(run, `stop-${scope}`)
   const load = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
   const [busiest = ''] = [...domains.keys()].sort((a, b) => (load.get(b)?.length ?? 0) - (load.get(a)?.length ?? 0))
   const critical = [...concentrated(run, scope, vital)].flatMap(([name, domain]) =>
@@ -52,7 +53,7 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
     await runPhase(run, phase, () => stop(run, scope, domain, domains.get(domain) ?? [], domain === busiest))
     await watch.finish(excuseOf)
     // A short stop moves the pods that tolerate it for only a few seconds.
-    if (domain !== busiest) await run.placement.restore(phase.step)
+    if (domain !== busiest) await restorePlacement(run, phase.step)
   }
 }
 
