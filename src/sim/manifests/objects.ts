@@ -94,3 +94,7 @@ export function isManifestOf(written: KubeObject, { kind, metadata }: Pick<KubeO
 }
 
 export const namespaceObject = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+
+/** These would change how the API server treats the other objects. */
+export const extendsServer = ({ apiVersion }: KubeObject): boolean =>
+  /^(admissionregistration|apiregistration|flowcontrol\.apiserver)\.k8s\.io\//.test(apiVersion)

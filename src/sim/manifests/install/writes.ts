@@ -6,7 +6,18 @@ import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { some } from '../../../checks/report/parts.js'
 import { affectsPods } from '../input/entries.js'
 import { isStandIn } from '../input/stand-ins.js'
-import { containersIn, identityOf, isKind, isWorkload, namespaceObject, numberAt, podSpecOf, replicasOf, scales } from '../objects.js'
+import {
+  containersIn,
+  extendsServer,
+  identityOf,
+  isKind,
+  isWorkload,
+  namespaceObject,
+  numberAt,
+  podSpecOf,
+  replicasOf,
+  scales,
+} from '../objects.js'
 import type { HelmFailure, HelmWrite } from '../recording.js'
 import { withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
@@ -40,12 +51,18 @@ export async function repeatWrite(progress: Progress, write: HelmWrite): Promise
   const { run, step } = progress
   const { object } = write
   const { namespace } = run.installer.scoped(object).metadata
-  if (run.installer.isCustom(object)) run.ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
+  assumeInert(run, object)
   const lacksNamespace = namespace && run.installer.typeOf(object) && !run.live(namespaceObject(namespace))
   if (!affectsPods(object) && !lacksNamespace) return run.ledger.hit(step)
   await writeOne(progress, object, write)
   // Real controllers win these races against Helm.
   if (isKind(object, 'Namespace', 'ResourceQuota') || (step === 'install' && isKind(object, 'apps/DaemonSet'))) await run.sleep(1_000)
+}
+
+export function assumeInert({ ledger, installer }: Rehearsal, object: KubeObject): void {
+  if (installer.isCustom(object)) ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
+  if (extendsServer(object))
+    ledger.assumed.add('These change and refuse no request while their servers are up', describeObject(installer.scoped(object)))
 }
 
 async function writeOne({ run, step, written, release }: Progress, object: KubeObject, write?: HelmWrite): Promise<void> {

@@ -10,7 +10,7 @@ import { isStandIn } from '../input/stand-ins.js'
 import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
-import { identityOf, isBatch, isTemporary, replicasOf } from '../objects.js'
+import { identityOf, isBatch, isTemporary, numberAt, replicasOf } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { runPhase } from './phase.js'
 
@@ -72,9 +72,14 @@ async function deploy(progress: Progress): Promise<void> {
 
 async function removeTemporary(run: Rehearsal): Promise<void> {
   const workloads = run.workloads()
-  const finished = [...workloads, ...workloads.flatMap((one) => run.cluster.dependents(uidOf(one), 'batch/Job'))].filter(isTemporary)
+  const jobsOf = (one: KubeObject): KubeObject[] =>
+    run.cluster
+      .dependents(uidOf(one), 'batch/Job')
+      .filter((job) => isTemporary(job) || numberAt(one, 'spec', 'successfulJobsHistoryLimit') === 0)
+  const finished = [...workloads.filter(isTemporary), ...workloads.flatMap(jobsOf)]
   for (const object of finished) await run.installer.delete(object)
-  if (finished.length > 0 && run.ledger.isOld) run.ledger.assumed.add('Jobs with ttlSecondsAfterFinished are gone before the upgrade')
+  if (workloads.some(isTemporary) && run.ledger.isOld)
+    run.ledger.assumed.add('Jobs with ttlSecondsAfterFinished are gone before the upgrade')
   if (finished.length > 0) await run.settle()
 }
 

@@ -1,17 +1,13 @@
 /** Has the API server validate the objects that the installation left out or changed, and their upgrade. */
 import type { KubeObject } from '../../../api/meta/object.js'
-import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
+import { groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../lean.js'
 import { affectsPods } from '../input/entries.js'
-import { reportRefusal } from '../install/writes.js'
-import { identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
+import { assumeInert, reportRefusal } from '../install/writes.js'
+import { extendsServer, identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
 import { type Refusal, withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { rangeOf, withoutIpv6 } from '../service-ranges.js'
-
-/** These would change how the API server treats the other objects. */
-const extendsServer = ({ apiVersion }: KubeObject): boolean =>
-  /^(admissionregistration|apiregistration|flowcontrol\.apiserver)\.k8s\.io\//.test(apiVersion)
 
 export async function validate(run: Rehearsal): Promise<void> {
   const {
@@ -86,8 +82,8 @@ const report = (run: Rehearsal, object: KubeObject, refusal: Refusal, previous: 
 
 async function validateOne(run: Rehearsal, object: KubeObject, created: Map<string, KubeObject>): Promise<void> {
   const { ledger, installer, spec } = run
+  assumeInert(run, object)
   if (installer.isCustom(object)) {
-    ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
     const definition = run.cluster
       .all('apiextensions.k8s.io/CustomResourceDefinition')
       .find((one) => valueAt(one, 'spec', 'names', 'kind') === object.kind)
@@ -97,7 +93,6 @@ async function validateOne(run: Rehearsal, object: KubeObject, created: Map<stri
       (spec.upgrade ?? spec.release).passive.some(({ kind }) => kind === 'MutatingWebhookConfiguration')
     if (!installer.typeOf(object) || hasWebhook) return ledger.assumed.add('These kinds of custom resource are valid', object.kind)
   }
-  if (extendsServer(object)) ledger.assumed.add('These change and refuse no request', describeObject(installer.scoped(object)))
   const isDryRun = extendsServer(object) || (isHook(object) && !isDefinition(object))
   const refusal = await installer.apply(object, isDryRun)
   ledger.hit('validate')
