@@ -106,6 +106,7 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
 ]
 /** A violation of a load rule is appended to an existing module. */
 const plantedLoads: readonly (readonly [rule: string, file: string, text: string])[] = [
+  ['helm-loads-no-component', 'src/helm/drivers/server.ts', "export * from '../../scheduler/actor.js'\n"],
   ['main-thread-loads-no-component', 'src/cluster/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
   ['behaviours-reach-no-driver', 'src/store/mvcc/keyspace.ts', "export * from '../drivers/disk.js'\n"],
   ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../kernel/thread/platform.js'\n"],

@@ -169,8 +169,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
   playground: { may: [...apiClient, 'checks', 'chaos', 'trace', 'sim'] },
   helm: {
-    may: ['base', 'api', 'client', 'checks', 'cluster', 'apiserver:protocol', 'apiserver:router', 'sim:recordings'],
-    parts: { charts: ['drivers/record', 'drivers/templates'] },
+    may: ['base', 'api', 'client', 'checks', 'cluster', 'apiserver:protocol', 'sim:recordings'],
+    parts: { charts: ['drivers/load', 'drivers/templates'] },
   },
   jobs: {
     may: [
@@ -181,9 +181,9 @@ export const layers: Readonly<Record<string, Layer>> = {
       'sim:scenarios',
       'user-actors:scenarios',
       ...['client:files', 'cluster:entries', 'cluster:manifests', 'sim:manifests'],
-      ...['sim:recordings', 'helm:charts'],
+      'helm:charts',
     ],
-    parts: { scenarios: ['scenario-file'], manifests: ['drivers/manifest-check'] },
+    parts: { scenarios: ['scenario-file'], manifests: ['drivers/manifest-check', 'drivers/manifest-input', 'drivers/library-caller'] },
   },
   hunt: {
     may: [
@@ -269,7 +269,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'kernel:files',
         'kernel:commands',
       ],
-      ...['sim:runs', 'sim:scenarios', 'sim:tools', 'sim:manifests', 'jobs:scenarios', 'jobs:manifests'],
+      ...['sim:runs', 'sim:scenarios', 'sim:tools', 'sim:manifests', 'jobs:scenarios', 'jobs:manifests', 'helm:charts'],
     ],
   },
 }

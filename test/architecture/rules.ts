@@ -165,6 +165,12 @@ export const loads: readonly Separation[] = [
     /^src\/((raft|store|apiserver|controllers|scheduler|node)\/|sim\/(run|simulation)[.]ts$)/,
   ),
   never(
+    'helm-loads-no-component',
+    "its cluster's components have their own threads",
+    /^src\/helm\//,
+    /^src\/((raft|store|apiserver|scheduler)\/|sim\/(run|simulation)[.]ts$)/,
+  ),
+  never(
     'behaviours-reach-no-driver',
     'every behaviour can run under the simulator',
     /^src\/(?!kernel\/).+\/(actor|controller)[.]ts$/,
