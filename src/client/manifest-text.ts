@@ -17,8 +17,8 @@ export interface SourceLocation {
 /** One object of the input. */
 export interface Manifest {
   readonly object: KubeObject
-  /** Set if Helm rendered it: 'chart' with the cluster's API versions, and 'output' perhaps without. */
-  readonly helm?: 'chart' | 'output'
+  /** Set for the output of `helm template`, which may not have known the cluster's API versions. */
+  readonly helm?: 'output'
   /** Where the field is written, or else its nearest parent. */
   locate(field: FieldPath): SourceLocation
 }

@@ -59,6 +59,9 @@ export {
   services,
   statefulSets,
 } from '../client/resources.js'
+
+import { library } from '../jobs/drivers/library-caller.js'
+
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaustive.js'
 export { manifestReportHtml } from '../sim/manifests/report/html.js'
@@ -211,7 +214,7 @@ export async function checkManifests(source: ManifestSource, options: CheckManif
     onProgress: callback,
   })
   const given: CheckManifestsOptions = Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== null))
-  return checkManifestSource(source, { ...given, seed: given.seed?.toString() })
+  return checkManifestSource(source, { ...given, seed: given.seed?.toString() }, library)
 }
 
 interface Found {

@@ -1,6 +1,6 @@
 /** The files, processes and sockets that a hunt uses. The files in drivers/ supply them. */
 
-import type { ApiGateway, GatewayOptions } from '../cluster/drivers/gateway.js'
+import type { ApiGateway, GatewayOptions } from '../cluster/gateway.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
@@ -18,7 +18,7 @@ export interface Launcher {
   startProcess(command: readonly string[], options: ProcessOptions): RunningProcess
 }
 
-export interface Gateway extends Omit<ApiGateway, 'server'> {
+export interface Gateway extends ApiGateway {
   /** Also listens on a new loopback, at the same address. Rejects if the machine does not allow that. */
   openLoopback(simulated?: SimulatedNetwork): Promise<Loopback>
 }

@@ -10,6 +10,7 @@ import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
 import { manifestMiBMax, type ReadOptions, readPath, readText } from '../../cluster/handle/drivers/manifests.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../jobs/drivers/manifest-check.js'
+import type { Caller } from '../../jobs/drivers/manifest-input.js'
 import { makeDirectory } from '../../kernel/drivers/make-directory.js'
 import { manifestReportText } from '../../sim/manifests/report/text.js'
 import type { Manifest, ManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
@@ -28,7 +29,7 @@ interface ManifestFlags extends CheckManifestsOptions {
 const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
-export async function simManifests(flags: ManifestFlags): Promise<number> {
+export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
   if (pathsOf(flags).filter((path) => path === '-').length > 1)
     throw new CodedError('InvalidOption', 'Cannot use - twice: standard input can be read only once')
   await checkOutputs(flags)
@@ -36,7 +37,11 @@ export async function simManifests(flags: ManifestFlags): Promise<number> {
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort(128 + os.signals[name]))
   const { signal } = stopped
   try {
-    const checking = checkManifestSource(flags.manifests ?? [], { ...flags, signal, onProgress: showProgress }, { read, nameOf: flagOf })
+    const checking = checkManifestSource(
+      flags.manifests ?? [],
+      { ...flags, signal, onProgress: showProgress },
+      { read, nameOf: flagOf, loadRecorder },
+    )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
     await writeResult(flags, result)
     return simExitCodes[result.outcome]

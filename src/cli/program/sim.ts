@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { loadRecorder } from '../../helm/drivers/load.js'
 import { integer, integers, type Run, repeated } from './arguments.js'
 import { manifestGroup } from './flag-groups.js'
 
@@ -63,7 +64,7 @@ export function addSim(program: Command, run: Run): void {
       run(async () => {
         const hasManifests = (options.manifests ?? options.chart) !== undefined
         refuseUnusedFlags(command, hasManifests)
-        if (hasManifests) return (await import('../commands/sim-manifests.js')).simManifests(options)
+        if (hasManifests) return (await import('../commands/sim-manifests.js')).simManifests(options, loadRecorder)
         return (await import('../commands/sim.js')).sim(options)
       }),
     )

@@ -7,48 +7,19 @@ import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
-import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import { readAtMost } from '../../base/bytes.js'
 import { apiServerNames, routerAddresses } from '../../base/cluster-names.js'
 import { lingerMsMax } from '../../base/linger.js'
+import type { ApiGateway, GatewayClient, GatewayOptions } from '../gateway.js'
 import { issueByClusterCa } from '../handle/drivers/test-certificates.js'
 import type { Started } from '../lifecycle.js'
-
-export interface GatewayOptions {
-  readonly name: string
-  /** The default namespace in the kubeconfig. */
-  readonly namespace: string
-  /** The user of exec, attach and port-forward connections, which go straight to the API server. */
-  readonly user: { readonly name: string; readonly groups: readonly string[] }
-  /** Throwing breaks the connection. */
-  serve(request: ApiRequest, signal: AbortSignal, client: GatewayClient): AsyncIterable<ApiFrame>
-  /** Serves pods on this port. Their own tokens are then accepted instead of the gateway's. */
-  readonly pods?: { readonly port: number; authenticate(token: string): Promise<GatewayClient | undefined> }
-}
-
-export interface GatewayClient {
-  readonly user: GatewayOptions['user']
-  /** The pod that its token is bound to. */
-  readonly pod?: string | undefined
-}
-
-export interface ApiGateway {
-  readonly server: Server
-  /** The command of the client's latest exec in a pod. */
-  lastExec(): string | undefined
-  readonly kubeconfigPath: string
-  readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
-  /** Breaks the connections of one pod, or all. */
-  disconnect(pod?: string): void
-  close(): void
-}
 
 const host = '127.0.0.1'
 /** Above the API server's limit, so that a client normally gets the API server's error. */
 const bodyBytesMax = 4 * 2 ** 20
 const localHeaders = ['authorization', 'connection', 'keep-alive', 'transfer-encoding', 'accept-encoding']
 
-export async function openApiGateway(cluster: Started, options: GatewayOptions): Promise<ApiGateway> {
+export async function openApiGateway(cluster: Started, options: GatewayOptions): Promise<ApiGateway & { readonly server: Server }> {
   const { pki, directory } = cluster.environment
   const { name, namespace, user, pods } = options
   const names = pods ? { ipAddresses: [routerAddresses.host], dnsNames: apiServerNames } : { ipAddresses: [host] }

@@ -1,6 +1,6 @@
 /** Has the user's Helm install and upgrade a chart on a temporary cluster, and returns what it did. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { type ApiFrame, type ApiRequest, userOfActor } from '../../apiserver/protocol.js'
+import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import { defined } from '../../base/assert.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { grouped } from '../../base/lists.js'
@@ -128,7 +128,7 @@ async function runRecorded(
         broken.abort(new CodedError('Internal', `Cannot serve Helm's ${request.method} ${request.path}: ${messageOf(cause)}`, { cause }))
     }
   }
-  const gateway = await openApiGateway(system, { name: 'helm', namespace: release.namespace, user: userOfActor('cluster', ''), serve })
+  const gateway = await openApiGateway(system, { name: 'helm', namespace: release.namespace, user: { name: 'helm', groups: [] }, serve })
   const command = release.isUpgrade ? ['upgrade'] : ['install', '--create-namespace']
   const signal = AbortSignal.any([broken.signal, release.signal ?? broken.signal])
   const { error } = await runHelm({ ...release, signal }, [...command, ...chartArguments(release)], gateway.kubeconfigPath).finally(() => {

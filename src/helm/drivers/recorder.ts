@@ -1,9 +1,8 @@
 /** Passes the requests of one Helm command to the API server, and keeps its writes, waits and refusals. */
 import { exactJson } from '../../api/codec/exact-json.js'
 import { ordered, parseJson } from '../../api/codec/json-text.js'
-import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
-import { type RequestInfo, requestInfo } from '../../apiserver/pipeline/router.js'
 import type { ApiFrame, ApiRequest, ApiResponse } from '../../apiserver/protocol.js'
 import type { Transport } from '../../client/transport.js'
 import type { Cluster } from '../../cluster/types.js'
@@ -54,11 +53,10 @@ export class Recorder {
 
   async *serve(request: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
     const query = new URLSearchParams(request.path.slice(pathOf(request).length))
-    const info = requestInfo(request.method, pathOf(request), query)
-    if (request.method === 'GET') await this.#beforeRead(info)
-    else if (isReleaseRecord(request, info)) this.hasRevision = true
+    if (request.method === 'GET') await this.#beforeRead(request)
+    else if (isReleaseRecord(request)) this.hasRevision = true
     else if (!query.has('dryRun')) {
-      const { body: bytes, ...head } = await (info.verb === 'delete' ? this.#delete(request) : this.#write(request, info))
+      const { body: bytes, ...head } = await (request.method === 'DELETE' ? this.#delete(request) : this.#write(request))
       return yield* [{ head }, { bytes }]
     }
     const { chunks, ...head } = await this.#transport.open(request, { signal })
@@ -67,8 +65,8 @@ export class Recorder {
   }
 
   /** Helm waits for a hook by listing and watching it. The hook succeeds at once here, and the runs find out whether it can. */
-  async #beforeRead({ verb }: RequestInfo): Promise<void> {
-    if (verb !== 'list' && verb !== 'watch') return
+  async #beforeRead(request: ApiRequest): Promise<void> {
+    if (!/\/(jobs|pods)$/.test(pathOf(request))) return
     for (const object of this.#unfinishedHooks.splice(0)) {
       this.#requests.push({ type: 'wait', object })
       await completeHook(this.#cluster, object)
@@ -89,12 +87,12 @@ export class Recorder {
     return response
   }
 
-  async #write(request: ApiRequest, info: RequestInfo): Promise<ApiResponse> {
+  async #write(request: ApiRequest): Promise<ApiResponse> {
     const isApply = request.headers?.['content-type']?.startsWith('application/apply-patch')
-    const type: HelmWrite['type'] = info.verb === 'create' ? 'create' : isApply ? 'apply' : 'patch'
+    const type: HelmWrite['type'] = request.method === 'POST' ? 'create' : isApply ? 'apply' : 'patch'
     const sent = decode(request.body)
     const existing = type === 'create' ? undefined : await this.#read(request)
-    const target = existing ?? { ...sent, apiVersion: apiVersionOf(info) }
+    const target = existing ?? sent
     const response = await this.#send(request, target, sent)
     if (!isOk(response)) {
       this.refused.push({ object: target, exists: existing !== undefined, status: decode<Status>(response.body) })
@@ -127,7 +125,7 @@ export class Recorder {
 }
 
 /** Helm keeps each revision in a Secret. It sends only that Secret in protobuf, and older versions send it in JSON. */
-const isReleaseRecord = ({ method, headers, body }: ApiRequest, { resource }: RequestInfo): boolean =>
-  resource === 'secrets' &&
+const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
+  /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/.test(path) &&
   method !== 'DELETE' &&
   (Boolean(headers?.['content-type']?.includes('protobuf')) || decode(body)['type'] === 'helm.sh/release.v1')

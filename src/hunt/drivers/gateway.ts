@@ -1,5 +1,6 @@
 /** A gateway that a command can also reach from a network of its own. */
-import { type GatewayOptions, openApiGateway } from '../../cluster/drivers/gateway.js'
+import { openApiGateway } from '../../cluster/drivers/gateway.js'
+import type { GatewayOptions } from '../../cluster/gateway.js'
 import type { Started } from '../../cluster/lifecycle.js'
 import type { Gateway } from '../ports.js'
 import { openLoopback } from './operator/loopback.js'

@@ -4,7 +4,7 @@
  */
 import { type ApiFrame, type ApiRequest, userOfActor } from '../../apiserver/protocol.js'
 import { type Clock, sleep } from '../../base/clock.js'
-import type { GatewayClient } from '../../cluster/drivers/gateway.js'
+import type { GatewayClient } from '../../cluster/gateway.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Started } from '../../cluster/lifecycle.js'
 import type { Cluster } from '../../cluster/types.js'

@@ -7,12 +7,11 @@ import { readDocument } from '../../client/drivers/user-file.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
-import { runManifestCheck } from '../../sim/manifests/check.js'
+import { checkFailOn, runManifestCheck } from '../../sim/manifests/check.js'
 import { isFindingId } from '../../sim/manifests/finding-id.js'
-import { checkFailOn } from '../../sim/manifests/rules.js'
 import type { AcceptedManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { type Caller, library, type ManifestInputOptions, readInput } from './manifest-input.js'
+import { type Caller, type ManifestInputOptions, readInput } from './manifest-input.js'
 
 export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
@@ -27,11 +26,7 @@ const acceptedEntry = object({
 /** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
 const idleMs = 60_000
 
-export async function checkManifestSource(
-  source: ManifestSource,
-  options: CheckManifestsOptions,
-  caller: Caller = library,
-): Promise<ManifestResult> {
+export async function checkManifestSource(source: ManifestSource, options: CheckManifestsOptions, caller: Caller): Promise<ManifestResult> {
   const { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress, signal } = options
   const concurrency = availableParallelism()
   const pool = createJobPool({ entry: jobsEntry, threadsMax: concurrency, idleMs })

@@ -6,11 +6,11 @@ import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { unreadable } from '../../client/drivers/user-file.js'
 import type { HelmRelease } from '../../cluster/handle/drivers/helm.js'
-import { partsOf, pathOf, readPart } from '../../cluster/handle/drivers/manifests.js'
+import { partsOf, pathOf, type readPart } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
+import type { loadRecorder } from '../../helm/drivers/load.js'
 import { emptyChart, renderChart } from '../../helm/drivers/templates.js'
-import type { CheckInput } from '../../sim/manifests/input/gitops.js'
-import type { ChartRecording } from '../../sim/manifests/recording.js'
+import { type CheckInput, decrypted } from '../../sim/manifests/check.js'
 import type { Manifest, ManifestCheckOptions } from '../../sim/manifests/types.js'
 import { ManifestFilter } from './manifest-filter.js'
 
@@ -33,21 +33,21 @@ export interface ManifestInputOptions extends ManifestCheckOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** What differs between the command line and the library. */
+/** What the command line or the library supplies. */
 export interface Caller {
   readonly read: typeof readPart
   /** Names an option in errors. */
   readonly nameOf: (option: string) => string
+  readonly loadRecorder: typeof loadRecorder
 }
 
-export const library: Caller = { read: readPart, nameOf: (option) => `the ${option} option` }
 const helmTimeoutMs = 120_000
 
 export async function readInput(
   source: ManifestSource,
   options: ManifestInputOptions,
-  { read, nameOf }: Caller = library,
-): Promise<CheckInput & { readonly recording?: ChartRecording }> {
+  { read, nameOf, loadRecorder }: Caller,
+): Promise<CheckInput> {
   checkCharts(source, options, nameOf)
   const { chart, upgradeTo, kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
   const filter = new ManifestFilter(options.exclude ?? [], nameOf)
@@ -64,7 +64,7 @@ export async function readInput(
   const upgrade = nextChart === undefined ? undefined : releaseOf(nextChart, options, [...plain, ...(next ?? [])], true)
   if (install && (upgrade || !next)) {
     onProgress?.(`Helm is installing ${upgrade ? 'and upgrading ' : ''}the chart`)
-    const { recordChart } = await import('../../helm/drivers/record.js')
+    const recordChart = await loadRecorder()
     return { manifests: plain, upgradeTo: next, remarks, recording: await recordChart(install, upgrade, kubernetesVersion) }
   }
   // Helm cannot upgrade from manifests or to them, so a chart on one side is only rendered.
@@ -110,7 +110,7 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
   return {
     ...{ chart, name, namespace, values, set, isUpgrade, signal },
     kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
-    installed: others.map(({ object }) => object),
+    installed: decrypted(others).map(({ object }) => object),
     timeoutMs: helmTimeoutMs,
     wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
   }

@@ -12,15 +12,16 @@ import { findingId } from './finding-id.js'
 import { asDelivered, type CheckInput } from './input/gitops.js'
 import { type Prepared, prepare } from './input/prepare.js'
 import { isWorkload, itemsOf, podSpecOf } from './objects.js'
-import type { ChartRecording } from './recording.js'
 import type { RehearsalReport } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
 import { selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
+export { type CheckInput, decrypted } from './input/gitops.js'
+export { checkFailOn } from './rules.js'
+
 export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
-  readonly recording?: ChartRecording | undefined
   readonly accepted?: readonly AcceptedManifestFinding[] | undefined
   /** Calls executeRun() on some thread. A rejection ends the check. */
   readonly execute: (spec: RunSpec) => Promise<RunResult>

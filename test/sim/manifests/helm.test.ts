@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { readInput } from '../../../src/jobs/drivers/manifest-input.js'
 import { object, service, workload } from './objects.js'
+import { readInput } from './read-input.js'
 import { rehearse } from './rehearse.js'
 import { claim, hook, job, secret, using } from './release-objects.js'
 import { needs } from './samples.js'
@@ -169,7 +169,12 @@ t.test('an accepted failure of the installation does not pass the upgrade', opti
 t.test('a chart sees its options, and the manifests beside it', options, async (t) => {
   const about = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: about}
 data: {text: "{{ .Release.Name }} {{ .Release.IsUpgrade }} {{ .Capabilities.KubeVersion.Minor }} {{ .Values.n }} {{ (lookup "v1" "Secret" "shop" "db").kind }}"}`
-  const beside = [secret('db'), web, secret('Bad'), widget]
+  const beside = [
+    object('v1', 'Secret', 'db', { data: { key: 'ENC[AES256_GCM,data:AAAA]' }, sops: { version: '3.9.0' } }),
+    web,
+    secret('Bad'),
+    widget,
+  ]
   const { recording, found } = await check(t, [about], [about], {
     beside,
     set: ['n=3'],

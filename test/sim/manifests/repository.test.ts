@@ -3,7 +3,7 @@ import { join, sep } from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
 import { checkManifestSource } from '../../../src/jobs/drivers/manifest-check.js'
-import { readInput } from '../../../src/jobs/drivers/manifest-input.js'
+import { readInput } from './read-input.js'
 import { chart, deployment, needs } from './samples.js'
 
 const named = (name: string) => deployment.replaceAll('web', name)

@@ -1,7 +1,7 @@
 /** What a check reads from files, kustomizations and charts, and where it locates their fields. */
 import { join, relative } from 'node:path'
 import t from 'tap'
-import { readInput } from '../../../src/jobs/drivers/manifest-input.js'
+import { readInput } from './read-input.js'
 import { budget, chart, deployment, needs } from './samples.js'
 
 const replicas = ['spec', 'replicas']

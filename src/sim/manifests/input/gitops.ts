@@ -13,6 +13,7 @@ import { type InputRemarks, listLines, type Skipped } from './remarks.js'
 import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
+  /** With a recording, these surround the chart. */
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
   readonly recording?: ChartRecording | undefined
@@ -60,6 +61,10 @@ export function asDelivered(
   return { manifests, upgradeTo, remarks: { ...remarks, assumed: [...remarks.assumed, ...delivery.assumed.lines()], notChecked } }
 }
 
+/** With placeholders for what SOPS has encrypted. */
+export const decrypted = (manifests: readonly Manifest[]): Manifest[] =>
+  manifests.flatMap((one) => resolved(one, { assumed: new Assumptions(), leftOut: [], usesFlux: false, namespace: '' }) ?? [])
+
 const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
 
 /** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
@@ -79,7 +84,7 @@ function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[
 function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery): Manifest | undefined {
   const { sops, ...rest } = manifest.object
   // Without its `sops` field, nothing can decrypt an object.
-  const hasSops = isRecord(sops) && manifest.helm !== 'chart'
+  const hasSops = isRecord(sops)
   const given = hasSops ? (rest as KubeObject) : manifest.object
   const substitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'
   if (!hasSops && !(substitutes && unknownFields(given, hasVariable).length > 0)) return manifest

@@ -17,23 +17,16 @@ import {
   scales,
   valueAt,
 } from '../objects.js'
-import type { ChartRecording } from '../recording.js'
 import { type RehearsalSpec, type Sighting, sizeLimits } from '../rehearsal-spec.js'
 import { allSteps } from '../steps.js'
-import type { Manifest, ManifestCheckOptions, SourceLocation } from '../types.js'
+import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
 import { Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
+import type { CheckInput } from './gitops.js'
 import { ownNode } from './own-nodes.js'
 import { objectsOf } from './plan.js'
 import { completeReleases, planReleases } from './releases.js'
-
-interface Input {
-  /** With a recording, these surround the chart. */
-  readonly manifests: readonly Manifest[]
-  readonly upgradeTo?: readonly Manifest[] | undefined
-  readonly recording?: ChartRecording | undefined
-}
 
 export interface Prepared {
   /** With every step. */
@@ -48,7 +41,7 @@ export interface Prepared {
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
 
 /** Throws 'InvalidManifest'. */
-export function prepare({ manifests, upgradeTo, recording }: Input, options: ManifestCheckOptions): Prepared {
+export function prepare({ manifests, upgradeTo, recording }: CheckInput, options: ManifestCheckOptions): Prepared {
   const { namespace = 'default', kubernetesVersion } = options
   if (!recording && manifests.length === 0) refuse('the input has no Kubernetes object')
   if (!recording && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')

@@ -30,7 +30,7 @@ function lackOf({ run, release, remaining }: Progress, need: Need): Lack | undef
   const clause = deleted ? deletionClause(deleted) : release.absent[identity]
   const remedy = deleted
     ? `Keep ${name} for as long as pods need it, or change the reference.`
-    : `Correct the name, or create the object. If ${name} is made elsewhere, add an empty one to the manifests of the check.`
+    : `Correct the name, or create the object. If ${name} is made elsewhere, add it to the manifests of the check.`
   return clause ? { ...need, text: `${name}, ${clause}`, remedy } : undefined
 }
 
