@@ -274,7 +274,7 @@ export const filters = {
   'before-upgrade': {
     hides: 'problems of the version before the upgrade',
     objects: 'The old manifests',
-    when: 'Until the upgrade starts',
+    when: 'Until the upgrade starts, unless they keep Helm from installing a chart',
     why: 'The upgrade may repair them',
   },
   'follow-on-outage': {

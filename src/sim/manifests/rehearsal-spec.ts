@@ -58,7 +58,7 @@ export interface RehearsalSpec {
 export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'object' | 'story' | 'why' | 'remedy' | 'workloads'> {
   /** The path of the field to change. */
   readonly field: FieldPath
-  /** Whether it is only a note, which never fails the check. */
+  /** Whether it is only a note, which does not fail the check by default. */
   readonly isNote: boolean
   /** The kind of step in which it was seen. */
   readonly step: string
