@@ -63,6 +63,18 @@ export class Installer {
     return type !== undefined && (await refusalIn(this.#client.create(type, this.scoped(object)))) === undefined
   }
 
+  /** The internal error, such as a failed call of a webhook, that creating the object would end in. */
+  async serverErrorOf(object: KubeObject): Promise<string | undefined> {
+    const type = this.typeOf(object)
+    try {
+      if (type) await this.#client.create(type, this.scoped(object), { dryRun: true })
+      return undefined
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      return error.status.code === 500 ? error.message : undefined
+    }
+  }
+
   async get(object: KubeObject): Promise<KubeObject> {
     const { name, namespace = '' } = object.metadata
     return (await this.#client.get(defined(this.typeOf(object), 'an applied object has a type'), name, { namespace })) as KubeObject

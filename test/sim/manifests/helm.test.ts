@@ -146,7 +146,32 @@ t.test('a refused upgrade names the change', options, async (t) => {
 const nodePort = (name) => service(name, { type: 'NodePort', ports: [{ port: 80, nodePort: 30001 }] })
 const keptHook = (n) => hook(job('once', { container: { image: `app:${n}` } }), 'pre-install,pre-upgrade', { policy: 'hook-failed' })
 const repeated = workload('web', { container: { env: [{ name: 'A' }, { name: 'A' }] } })
+const admission = (resource) => {
+  const rules = [{ operations: ['CREATE'], apiGroups: ['example.com'], apiVersions: ['*'], resources: [resource] }]
+  const clientConfig = { service: { name: 'web', namespace: 'default' } }
+  const webhooks = [{ name: 'check.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
+  const configuration = object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks })
+  return [
+    web,
+    service('web'),
+    { inCrds: definition() },
+    configuration,
+    widget,
+    hook(object('example.com/v1', 'Widget', 'late'), 'post-install'),
+  ]
+}
+const lazy = object('storage.k8s.io/v1', 'StorageClass', 'lazy', {
+  provisioner: 'example.com/disk',
+  volumeBindingMode: 'WaitForFirstConsumer',
+})
 const cases = {
+  'a webhook that is not ready for an object': [admission('widgets'), undefined, ['refused one']],
+  'a webhook for other objects': [admission('gadgets'), undefined, []],
+  'a claim that waits for a pod': [
+    [web, lazy, claim('unused', '1Gi', { storageClassName: 'lazy' }), claim('bound')],
+    undefined,
+    ['never-ready unused'],
+  ],
   'a CRD and its resource in templates': [[web, definition(), widget], undefined, ['refused one']],
   'a CRD that the upgrade adds to crds': [[web], [web, { inCrds: definition() }, widget], ['refused one']],
   'a shared node port': [[web, nodePort('a'), nodePort('b')], undefined, ['refused b']],

@@ -7,19 +7,23 @@ import { affectsPods } from '../input/entries.js'
 import { writtenBy } from '../input/plan.js'
 import { identityOf, isHook, isKind, podSpecOf, valueAt } from '../objects.js'
 import type { HelmFailure } from '../recording.js'
+import { EarlyWebhooks } from './early-webhooks.js'
 import { reportMissing } from './missing.js'
 import type { Progress } from './progress.js'
 import { applyAll, repeatWrite, reportRefusal } from './writes.js'
 
 export async function performActions(progress: Progress): Promise<void> {
-  const { remaining } = progress
+  const { run, release, remaining } = progress
+  const webhooks = new EarlyWebhooks(run, release)
   for (let action = remaining.shift(); action; action = remaining.shift()) {
+    webhooks.observe(action)
     if (action.type === 'sync') await applyAll(progress, action.objects)
     else if (action.type === 'wait') await wait(progress, action.objects, action.description)
     else if (action.type === 'delete') await remove(progress, action.object)
     else if (action.type === 'fail') fail(progress, action.failure)
     else await repeatWrite(progress, action)
   }
+  await webhooks.report()
 }
 
 function fail({ run, release, step }: Progress, failure: HelmFailure): void {

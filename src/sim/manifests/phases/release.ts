@@ -10,7 +10,8 @@ import { isStandIn } from '../input/stand-ins.js'
 import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
-import { identityOf, isBatch, isTemporary, numberAt, replicasOf } from '../objects.js'
+import { needsOf } from '../needs.js'
+import { identityOf, isBatch, isHook, isKind, isTemporary, numberAt, replicasOf, valueAt } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { runPhase } from './phase.js'
 
@@ -68,6 +69,30 @@ async function deploy(progress: Progress): Promise<void> {
     for (const workload of run.workloads()) await runOnce(run, workload, step)
     await checkNeeds(progress, sinceMs)
   })
+  reportUnboundClaims(progress)
+}
+
+/** A claim that a workload needs is left to the finding about that workload. */
+function reportUnboundClaims({ run, release }: Progress): void {
+  const needed = new Set(
+    [...run.applied.values()]
+      .filter((one) => run.broken.has(describeObject(one)))
+      .flatMap(needsOf)
+      .map(({ object }) => identityOf(object)),
+  )
+  for (const action of release.actions) {
+    if (action.type !== 'apply' && action.type !== 'create') continue
+    const { object } = action
+    if (!isKind(object, 'PersistentVolumeClaim') || isHook(object) || needed.has(identityOf(object))) continue
+    if (valueAt(run.live(object), 'status', 'phase') !== 'Pending') continue
+    run.ledger.add({
+      rule: 'never-ready',
+      object,
+      field: ['spec', 'storageClassName'],
+      message: `${describeObject(object)} is never bound, so Helm's --wait never ends.`,
+      remedy: 'Mount it in a pod, or give it a volume or a class that binds without one.',
+    })
+  }
 }
 
 async function removeTemporary(run: Rehearsal): Promise<void> {
