@@ -75,7 +75,7 @@ function settingsOf({ entry, config }: StartSpec): object {
       return { triggers: Object.fromEntries(triggers) }
     }
     case 'kubelet':
-      return { skipsNormalEvents: true, skipsHeartbeats: true, allowedUnsafeSysctls: ['*'] }
+      return { skipsNormalEvents: true, skipsHeartbeats: true, skipsUnusedVolumes: true, allowedUnsafeSysctls: ['*'] }
     case 'controller':
       return { skipsNormalEvents: true, autoscaling: { periodMs: autoscalerPeriodMs } }
     default:

@@ -35,7 +35,8 @@ function usesOf({ spec }: Pod, volume: string): { mounted: boolean; mapped: bool
  * mounts, so all their volumes count.
  */
 export function usedVolumes({ config }: KubeletParts, pod: Pod): Volume[] {
-  return (pod.spec?.volumes ?? []).filter(({ name }) => config.runtime === 'sim' || Object.values(usesOf(pod, name)).includes(true))
+  const usesAll = config.runtime === 'sim' && !config.skipsUnusedVolumes
+  return (pod.spec?.volumes ?? []).filter(({ name }) => usesAll || Object.values(usesOf(pod, name)).includes(true))
 }
 
 function claimNameOf({ metadata }: Pod, { name, persistentVolumeClaim, ephemeral }: Volume): string | undefined {

@@ -61,6 +61,8 @@ export interface KubeletConfig extends Versioned {
   readonly skipsNormalEvents?: boolean
   /** The node has no Lease and reports only changes. The node lifecycle controller then needs its port isKubeletRunning. */
   readonly skipsHeartbeats?: boolean
+  /** The sim runtime, like the others, sets up only the volumes that a container uses. */
+  readonly skipsUnusedVolumes?: boolean
   /** Feature gates to enable that are off by default. */
   readonly gatesOn?: readonly string[]
   /** Feature gates that were turned off. */

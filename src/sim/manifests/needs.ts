@@ -66,10 +66,15 @@ function holdersIn(workload: KubeObject): FieldPath[] {
       const list = valueAt(workload, ...parent, ...path)
       return Array.isArray(list) ? list.map((_, i) => [...parent, ...path, i]) : []
     })
+  const nameAt = (path: FieldPath): unknown => valueAt(workload, ...path, 'name')
   const spec = [podSpecPath(workload)]
   const replaced = elements([['spec']], 'volumeClaimTemplates').map((path) => valueAt(workload, ...path, 'metadata', 'name'))
-  const volumes = elements(spec, 'volumes').filter((path) => !replaced.includes(valueAt(workload, ...path, 'name')))
   const containers = [...elements(spec, 'initContainers'), ...elements(spec, 'containers')]
+  const mounted = elements(containers, 'volumeMounts').map(nameAt)
+  // The scheduler needs every claim, but the kubelet sets up only the volumes that are mounted.
+  const volumes = elements(spec, 'volumes').filter(
+    (path) => !replaced.includes(nameAt(path)) && (mounted.includes(nameAt(path)) || valueAt(workload, ...path, 'persistentVolumeClaim')),
+  )
   const variables = elements(containers, 'env').map((path) => [...path, 'valueFrom'])
   return [...volumes, ...elements(volumes, 'projected', 'sources'), ...elements(containers, 'envFrom'), ...variables]
 }

@@ -164,7 +164,31 @@ const lazy = object('storage.k8s.io/v1', 'StorageClass', 'lazy', {
   provisioner: 'example.com/disk',
   volumeBindingMode: 'WaitForFirstConsumer',
 })
+const generated = (event) => [
+  workload(event, using(`{{ .Release.Name }}-${event}`)),
+  hook(job(`make-${event}`, { container: { args: [`--secret={{ .Release.Name }}-${event}`] } }), event),
+]
+const maker = object('rbac.authorization.k8s.io/v1', 'Role', 'maker', {
+  rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['create'] }],
+})
+const mounting = (name, volumeMounts) =>
+  workload(name, { pod: { volumes: [{ name: 'v', secret: { secretName: '{{ .Release.Name }}-db' } }] }, container: { volumeMounts } })
 const cases = {
+  'a Secret that a hook creates': [
+    [maker, ...generated('pre-install'), ...generated('post-install')],
+    undefined,
+    ['never-ready post-install'],
+  ],
+  'a Secret that becomes a later hook': [
+    [web, secret('db')],
+    [workload('web', using('db')), hook(secret('db'), 'post-upgrade')],
+    ['rollout-stuck web'],
+  ],
+  'a Secret in a volume that no container mounts': [
+    [mounting('unused', []), mounting('used', [{ name: 'v', mountPath: '/v' }])],
+    undefined,
+    ['never-ready used'],
+  ],
   'a webhook that is not ready for an object': [admission('widgets'), undefined, ['refused one']],
   'a webhook for other objects': [admission('gadgets'), undefined, []],
   'a claim that waits for a pod': [

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { distance } from '../../../base/nearest.js'
 import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { needsOf } from '../needs.js'
-import { containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+import { containersIn, groupOf, identityOf, isHook, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
 
 export interface Evidence {
   /** What the release writes or keeps. */
@@ -38,6 +38,14 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   const unused = similar.find((one) => !isUsed(one, objects))
   if (unused) return although(unused)
   return isOwnName?.(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+/** The hook Jobs that may create the object. There are none if something else in the input may. */
+export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
+  const { name } = wanted.metadata
+  const jobs = objects.filter((one) => isToldOf(one, name) && !isUsed(wanted, [one]))
+  const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || (isOperated(one) && name.includes(one.metadata.name)))
+  return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
 }
 
 const stringsIn = (value: unknown): string[] =>

@@ -67,7 +67,7 @@ function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): numb
     const [events, identity] = [eventsOf(action.object), identityOf(action.object)]
     if (events.includes(`post-${event}`) && (!events.includes(`pre-${event}`) || written.has(identity))) {
       const previous = actions[i - 1]
-      return previous?.type === 'delete' && identityOf(previous.object) === identity ? i - 1 : i
+      return previous?.type === 'delete' && eventsOf(previous.object).length > 0 && identityOf(previous.object) === identity ? i - 1 : i
     }
     written.add(identity)
   }

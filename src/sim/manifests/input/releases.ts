@@ -7,7 +7,7 @@ import type { ChartRecording } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
 import { annotatedPlan } from './annotated-plan.js'
 import type { Assumptions } from './assumptions.js'
-import { contradictionOf } from './contradictions.js'
+import { contradictionOf, creatingHooksOf } from './contradictions.js'
 import { affectsPods, asWritten, type Entry, isExported, type ReleaseEvent } from './entries.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
@@ -121,13 +121,23 @@ function releaseOf(plans: Plans, plan: Plan, { standIns, absent }: Supply): Rele
   const replaced = new Set(standIns.map(identityOf))
   // A controller creates such an object again as soon as it is deleted.
   const actions = plan.actions.filter((action) => action.type !== 'delete' || !replaced.has(identityOf(action.object)))
+  const early: KubeObject[] = []
+  // What a chart's hook creates exists only when the first such hook has run.
+  for (const standIn of standIns) {
+    const hooks = plans.recording?.isOwnName(String(standIn.metadata.name))
+      ? creatingHooksOf(standIn, objectsOf(entries)).map(identityOf)
+      : []
+    const at = actions.findIndex((action) => action.type === 'wait' && action.objects.some((one) => hooks.includes(identityOf(one))))
+    if (at < 0) early.push(standIn)
+    else actions.splice(at + 1, 0, { type: 'sync', objects: [standIn] })
+  }
   const [head, ...tail] = actions
   return {
     helm: plans.recording?.install.helm,
     actions:
       head?.type === 'sync'
-        ? [{ type: 'sync', objects: [...standIns, ...head.objects] }, ...tail]
-        : [{ type: 'sync', objects: standIns }, ...actions],
+        ? [{ type: 'sync', objects: [...early, ...head.objects] }, ...tail]
+        : [{ type: 'sync', objects: early }, ...actions],
     absent,
     active: [...standIns, ...objectsOf(entries).filter(affectsPods)],
     passive: objectsOf(entries).filter((object) => !affectsPods(object)),

@@ -5,6 +5,7 @@ import { some } from '../../../checks/report/parts.js'
 import { reportStuck } from '../checks/stuck.js'
 import { affectsPods } from '../input/entries.js'
 import { writtenBy } from '../input/plan.js'
+import { needsOf } from '../needs.js'
 import { identityOf, isHook, isKind, podSpecOf, valueAt } from '../objects.js'
 import type { HelmFailure } from '../recording.js'
 import { EarlyWebhooks } from './early-webhooks.js'
@@ -74,6 +75,7 @@ async function remove(progress: Progress, object: KubeObject): Promise<void> {
   run.applied.delete(identityOf(object))
   if (existed) run.ledger.observe(`${describeObject(object)} is deleted`)
   await run.installer.delete(object)
+  if (existed && !isHook(object)) await undoHeadStart(progress, object)
   if (!existed || !(isHook(object) || isKind(object, 'Namespace') || isWrittenAgain(progress, object))) return
   // No controller of a lean cluster removes a volume's finalizer.
   if (isKind(object, 'PersistentVolume')) await run.installer.patch(object, { metadata: { finalizers: null } })
@@ -89,6 +91,15 @@ async function remove(progress: Progress, object: KubeObject): Promise<void> {
       message: `The release waits for ever for the deletion of ${describeObject(object)}, because a pod still uses it.`,
       remedy: 'Make the claim an ordinary object, or a hook only of the installation that is never deleted.',
     })
+}
+
+/** A simulated pod starts within milliseconds. A real one from the same upgrade would not be running before the object is deleted. */
+async function undoHeadStart({ run }: Progress, deleted: KubeObject): Promise<void> {
+  const sinceMs = run.ledger.now() - 1_000
+  for (const { pod, owner } of run.pods.present()) {
+    const isNew = run.pods.createdMs(pod) > sinceMs && !isKind(owner, 'Pod')
+    if (isNew && needsOf(pod).some(({ object }) => identityOf(object) === identityOf(deleted))) await run.installer.delete(pod)
+  }
 }
 
 const isWrittenAgain = ({ remaining }: Progress, object: KubeObject): boolean =>
