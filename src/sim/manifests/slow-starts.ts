@@ -13,7 +13,7 @@ export interface SlowStart {
  * Undefined if the container can start in time. Upstream's probe period is not aligned with the container's start, so the first attempt
  * comes up to one period after the initial delay (pkg/kubelet/prober/worker.go). A startup probe holds the liveness probe back.
  */
-export function slowStartOf({ metadata }: Pod, container: Container): SlowStart | undefined {
+function slowStartOf({ metadata }: Pod, container: Container): SlowStart | undefined {
   const probe = container.startupProbe ? 'startupProbe' : 'livenessProbe'
   if (!container[probe]) return undefined
   const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = container[probe]

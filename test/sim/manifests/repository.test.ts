@@ -2,7 +2,7 @@
 import { join, sep } from 'node:path'
 import t from 'tap'
 import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
-import { checkManifestSource } from '../../../src/jobs/drivers/manifest-check.js'
+import { checkManifests } from '../../../src/entry/sim.js'
 import { readInput } from './read-input.js'
 import { chart, deployment, needs } from './samples.js'
 
@@ -40,7 +40,7 @@ t.test("other tools' files are skipped and listed", async (t) => {
   t.same(await read(dir), { names: 'web', skipped: Object.keys(others).sort(), assumed: [] })
   await t.rejects(read(join(dir, 'compose.yaml')), { code: 'InvalidManifest' }, 'unless the user names one')
   await t.rejects(readManifests(dir), { code: 'InvalidManifest', message: /it is a Helm chart/ }, 'apply() skips nothing')
-  await t.rejects(checkManifestSource(dir, { exclude: ['values.yaml'] }), { code: 'InvalidManifest', message: /Skipped Helm charts/ })
+  await t.rejects(checkManifests(dir, { exclude: ['values.yaml'] }), { code: 'InvalidManifest', message: /Skipped Helm charts/ })
 })
 
 for (const [title, text] of Object.entries({
