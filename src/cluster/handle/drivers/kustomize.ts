@@ -1,6 +1,6 @@
 /** Builds a kustomization with the user's own `kustomize` or `kubectl`. */
 import { execFile } from 'node:child_process'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
@@ -15,7 +15,7 @@ const builders = [
 const timeoutMs = 120_000
 
 /** The YAML that `folder` produces. Errors name `file`. Throws 'InvalidManifest', or 'FileUnusable' if neither program is installed. */
-export async function buildKustomization(file: string, folder: string, maxMiB: number, signal?: AbortSignal): Promise<string> {
+export async function buildKustomization(file: string, maxMiB: number, signal?: AbortSignal, folder = dirname(file)): Promise<string> {
   // Node leaves a listener on the signal for each program that is not installed, and warns about more than ten.
   const options = { maxBuffer: maxMiB * 2 ** 20, timeout: timeoutMs, windowsHide: true, signal: signal && AbortSignal.any([signal]) }
   const failure = (code: string, problem: string, cause?: unknown): CodedError =>

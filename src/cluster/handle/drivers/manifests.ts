@@ -103,7 +103,7 @@ async function buildAll(path: string, files: readonly string[], { signal, filter
   if (files.length === 0) return new Map()
   const { readKustomizations } = await import('./kustomize-folder.js')
   const build = async (file: string, folder: string): Promise<Manifest[]> =>
-    readText(await buildKustomization(file, folder, manifestMiBMax, signal), file, { origin: `the output of "${file}"`, isSaved: true })
+    readText(await buildKustomization(file, manifestMiBMax, signal, folder), file, { origin: `the output of "${file}"`, isSaved: true })
   return readKustomizations(path, files, build, filter)
 }
 
