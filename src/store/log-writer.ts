@@ -18,12 +18,12 @@ interface LogWrite {
 
 export interface LogWriter {
   push(write: LogWrite): void
-  /** Resolves when no write is in progress. */
-  idle(): Promise<void>
+  /** Finishes the writes pushed so far. Later ones are dropped and never reported as done, as if the replica had already exited. */
+  close(): Promise<void>
 }
 
 export interface LogWriterHooks {
-  /** Called if a write fails. The WAL is then unusable: no more `done` callbacks run, and idle() never resolves. */
+  /** Called if a write fails. The WAL is then unusable: no more `done` callbacks run, and close() never resolves. */
   readonly failed: (error: unknown) => void
   readonly monotonic: () => number
   /** The wall clock. If set, the log gets a timestamp at most every `clockMs`, for point-in-time restore. */
@@ -40,6 +40,7 @@ export function createLogWriter(wal: Wal, { failed, monotonic, now, synced }: Lo
   let unsaved: HardState | undefined
   /** Cleared in the same step that finds the queue empty, so that no write is stranded. */
   let busy = false
+  let isClosed = false
   const idlers: (() => void)[] = []
   let noted = Number.NEGATIVE_INFINITY
 
@@ -77,6 +78,7 @@ export function createLogWriter(wal: Wal, { failed, monotonic, now, synced }: Lo
 
   return {
     push(write) {
+      if (isClosed) return
       if (!busy && write.records.length === 0 && !write.mustSync) {
         if (write.hardState) unsaved = write.hardState
         write.done()
@@ -87,6 +89,9 @@ export function createLogWriter(wal: Wal, { failed, monotonic, now, synced }: Lo
       busy = true
       drain().catch(failed)
     },
-    idle: () => (busy ? new Promise((resolve) => idlers.push(resolve)) : Promise.resolve()),
+    close() {
+      isClosed = true
+      return busy ? new Promise((resolve) => idlers.push(resolve)) : Promise.resolve()
+    },
   }
 }

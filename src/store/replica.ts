@@ -310,11 +310,11 @@ export class Replica {
     return this.isStalled ? { ...status, stalled: true } : status
   }
 
-  /** Finishes pending writes and closes the disk. */
+  /** Finishes pending writes and closes the disk. Messages and timers still arrive meanwhile. */
   async close(): Promise<void> {
     // Persist the commit index, in case it moved after the last write.
     this.#log.sync()
-    await this.#log.writer.idle()
+    await this.#log.writer.close()
     await this.#wal.close()
     await this.#disk.close()
   }

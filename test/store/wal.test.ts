@@ -434,12 +434,14 @@ t.test('queued writes share one sync, and complete in order', async (t) => {
       [1, 2],
     ],
   )
-  const idle = writer.idle()
+  const closed = writer.close()
+  push(5, [entry(4, 1)])
   release()
-  await idle
-  t.same(done, [0, 1, 2, 3, 4])
-  push(5, [], false)
-  t.same(done, [0, 1, 2, 3, 4, 5])
+  await closed
+  push(6, [entry(5, 1)])
+  push(7, [], false)
+  t.same(done, [0, 1, 2, 3, 4], 'close() finishes the earlier writes, and acknowledges no later one')
+  t.same(batches, [1, 2], 'nothing is appended to a log that is about to be closed')
 })
 
 t.test('a snapshot file is read back intact, and any damage is rejected', async (t) => {
