@@ -75,6 +75,9 @@ function splitWordsAsGo(lexer: LexerState): void {
   lexer.parsePlainScalar = () => (lexer.flowLevel > 0 && lexer.buffer[lexer.pos] === '?' ? explicitKey() : parsePlainScalar.call(lexer))
 }
 
+/** Anything but a comment or a well-formed directive. */
+const contentLine = /^(?!%(YAML[ \t]+\d\.\d|TAG[ \t]+\S+[ \t]+[^\s#]+)[ \t]*(#|$))[ \t]*[^\s#]/m
+
 /** kubectl reads one document between two `---` lines. `...` or a directive ends it, and the rest is ignored. */
 function endDocumentsEarly(lexer: LexerState, isKubectl: boolean, isInValue: () => boolean): void {
   const { parseLineStart } = lexer
@@ -87,6 +90,6 @@ function endDocumentsEarly(lexer: LexerState, isKubectl: boolean, isInValue: () 
   lexer.parseLineStart = () => {
     const rest = isInValue() ? ahead(lexer, ending) : ''
     // Directives after `...` are valid YAML, and belong to the next document.
-    return rest.startsWith('%') || /^[ \t]*[^\s#%]/m.test(rest.slice('...'.length)) ? skip(rest) : parseLineStart.call(lexer)
+    return rest.startsWith('%') || contentLine.test(rest.slice('...'.length)) ? skip(rest) : parseLineStart.call(lexer)
   }
 }

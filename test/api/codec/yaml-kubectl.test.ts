@@ -116,6 +116,11 @@ const published: string[] = testSuite.flatMap(({ cases }) => cases.map(({ yaml }
 
 for (const [title, streams, ways] of [
   ['the YAML test suite', published, embeddings],
+  [
+    'malformed directives',
+    ['%TAG ! a b', '%TAG !', '%YAML', '%YAML x'].map((line) => `a: 1\n...\n${line}\n---\nb: 2\n`),
+    embeddings.slice(0, 1),
+  ],
   ['the YAML test suite with shifted lines', published.flatMap(shifted), embeddings.slice(1, 2)],
   ['the YAML test suite with typing errors', fc.sample(fc.noBias(mistyped(published)), sampling), embeddings.slice(1)],
 ])
