@@ -29,3 +29,6 @@ export function cloneJson<T>(value: T): T {
   for (const key of Object.keys(value)) put(copy, key, cloneJson(value[key as keyof T]))
   return copy as T
 }
+
+/** The strings in a JSON value, at any depth. */
+export const stringsIn = (value: unknown): string[] => (typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(stringsIn))

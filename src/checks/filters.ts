@@ -286,7 +286,7 @@ export const filters = {
   'placement-outage': {
     hides: 'outages that follow from the nodes',
     objects: 'Replicated workloads',
-    when: 'When the cluster has one node, or earlier steps moved the pods together and they cannot return to their first nodes',
+    when: 'When the cluster has one node, or the pods are together only through the choices of the scheduler or earlier steps',
     why: 'The manifests did not cause the placement',
   },
   'unserved-outage': {

@@ -1,6 +1,6 @@
 /** Results that the order of drains, or the moves of earlier steps, must not decide. */
 import t from 'tap'
-import { affinity, budget, object, service, spread, workload } from './objects.js'
+import { affinity, budget, node, object, requests, service, spread, workload, zone } from './objects.js'
 import { rehearse } from './rehearse.js'
 
 t.test('a budget that also selects a finished or bare pod blocks a drain under every seed', async (t) => {
@@ -57,4 +57,18 @@ t.test('a node and a zone stop with the pods where they were installed', async (
     [installed, installed],
   )
   t.same([found, noted.filter((one) => one.startsWith('budget-broken'))], [[], []])
+})
+
+t.test('pods in one zone are a finding only if the manifests hold them there', async (t) => {
+  const nodes = ['a1', 'a2', 'b1'].map((name) => node(name, name[0], { status: { capacity: { cpu: '4' } } }))
+  const web = [
+    workload('web', { replicas: 2, container: requests('1'), metadata: { annotations: { 'argocd.argoproj.io/sync-wave': '1' } } }),
+    service('web'),
+  ]
+  const beside = (pod, seeds) =>
+    rehearse([...nodes, workload('large', { container: requests('3500m'), pod }), ...web], { steps: ['stop-zone'], seeds })
+  const free = await beside({}, 6)
+  t.same(free.found, [])
+  t.ok(free.noted.includes('zone-outage web'), 'some seed gives the other zone to the large pod')
+  t.same((await beside({ nodeSelector: { [zone]: 'b' } }, 1)).found, ['zone-outage web'])
 })

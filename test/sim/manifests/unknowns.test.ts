@@ -90,10 +90,7 @@ t.test("a running cluster's objects", async (t) => {
     budget('db'),
   ]
   const result = await rehearse([{ apiVersion: 'v1', kind: 'List', items: items.map(exported) }])
-  t.same(
-    result.found.filter((one) => one !== 'zone-outage web'),
-    ['zone-outage db'],
-  )
+  t.same(result.found, ['zone-outage db'])
   t.same([result.nodes, result.zones, result.workloads.length], [5, 2, 2])
   t.same(
     result.timelines[0].pods.filter((pod) => ['control', 'w4'].includes(pod.node)),

@@ -48,7 +48,7 @@ t.test('a webhook that exempts its pods is not reported', async (t) => {
       ...served('ignore', { failurePolicy: 'Ignore' }),
       ...served('object', { objectSelector: notIn('app', 'object') }),
       ...served('opt-in', { namespaceSelector: { matchLabels: { inject: 'true' } } }),
-      ...served('condition', when('object.metadata.labels.app != "condition"')),
+      ...served('condition', when('!(object.metadata.labels.app in ["condition", "object"])')),
       ...served('user', when('!request.userInfo.username.startsWith("system:serviceaccount:kube-system:")')),
       ...served('scope', { rule: { resources: ['*'], scope: 'Cluster' } }),
       ...served('update', { rule: { operations: ['UPDATE'] } }),
@@ -89,4 +89,15 @@ t.test('an upgrade can repair a webhook, and a malformed one is only refused', a
   const { found, noted, notChecked } = await rehearse(served('mended'), { upgradeTo, steps: ['drain', 'validate'] })
   t.same([found, lockouts(noted)], [['refused bad'], []])
   t.match(notChecked.join(), /webhook bad.example.com.*refuses its configuration/)
+})
+
+t.test("webhooks that refuse only each other's pods", async (t) => {
+  const exempt = (name, more?) => served(name, { objectSelector: notIn('app', name), ...more })
+  const check = async (other) => {
+    const { found, noted } = await rehearse([...exempt('a'), ...other], { steps: ['drain'] })
+    return [found, lockouts(noted)]
+  }
+  t.same(await check([...exempt('b'), ...served('bystander', when('false'))]), [['webhook-lockout a', 'webhook-lockout b'], []])
+  t.same(await check(exempt('b', { pods: { replicas: 2 } })), [[], ['a', 'b']])
+  t.same(await check(exempt('b', when('object.metadata.labels.app != "a"'))), [[], []], 'one comes back, and then admits the other')
 })

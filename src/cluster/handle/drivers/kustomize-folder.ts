@@ -2,13 +2,13 @@
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { isRecord } from '../../../base/records.js'
+import { isRecord, stringsIn } from '../../../base/records.js'
 import { invalidManifest } from '../../../client/manifest-objects.js'
 import type { Manifest } from '../../../client/manifest-text.js'
 import type { FileFilter } from './file-filter.js'
 import { withoutKsops } from './kustomize-ksops.js'
 import { locatedInSources } from './kustomize-sources.js'
-import { type KustomizeTree, stringsIn, treeOf } from './kustomize-tree.js'
+import { type KustomizeTree, treeOf } from './kustomize-tree.js'
 import { unusedIn } from './manifest-folder.js'
 
 /** Builds `folder`, which has the kustomization `file` or a copy of it. */

@@ -3,8 +3,9 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, parse, relative, resolve } from 'node:path'
 import { toYaml } from '../../../api/codec/yaml-text.js'
+import { stringsIn } from '../../../base/records.js'
 import type { FileFilter } from './file-filter.js'
-import { fieldsIn, type KustomizeTree, stringsIn } from './kustomize-tree.js'
+import { fieldsIn, type KustomizeTree } from './kustomize-tree.js'
 
 /** Calls `build` with the folder to build. */
 export async function withoutKsops<T>(tree: KustomizeTree, filter: FileFilter, build: (folder: string) => Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
-import { isRecord } from '../../../base/records.js'
+import { isRecord, stringsIn } from '../../../base/records.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
 import { kustomizationNames } from './kustomize.js'
 
@@ -42,8 +42,6 @@ export function treeOf(file: string): KustomizeTree {
 }
 
 export const kustomizationIn = (folder: string): string | undefined => kustomizationNames.map((name) => join(folder, name)).find(existsSync)
-
-export const stringsIn = (value: unknown): string[] => (typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(stringsIn))
 
 /** The fields of a file's first document. */
 export function fieldsIn(file: string): Fields {

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { controllerOf } from '../../../api/meta/owner-references.js'
 import { queryOf } from '../../../api/scheduling/pod-info.js'
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.js'
+import { grouped } from '../../../base/lists.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { standInLabel } from '../input/stand-ins.js'
 import type { Problem } from '../ledger.js'
@@ -14,6 +15,7 @@ import { isBatch, isKind } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal, Watcher } from '../rehearsal.js'
 import { kindOfStep } from '../steps.js'
+import { eligibleNodes } from './eligibility.js'
 import { isServing, selectorOf, workloadsOf } from './groups.js'
 import { isInstalledBefore, type PodWebhook, podWebhooksOf } from './pod-webhooks.js'
 
@@ -34,9 +36,16 @@ interface Watched extends PodWebhook {
   hasLostAll: boolean
 }
 
+interface Locked {
+  readonly watched: Watched
+  readonly evidence: Pick<Problem, 'why' | 'toMs' | 'workloads'>
+}
+
 export class LockoutWatch implements Watcher {
   readonly #run: Rehearsal
   readonly #untried: Set<Watched>
+  /** The webhooks that do not refuse their own pods. */
+  readonly #selfExempting: Watched[] = []
 
   constructor(run: Rehearsal) {
     this.#run = run
@@ -68,10 +77,12 @@ export class LockoutWatch implements Watcher {
     for (const watched of this.#untried) if (watched.hasLostAll) await this.#try(watched, step)
   }
 
-  /** Tries the webhooks that always kept a pod. */
+  /** Tries the webhooks that always kept a pod, and then those that may refuse each other's pods. */
   async finish(): Promise<void> {
     const step = this.#run.spec.steps.map(kindOfStep).findLast((kind): kind is Step => kind !== 'upgrade' && kind in occasions)
-    if (step) for (const watched of this.#untried) await this.#try(watched, step)
+    if (!step) return
+    for (const watched of this.#untried) await this.#try(watched, step)
+    await this.#tryTogether(step)
   }
 
   #podsOf({ service }: PodWebhook): TrackedPod[] {
@@ -80,45 +91,107 @@ export class LockoutWatch implements Watcher {
   }
 
   async #try(watched: Watched, step: Step): Promise<void> {
-    const { installer, ledger, broken, cluster } = this.#run
-    const { configuration, webhook, service } = watched
+    const { installer, ledger, broken } = this.#run
+    const { webhook } = watched
     this.#untried.delete(watched)
     const pods = this.#podsOf(watched)
     const skip = (reason: string): void => void ledger.skipped.add(`whether the webhook ${webhook.name} locks out its pods: ${reason}`)
     if (pods.length === 0 || pods.some(({ owner, workload }) => owner.kind === 'Pod' || broken.has(workload)))
       return skip('no healthy workload of the input runs them')
-    const applied = { ...configuration, metadata: { name: configuration.metadata.name }, webhooks: [webhook] }
-    if (await installer.apply(applied, true)) return skip('the API server refuses its configuration')
-    const namespace = cluster.get<KubeObject>('Namespace', undefined, service.metadata.namespace ?? '')
+    if (await installer.apply(configurationOf([watched]), true)) return skip('the API server refuses its configuration')
     // Most webhooks exempt their pods with a selector, and need no trial.
-    if (!matchesLabels(queryOf(webhook.namespaceSelector ?? {}), namespace?.metadata.labels)) return
-    if (!pods.every(({ pod }) => matchesLabels(queryOf(webhook.objectSelector ?? {}), pod.metadata.labels))) return
-    ledger.beginPhase(step, `webhook ${webhook.name}`)
-    await this.#loseAll(watched, applied, pods, step)
+    const [locked] = this.#selects(watched, watched) ? await this.#loseAll([watched], step) : []
+    if (locked) ledger.add({ ...this.#lockout(watched, step), ...locked.evidence })
+    else this.#selfExempting.push(watched)
   }
 
-  /** A lean cluster has no EndpointSlices, so every call of the webhook fails. That is right until one of its pods is ready again. */
-  async #loseAll(watched: Watched, applied: KubeObject, pods: readonly TrackedPod[], step: Step): Promise<void> {
+  /** Whether the selectors of a webhook match all the pods of `other`. */
+  #selects({ webhook }: PodWebhook, other: PodWebhook): boolean {
+    const namespace = this.#run.cluster.get<KubeObject>('Namespace', undefined, other.service.metadata.namespace ?? '')
+    return (
+      matchesLabels(queryOf(webhook.namespaceSelector ?? {}), namespace?.metadata.labels) &&
+      this.#podsOf(other).every(({ pod }) => matchesLabels(queryOf(webhook.objectSelector ?? {}), pod.metadata.labels))
+    )
+  }
+
+  /** Reports a set of webhooks that lock each other out, and that needs each of its members for that. */
+  async #tryTogether(step: Step): Promise<void> {
+    const serving = this.#selfExempting.filter((one) => this.#podsOf(one).some(isServing))
+    let locked = await this.#lockedAmong(serving, step)
+    for (const spared of webhooksOf(locked)) {
+      const others = webhooksOf(locked).filter((one) => one !== spared)
+      const fewer = await this.#lockedAmong(others, step)
+      if (fewer.length > 0) locked = fewer
+    }
+    for (const { watched, evidence } of locked) this.#run.ledger.add({ ...this.#mutualLockout(watched, webhooksOf(locked)), ...evidence })
+  }
+
+  async #lockedAmong(all: readonly Watched[], step: Step): Promise<Locked[]> {
+    const suspects = inCycles(
+      all,
+      (one, other) => describeObject(one.service) !== describeObject(other.service) && this.#selects(one, other),
+    )
+    const locked = suspects.length > 0 ? await this.#loseAll(suspects, step) : []
+    // A webhook that got a pod back would have admitted the others, so they are tried again without it.
+    return locked.length === suspects.length ? locked : this.#lockedAmong(webhooksOf(locked), step)
+  }
+
+  /**
+   * Deletes the pods of these webhooks, and returns the webhooks that get none back. A lean cluster has no EndpointSlices, so every call of
+   * a webhook fails. That is right until one of its pods is ready again.
+   */
+  async #loseAll(all: readonly Watched[], step: Step): Promise<Locked[]> {
     const run = this.#run
     const { installer, ledger } = run
+    const lost = all.map((watched) => ({ watched, pods: this.#podsOf(watched) }))
+    const pods = [...new Set(lost.flatMap(({ pods }) => pods))]
     const controllers = new Set(pods.flatMap(({ pod }) => run.cluster.byUid(controllerOf(pod)?.uid ?? '') ?? []))
-    const isUp = (): boolean => this.#podsOf(watched).some(isServing)
-    await installer.apply(applied)
+    const configurations = [...grouped(all, ({ configuration }) => describeObject(configuration)).values()].map(configurationOf)
+    const isUp = (one: Watched): boolean => this.#podsOf(one).some(isServing)
+    ledger.beginPhase(step, `webhook ${namesOf(all)}`)
+    for (const one of configurations) await installer.apply(one)
     await run.settle()
-    ledger.act(`${describeObject(watched.service)} loses all its pods`)
+    for (const { service } of all) ledger.act(`${describeObject(service)} loses all its pods`)
     await run.deletePods(pods)
-    const hasRecovered = await run.rest.wait(isUp)
-    const { owner } = pods[0] as TrackedPod
-    if (!hasRecovered) ledger.observe('Its new pods are still refused, and nothing else changes', owner)
-    const evidence = { why: await ledger.why(owner), toMs: ledger.now(), workloads: workloadsOf(pods) }
-    await installer.delete(applied)
+    await run.rest.wait(() => all.every(isUp))
+    const down: Locked[] = []
+    for (const { watched, pods } of lost.filter(({ watched }) => !isUp(watched))) {
+      const { owner } = pods[0] as TrackedPod
+      ledger.observe('Its new pods are still refused, and nothing else changes', owner)
+      down.push({ watched, evidence: { why: await ledger.why(owner), toMs: ledger.now(), workloads: workloadsOf(pods) } })
+    }
+    for (const one of configurations) await installer.delete(one)
     await run.sleep(1_000)
     // Any change ends a controller's back-off.
     for (const one of controllers) await installer.patch(one, { metadata: { annotations: { 'troupe.dev/retried-at': `${ledger.now()}` } } })
     await run.settle()
-    if (hasRecovered) return
-    if (isUp()) ledger.add({ ...this.#lockout(watched, step), ...evidence })
-    else ledger.doubts.add(`${describeObject(owner)} did not get its pods back, with or without the webhook ${watched.webhook.name}`)
+    for (const { service, webhook } of all.filter((one) => !isUp(one)))
+      ledger.doubts.add(`${describeObject(service)} did not get its pods back, with or without the webhook ${webhook.name}`)
+    return down.filter(({ watched }) => isUp(watched))
+  }
+
+  #mutualLockout({ configuration, index, webhook }: Watched, all: readonly Watched[]): Problem {
+    const { hidden } = this.#run.ledger
+    const lacksLabels =
+      all.some((one) => selectsByLabel(one.webhook)) && all.some((one) => !this.#hasNamespace(one.service.metadata.namespace ?? ''))
+    const isUnknown = hidden.hides('unknown-namespace-labels', webhook.name, lacksLabels)
+    const isSpared = hidden.hides('surviving-webhook', webhook.name, !this.#mayShareOneNode(all))
+    return {
+      rule: 'webhook-lockout',
+      object: configuration,
+      isNote: isUnknown || isSpared,
+      field: ['webhooks', index, 'namespaceSelector'],
+      message: `The webhooks ${namesOf(all)} lock out each other's pods ${isSpared ? 'if they are all lost at once' : 'when a node that has them all is drained or stops'}.`,
+      remedy: 'Exempt the pods of the other webhooks too, or set failurePolicy: Ignore.',
+    }
+  }
+
+  /** Each has a single pod, and nothing keeps these pods apart. */
+  #mayShareOneNode(all: readonly Watched[]): boolean {
+    const pods = all.flatMap((one) => this.#podsOf(one))
+    const keepsApart = pods.some(({ pod }) => pod.spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length)
+    const [first = [], ...others] = pods.map((one) => eligibleNodes(this.#run, one))
+    return pods.length === all.length && !keepsApart && first.some((node) => others.every((nodes) => nodes.includes(node)))
   }
 
   #lockout({ configuration, index, webhook, service, hasLostAll }: Watched, step: Step): Problem {
@@ -150,3 +223,18 @@ export class LockoutWatch implements Watcher {
 
 const selectsByLabel = ({ namespaceSelector }: MutatingWebhook): boolean =>
   namespaceSelector?.matchExpressions?.some(({ key }) => key !== nameLabel) ?? false
+
+const webhooksOf = (locked: readonly Locked[]): Watched[] => locked.map(({ watched }) => watched)
+const namesOf = (all: readonly PodWebhook[]): string => all.map(({ webhook }) => webhook.name).join(' and ')
+
+/** The configuration that these webhooks share, without its other webhooks. */
+function configurationOf(all: readonly PodWebhook[]): KubeObject {
+  const { configuration } = all[0] as PodWebhook
+  return { ...configuration, metadata: { name: configuration.metadata.name }, webhooks: all.map(({ webhook }) => webhook) }
+}
+
+/** Repeatedly removes the items that lack an incoming or an outgoing edge. */
+function inCycles<T>(items: readonly T[], hasEdge: (from: T, to: T) => boolean): readonly T[] {
+  const kept = items.filter((one) => items.some((other) => hasEdge(one, other)) && items.some((other) => hasEdge(other, one)))
+  return kept.length === items.length ? kept : inCycles(kept, hasEdge)
+}

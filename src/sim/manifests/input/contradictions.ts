@@ -1,6 +1,7 @@
 /** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { distance } from '../../../base/nearest.js'
+import { stringsIn } from '../../../base/records.js'
 import { describeObject, groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { needsOf } from '../needs.js'
 import { containersIn, groupOf, identityOf, isHook, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
@@ -47,9 +48,6 @@ export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject
   const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || (isOperated(one) && name.includes(one.metadata.name)))
   return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
 }
-
-const stringsIn = (value: unknown): string[] =>
-  typeof value === 'string' ? [value] : value && typeof value === 'object' ? Object.values(value).flatMap(stringsIn) : []
 
 /** The built-in groups have no dot, or end in k8s.io. */
 const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')

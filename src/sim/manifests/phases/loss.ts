@@ -3,6 +3,7 @@ import { grouped } from '../../../base/lists.js'
 import { inject } from '../../../chaos/injection.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { AvailabilityWatch, detectionMs } from '../checks/availability.js'
+import { couldBeElsewhere } from '../checks/eligibility.js'
 import { type Group, groupsOf, isServing } from '../checks/groups.js'
 import { isKind, replicasOf } from '../objects.js'
 import { nodeOf } from '../pod-tracker.js'
@@ -28,6 +29,15 @@ export function concentrated(run: Rehearsal, scope: Scope, vital: readonly strin
   return new Map(found)
 }
 
+/** The groups that the manifests do not confine to one place. Another seed may spread them. */
+function togetherByChance(run: Rehearsal, scope: Scope): string[] {
+  const places = concentrated(run, scope)
+  return groupsOf(run).flatMap(({ object, members }) => {
+    const place = places.get(describeObject(object))
+    return place && couldBeElsewhere(run, members, (node) => domainOf(run, scope, node) !== place) ? describeObject(object) : []
+  })
+}
+
 /** `atFirst` is the result of concentrated() after the installation. `vital` names the Services that must not lose even their only pod. */
 export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>, vital: readonly string[]): Promise<void> {
   const { ledger, spec } = run
@@ -45,8 +55,11 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   const critical = [...concentrated(run, scope, vital)].flatMap(([name, domain]) =>
     (atFirst.has(name) || vital.includes(name)) && domain !== busiest ? domain : [],
   )
-  const excuseOf = ({ object }: Group): string | undefined =>
-    atFirst.has(describeObject(object)) ? undefined : 'They were spread when they were installed, and earlier steps moved them together.'
+  const byChance = togetherByChance(run, scope)
+  const excuseOf = ({ object }: Group): string | undefined => {
+    if (!atFirst.has(describeObject(object))) return 'They were spread when they were installed, and earlier steps moved them together.'
+    return byChance.includes(describeObject(object)) ? `They could also use another ${scope}, but nothing keeps them apart.` : undefined
+  }
   for (const domain of [...new Set(critical), busiest]) {
     const watch = new AvailabilityWatch(run, scope)
     const phase = { step: `stop-${scope}`, title: `stop ${domain}`, occasion: `when a ${scope} stops`, mayPreempt: () => true }
