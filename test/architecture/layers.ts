@@ -122,6 +122,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       entries: ['topology/entries'],
       settings: ['config/'],
       checks: ['drivers/runtime-checks', 'drivers/diagnostics'],
+      jobs: ['drivers/side-cluster'],
       files: [
         'drivers/data-dir',
         'drivers/delete-data-dir',
@@ -256,6 +257,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...[
         'cluster:settings',
         'cluster:checks',
+        'cluster:jobs',
         'cluster:files',
         'cluster:backups',
         'cluster:manifests',
