@@ -42,6 +42,8 @@ export interface ActorSystem {
   readonly traces: TraceFeed
   readonly chaos: ClusterChaos
   readonly chaosRuns: ActiveRuns
+  /** The words to put before each command that a chaos plan runs on the host. */
+  readonly hostCommands: { prefix: readonly string[] }
   readonly journal: Journal
   readonly nodeControl: LiveNodes
   readonly control: ControlEndpoint
@@ -103,6 +105,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const { caCertificate: ca, adminCertificate: cert, adminKey: key } = environment.pki
   const https = createHttpTransport({ server, ca, cert, key })
   const env = { ...process.env, KUBECONFIG: `${environment.directory}/kubeconfig` }
+  const hostCommands: ActorSystem['hostCommands'] = { prefix: [] }
   const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal, powerLossObstacle(settings, environment))
   const localLogs = new KubeletLogs(host, supervisor)
   const faultTarget = createThreadTarget({
@@ -117,7 +120,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     transport,
     https,
     http: httpStatus,
-    command: (command, control) => runCommand(command, control, env),
+    command: (command, control) => runCommand([...hostCommands.prefix, ...command], control, env),
     crashes: () => journal.crashes.list(),
     signal,
   })
@@ -141,7 +144,22 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, localLogs, traces, chaos, chaosRuns, journal, nodeControl, control, close }
+  return {
+    host,
+    supervisor,
+    context,
+    transport,
+    https,
+    localLogs,
+    traces,
+    chaos,
+    chaosRuns,
+    hostCommands,
+    journal,
+    nodeControl,
+    control,
+    close,
+  }
 }
 
 /** Closes the host if it fails. */

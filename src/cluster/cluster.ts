@@ -49,11 +49,18 @@ export function createHuntCluster(options: ClusterOptions, skipsMinReady: boolea
   return startOnBestRuntime({ spares: 0, ...options }, purpose, () => {})
 }
 
-type Purpose = Pick<ClusterSettings, 'skipsSimulatedWaits' | 'keepsControllersActive' | 'sharesSchedulerThread' | 'skipsMinReady'> & {
+type Purpose = Pick<
+  ClusterSettings,
+  'skipsSimulatedWaits' | 'keepsControllersActive' | 'sharesSchedulerThread' | 'skipsMinReady' | 'hasOwnLoopback'
+> & {
   readonly hunt?: object | undefined
 }
 
-async function startOnBestRuntime(given: ClusterOptions, purpose: Purpose, onProgress: (progress: Progress) => void): Promise<Cluster> {
+export async function startOnBestRuntime(
+  given: ClusterOptions,
+  purpose: Purpose,
+  onProgress: (progress: Progress) => void,
+): Promise<Cluster> {
   checkOptions(given)
   const options = withHubOptions(given)
   requireNode(process.versions)

@@ -49,13 +49,6 @@ export interface FailedConnections {
   readonly unreachable: number
 }
 
-export interface Machine {
-  readonly cores: number
-  readonly freeBytes: number
-  /** The share of the cores' time that was unused since the last call. */
-  idleShare(): number
-}
-
 export interface ProcessOptions {
   readonly env: Readonly<Record<string, string>>
   onOutput(lines: readonly string[]): void

@@ -143,6 +143,8 @@ t.test('the command', { timeout }, async (t) => {
     '--budget 1m',
     '--random --budget 0',
     '--faults drain',
+    '--jobs 2',
+    '--random --budget 1m --jobs 2',
     '--random --budget 1m --delete-data',
     '--ephemeral --power-loss',
   ])

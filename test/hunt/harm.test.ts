@@ -1,5 +1,6 @@
 /** The harm of a difference, and how failures are grouped into findings. */
 import t from 'tap'
+import { Load } from '../../src/checks/search/load.js'
 import { newConnectionError } from '../../src/hunt/connection-errors.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { worstOf } from '../../src/hunt/harm.js'
@@ -7,7 +8,6 @@ import { Oracle } from '../../src/hunt/oracle.js'
 import { findingLines } from '../../src/hunt/report-text.js'
 import { findingId, releasedId } from '../../src/hunt/search/finding-id.js'
 import { Findings, failsHunt } from '../../src/hunt/search/findings.js'
-import { Load } from '../../src/hunt/search/load.js'
 import { checkSymptom, symptomsOf, withChecks } from '../../src/hunt/symptoms.js'
 import { WorkQueues } from '../../src/hunt/work-queues.js'
 

@@ -11,7 +11,7 @@ export type SearchSummary = Omit<SearchResult, 'run'>
 const linesMax = 5
 
 export function searchSection(name: string, { outcome, reasons, seed, tries, notChecked }: SearchSummary): string {
-  const rows = tries.map((one, i) => [String(i + 1), one.title, one.outcome, one.reasons[0] ?? ''])
+  const rows = tries.map((one) => [String(one.number), one.title, one.outcome, one.reasons[0] ?? ''])
   return `<header><h1>Search of ${text(name)}</h1><p class="verdict ${outcome}">${outcome}</p><p class="meta">seed ${text(seed)}</p></header>
 ${reasonList(reasons)}<details class="inline"><summary>All tries (${tries.length})</summary>${table(['try', 'faults', 'outcome', 'reason'], rows)}</details>
 ${listSection('Not covered', without(notChecked, reasons), 'plain')}<hr>`

@@ -8,13 +8,15 @@ import type { ContentionResult } from '../contention/result.js'
 import type { Plan } from '../plan/plan.js'
 import type { ChaosResult } from '../result.js'
 import type { Candidate, OfferedPlans } from './candidate.js'
+import { type Conditions, type Job, JobPool, type SideJobs } from './job-pool.js'
+import { Rounds } from './rounds.js'
+import { hasHostCommands } from './sharing.js'
 import { assessSearch, describeFailure, hasResult, type Try } from './verdict.js'
 
-export interface SearchOptions extends SearchLimits {
-  /** Called before each try, because pods move. */
-  readonly plansFor: (base: Plan) => Promise<OfferedPlans>
-  /** The signal and the deadline must both cancel it. */
-  readonly run: (plan: Plan, title: string) => Promise<ChaosResult>
+/** Its own `plansFor` and `run` are those of the first job, which also confirms failures. */
+export interface SearchOptions extends SearchLimits, Job {
+  /** Called once the first plans are known. It needs `isFresh`. */
+  readonly sideJobs?: (() => Promise<SideJobs | undefined>) | undefined
   /** Whether no run meets data or damage that an earlier one has left. */
   readonly isFresh: boolean
   /** As in SearchScope. */
@@ -23,11 +25,14 @@ export interface SearchOptions extends SearchLimits {
   readonly signal: AbortSignal
   /** Called when a try has failed, and again if that is confirmed. It gets the result so far. */
   readonly onFailure?: (result: SearchResult) => Promise<void>
+  /** Called when the verdict of a try's run does not count. Its plan is tried again. */
+  readonly onVoid?: (number: number, reason: string) => void
   readonly onFinding?: (title: string) => void
 }
 
 export interface SearchResult extends Decision {
   readonly seed: string
+  /** A try that failed is the last. */
   readonly tries: readonly Try[]
   /** The run that failed, or else the first whose failure was not confirmed, or else the last that ended. */
   readonly run?: ChaosResult
@@ -35,18 +40,25 @@ export interface SearchResult extends Decision {
   readonly shown?: string
 }
 
-type Attempt = { readonly tried: Try; readonly run: ChaosResult }
+type Attempt = Conditions & { readonly tried: Try; readonly run: ChaosResult; readonly isVoid?: boolean }
+
+interface Disturbance {
+  readonly reason: string
+  /** Default: one fewer than before. */
+  readonly jobsMax?: number
+  readonly isTransient?: boolean
+}
 
 const confirmationsMax = 2
 const controlMs = 2_000
 
-/** Rejects only if the first plans cannot be generated. */
+/** Rejects only if the first plans cannot be generated, or `sideJobs` rejects. */
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
   const first = await options
     .plansFor(base)
     .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
-  const run: SearchOptions['run'] = (plan, title) => options.run(withOptionalContests(plan), title)
-  return new Search(base, { ...options, run }, first).execute()
+  const side = options.deadline?.aborted ? undefined : await options.sideJobs?.()
+  return new Search(base, options, first, side).execute()
 }
 
 /** A contest needs a winner in only one try, which the search's own verdict checks. */
@@ -57,55 +69,80 @@ class Search {
   readonly #base: Plan
   readonly #options: SearchOptions
   readonly #first: OfferedPlans
-  readonly #tries: Try[] = []
-  /** The titles that have had their turn in this round. Each round draws all plans again. */
-  readonly #done = new Set<string>()
+  readonly #rounds: Rounds
+  readonly #pool: JobPool
+  readonly #loop: SearchLoop
+  readonly #tries = new Map<number, Try>()
+  /** The failures that wait for their repeats until all other tries have ended. */
+  readonly #suspects: Attempt[] = []
   /** The symptoms of the earlier failures. None was confirmed, or the search would have ended. */
   readonly #suspected = new Set<string>()
+  /** The titles of the tries that did not count. */
+  readonly #discarded = new Set<string>()
+  /** Those of them that failed, until their plans have a result. */
+  readonly #unexplained = new Set<string>()
   readonly #contention: ContentionResult[] = []
   #hidden: HiddenCount[] = []
-  #round = 1
+  #begun = 0
   /** Whether the last try may have left damage, and the run that looks for it has not ended. */
   #isUnchecked = false
-  #latest: ChaosResult | undefined
+  #latest: Attempt | undefined
+  #hasUnsavedFailure = false
   #shown: Pick<SearchResult, 'run' | 'shown'> = {}
   /** The first run without faults on a reused installation. */
   #baseline: ChaosResult | undefined
 
-  constructor(base: Plan, options: SearchOptions, first: OfferedPlans) {
+  constructor(base: Plan, options: SearchOptions, first: OfferedPlans, side: SideJobs | undefined) {
     this.#base = base
     this.#options = options
     this.#first = first
+    this.#rounds = new Rounds(base, first)
+    this.#pool = new JobPool(options, side)
+    const limits = { ...options, onFirstResult: () => void (this.#suspects.length === 0 && options.onFirstResult?.()) }
+    this.#loop = new SearchLoop(limits, {
+      save: () => this.#saveFailure(),
+      findings: () => this.#failures().map((one) => ({ id: one.title, title: describeFailure(one) })),
+      announce: (title) => options.onFinding?.(title),
+    })
   }
 
   async execute(): Promise<SearchResult> {
-    const { signal, deadline, onFailure, onFinding } = this.#options
-    const tries = this.#tries
-    const loop = new SearchLoop(this.#options, {
-      save: () => this.#latest?.verdict.outcome === 'failed' && onFailure?.(this.#result()),
-      findings: () => tries.filter(({ outcome }) => outcome === 'failed').map((one) => ({ id: one.title, title: describeFailure(one) })),
-      announce: (title) => onFinding?.(title),
-    })
+    const { signal, deadline, isOutOfTime } = this.#options
+    const isWanted = (): boolean => !this.#isOver() && !isOutOfTime()
     try {
       await this.#requireHealth('the application is not healthy')
       if (this.#base.clients) await this.#requireHealth('the data is kept between tries, so a client must use new keys in each run')
-      await loop.work<number, Attempt>({
-        owed: () => (tries.length === 0 ? 1 : undefined),
-        next: () => tries.length + 1,
-        test: (number, suspect) => this.#try(number, suspect),
-        record: (number, attempt) => this.#record(number, attempt),
-        rest: () => this.#mayGoOn(),
-      })
+      do {
+        await this.#pool.each((job) => this.#work(job), isWanted)
+        await this.#confirmSuspects()
+      } while (isWanted())
     } catch (error) {
       if (!signal.aborted && !deadline?.aborted) return this.#result(`the search stopped early: ${messageOf(error)}`)
     }
     if (this.#isUnchecked && !signal.aborted) return this.#result('the time budget ended the check for damage after an inconclusive try')
     if (signal.aborted) return this.#result('the search was interrupted')
-    return this.#result(tries.length === 0 ? 'the time budget ran out before the first try. Raise --budget' : undefined)
+    const [unexplained] = this.#unexplained
+    if (unexplained) return this.#result(`a try failed without the machine's network, and was not repeated with it: ${unexplained}`)
+    return this.#result(this.#tries.size === 0 ? 'the time budget ran out before the first try. Raise --budget' : undefined)
+  }
+
+  #failures(): Try[] {
+    return [...this.#tries.values()].filter(({ outcome }) => outcome === 'failed')
+  }
+
+  #isOver(): boolean {
+    return this.#failures().length > 0 || this.#options.signal.aborted || this.#options.deadline?.aborted === true
+  }
+
+  async #saveFailure(): Promise<void> {
+    if (!this.#hasUnsavedFailure) return
+    this.#hasUnsavedFailure = false
+    await this.#options.onFailure?.(this.#result())
   }
 
   #result(stopped?: string): SearchResult {
-    const [base, tries] = [this.#base, [...this.#tries]]
+    const others = [...this.#tries.values()].filter(({ outcome }) => outcome !== 'failed').sort((a, b) => a.number - b.number)
+    const [base, tries] = [this.#base, [...others, ...this.#failures()]]
     const decision = assessSearch({
       ...this.#options,
       base,
@@ -118,68 +155,130 @@ class Search {
     return { ...decision, seed: base.seed, tries, hidden: this.#hidden, ...this.#shown }
   }
 
-  async #next(): Promise<Candidate> {
-    for (; ; this.#round++, this.#done.clear()) {
-      const seed = this.#round === 1 ? this.#base.seed : `${this.#base.seed}/${this.#round}`
-      const { candidates } = this.#tries.length === 0 ? this.#first : await this.#options.plansFor({ ...this.#base, seed })
-      const next = candidates.find(({ title }) => !this.#done.has(title))
-      if (next) return next
-    }
+  #work(job: Job): Promise<void> {
+    // A job can choose its plan only when its cluster is up, so the loop's candidate is the job itself.
+    return this.#loop.work<Job, Attempt | undefined>({
+      owed: () => (this.#begun === 0 ? job : undefined),
+      next: () => job,
+      test: () => this.#tryNext(job),
+      record: (_, attempt) => attempt && this.#record(attempt),
+      rest: async () => {
+        if (!this.#pool.isDraining) await this.#checkAftermath()
+        return (await this.#pool.mayGoOn(job)) && !this.#isOver()
+      },
+    })
   }
 
-  async #try(number: number, suspect: (attempt: Attempt) => Promise<void>): Promise<Attempt> {
-    const { title, plan, required } = await this.#next()
-    const run = await this.#options.run(plan, `Try ${number}: ${title}`)
+  /** An error ends the search only if other jobs cannot have caused it. */
+  async #tryNext(job: Job): Promise<Attempt | undefined> {
+    let [candidate, attempt]: [Candidate?, (Attempt | undefined)?] = []
+    try {
+      candidate = await this.#rounds.take(job)
+      if (!this.#pool.isDraining) attempt = await this.#try(job, candidate)
+    } catch (error) {
+      if (!this.#pool.hasOpenedJobs) throw error
+      if (!this.#isOver()) this.#pool.reduce(`a try could not start beside the others: ${messageOf(error)}`)
+    }
+    if (candidate && !attempt) this.#rounds.putBack(candidate.title)
+    return attempt
+  }
+
+  /** Resolves with undefined if the failure of another try has cancelled it. */
+  async #try(job: Job, { title, plan, required }: Candidate): Promise<Attempt | undefined> {
+    const number = ++this.#begun
+    const ran = await this.#pool.run(job, withOptionalContests(plan), `Try ${number}: ${title}`, number)
+    const { run } = ran
     const { verdict, lengthMs, observation } = run
+    if (verdict.outcome === 'aborted' && this.#pool.signal.aborted) return undefined
     const observed = observation && { observedMs: observation.observedMs }
     const idleSteps = run.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
     const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : verdict.reasons
-    const tried: Try = { title, outcome: outcomeOf(run), reasons, plan, idleSteps, lengthMs, ...observed }
-    const isRetry = this.#tries.at(-1)?.title === title
-    if (!required || isRetry || hasResult(tried)) this.#done.add(title)
-    if (run.contention && verdict.outcome !== 'failed' && !this.#isCutShort(run)) this.#contention.push(run.contention)
-    if (tried.outcome !== 'unconfirmed') return { tried, run }
-    await suspect({ tried, run })
-    return this.#confirm({ tried, run })
+    const tried: Try = {
+      number,
+      title,
+      outcome: outcomeOf(run, ran.isParallel && hasHostCommands(plan)),
+      reasons,
+      plan,
+      idleSteps,
+      lengthMs,
+      ...observed,
+    }
+    const disturbance = verdict.outcome === 'aborted' && this.#isOver() ? undefined : disturbanceOf(job, run, ran)
+    if (disturbance) {
+      this.#discard(tried, disturbance)
+      return { ...ran, tried: { ...tried, outcome: 'inconclusive', reasons: [disturbance.reason] }, isVoid: true }
+    }
+    if (required && !hasResult(tried)) this.#rounds.retry(title)
+    if (verdict.outcome === 'failed') this.#pool.cancel()
+    else if (run.contention && !this.#isCutShort(run)) this.#contention.push(run.contention)
+    if (tried.outcome === 'unconfirmed') this.#suspects.push({ ...ran, tried })
+    return { ...ran, tried }
+  }
+
+  /** One overload may be a burst of other work. If it hits the same plan again, the jobs are too many. */
+  #discard({ number, title }: Try, { reason, jobsMax, isTransient }: Disturbance): void {
+    this.#options.onVoid?.(number, reason)
+    if (!isTransient || this.#discarded.has(title)) this.#pool.reduce(reason, jobsMax)
+    this.#discarded.add(title)
+    this.#rounds.putBack(title)
   }
 
   #isCutShort({ verdict }: ChaosResult): boolean {
     return verdict.outcome === 'aborted' && this.#options.deadline?.aborted === true
   }
 
-  #record(number: number, { tried, run }: Attempt): void {
+  #record(attempt: Attempt): void {
+    const { tried, run, isVoid } = attempt
     const earlier = this.#shown.run
-    this.#tries[number - 1] = tried
-    this.#latest = run
+    this.#tries.set(tried.number, tried)
+    this.#latest = attempt
+    if (isVoid && run.verdict.outcome === 'failed') this.#unexplained.add(tried.title)
+    if (isVoid) return
+    if (hasResult(tried)) this.#unexplained.delete(tried.title)
+    this.#hasUnsavedFailure ||= run.verdict.outcome === 'failed'
     this.#hidden = highestCounts([...this.#hidden, ...(run.hidden ?? [])])
     if (!earlier || tried.outcome === 'failed' || (earlier.verdict.outcome !== 'failed' && !this.#isCutShort(run)))
-      this.#shown = { run, shown: `Try ${number}: ${tried.title}` }
+      this.#shown = { run, shown: `Try ${tried.number}: ${tried.title}` }
   }
 
   /** Throws if the last try has left nothing to try the next one on. */
-  async #mayGoOn(): Promise<boolean> {
-    const [outcome, run] = [this.#tries.at(-1)?.outcome, this.#latest]
-    if (outcome === 'failed' || !run || this.#options.signal.aborted) return false
+  async #checkAftermath(): Promise<void> {
+    if (!this.#latest || this.#latest.isParallel || this.#failures().length > 0 || this.#options.signal.aborted) return
+    const [{ outcome }, run] = [this.#latest.tried, this.#latest.run]
     if (outcome !== 'unconfirmed' && (!hasStarted(run) || run.verdict.outcome === 'aborted'))
       throw new Error(run.verdict.reasons.join('; '))
     this.#isUnchecked = outcome === 'inconclusive'
     if (outcome === 'inconclusive' || outcome === 'unconfirmed') await this.#requireHealth('a try has left damage')
     this.#isUnchecked = false
-    return true
   }
 
-  async #confirm({ tried, run }: Attempt): Promise<Attempt> {
-    const symptoms = symptomsOf(run)
+  async #confirmSuspects(): Promise<void> {
+    for (const suspect of this.#suspects.splice(0)) {
+      if (this.#failures().length > 0) break
+      this.#record({ ...suspect, ...(await this.#confirm(suspect)) })
+      await this.#loop.publish()
+      this.#options.onFirstResult?.()
+      await this.#checkAftermath()
+    }
+  }
+
+  /** Only a run that had the machine to itself confirms a failure. One under overload is no evidence, so both repeats must fail. */
+  async #confirm({ tried, run, isParallel, isOverloaded }: Attempt): Promise<Pick<Attempt, 'tried' | 'run'>> {
+    let symptoms = isOverloaded ? [] : symptomsOf(run)
     let hasRunAgain = false
-    let symptom = symptoms.find((one) => this.#suspected.has(one))
+    let symptom = isParallel ? undefined : symptoms.find((one) => this.#suspected.has(one))
     for (const one of symptoms) this.#suspected.add(one)
     for (let n = 0; !symptom && n < confirmationsMax && (n === 0 || !this.#options.isOutOfTime()); n++) {
       // The application was healthy before the try, so lasting damage confirms the failure.
       if ((await this.#control())?.isDamage) return { tried: { ...tried, outcome: 'failed' }, run }
       const again = await this.#run(tried.plan, 'Confirming the failure')
-      if (isProven(again)) return { tried: { ...tried, outcome: 'failed', reasons: again.verdict.reasons }, run: again }
       hasRunAgain ||= again.verdict.outcome === 'passed' || again.verdict.outcome === 'failed'
       symptom = symptomsOf(again).find((one) => symptoms.includes(one))
+      if (isProven(again) || (symptom && isParallel)) {
+        const repeat = isProven(again) ? isProven(run) && { repeated: true } : symptom && { repeated: true, symptom }
+        return { tried: { ...tried, outcome: 'failed', reasons: again.verdict.reasons, ...repeat }, run: again }
+      }
+      if (isOverloaded) symptoms = symptomsOf(again)
     }
     return {
       tried: symptom ? { ...tried, outcome: 'failed', repeated: true, symptom } : { ...tried, ...(hasRunAgain && { repeated: false }) },
@@ -207,15 +306,25 @@ class Search {
   async #run(plan: Plan, title: string): Promise<ChaosResult> {
     const { run, signal, deadline } = this.#options
     for (const one of [signal, deadline]) one?.throwIfAborted()
-    const result = await run(plan, title)
+    const result = await run(withOptionalContests(plan), title)
     if (result.verdict.outcome !== 'failed') for (const one of [signal, deadline]) one?.throwIfAborted()
     return result
   }
 }
 
-function outcomeOf(run: ChaosResult): Try['outcome'] {
+/** Why a run beside others does not count. A failure under overload still does, as a suspect, because the load may not be its cause. */
+function disturbanceOf(job: Job, run: ChaosResult, { isParallel, isOverloaded }: Conditions): Disturbance | undefined {
+  const { outcome, reasons } = run.verdict
+  if (job.hasMissedNetwork?.()) return { reason: "a client or probe needs the machine's network", jobsMax: 1 }
+  if (!isParallel || outcome === 'failed') return undefined
+  if (isOverloaded) return { reason: 'the machine was overloaded', isTransient: true }
+  return hasStarted(run) && outcome !== 'aborted' ? undefined : { reason: `a try could not start beside the others: ${reasons.join('; ')}` }
+}
+
+/** A history is no proof if its client may have read the files of another try. */
+function outcomeOf(run: ChaosResult, sharesFiles: boolean): Try['outcome'] {
   const { verdict, steps } = run
-  if (verdict.outcome === 'failed') return isProven(run) ? 'failed' : 'unconfirmed'
+  if (verdict.outcome === 'failed') return isProven(run) && !sharesFiles ? 'failed' : 'unconfirmed'
   if (verdict.outcome === 'passed') return 'passed'
   const isIdle = verdict.outcome !== 'aborted' && steps.length > 0 && steps.every(({ injections, hits }) => injections > 0 && hits === 0)
   return isIdle ? 'no-effect' : 'inconclusive'

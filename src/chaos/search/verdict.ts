@@ -10,6 +10,8 @@ import type { OfferedPlans } from './candidate.js'
 import { hasFault, namedFaults } from './fault-groups.js'
 
 export interface Try {
+  /** From 1, in the order in which the tries began. */
+  readonly number: number
   readonly title: string
   /** `unconfirmed` is a failure that did not repeat. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'

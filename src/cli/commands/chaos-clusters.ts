@@ -1,5 +1,6 @@
 /** Where `troupe chaos run` runs a plan: on a running cluster, or on a temporary one. */
 
+import type { KubeObject } from '../../api/meta/object.js'
 import { onAbort } from '../../base/abort.js'
 import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
@@ -7,7 +8,10 @@ import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
+import { hasHostCommands, reasonForOneJob } from '../../chaos/search/sharing.js'
+import { createSideCluster, moveHostCommands } from '../../cluster/drivers/side-cluster.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
+import { enterLoopback } from '../../hunt/drivers/operator/loopback.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { registrationOf } from '../registry.js'
 import { call, requireControlApi } from '../socket/call.js'
@@ -17,15 +21,20 @@ import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
 import { note } from './chaos-progress.js'
 import { rolloutMsDefault } from './chaos-rollout.js'
 
+interface PlanRunOptions {
+  readonly mayIdle: boolean
+  readonly workload?: false
+  readonly onEvent: (event: ChaosEvent) => void
+  /** Cancels a run on a temporary cluster, when a try beside it has failed. */
+  readonly signal?: AbortSignal | undefined
+}
+
 export interface PlanCluster {
   /** Whether no run meets data or damage that an earlier one has left. */
   readonly isFresh: boolean
   generate(base: Plan, namespace: string): Promise<GeneratedPlan>
   searchPlans(base: Plan, scope: SearchScope): Promise<SearchPlans>
-  run(
-    plan: Plan,
-    options: { readonly mayIdle: boolean; readonly workload?: false; readonly onEvent: (event: ChaosEvent) => void },
-  ): Promise<ChaosResult>
+  run(plan: Plan, options: PlanRunOptions): Promise<ChaosResult>
   close(): Promise<void>
 }
 
@@ -41,6 +50,37 @@ export interface EphemeralOptions extends DeployOptions {
   readonly runtime?: string
   readonly powerLoss?: boolean
   readonly clientNode?: boolean
+  /** Makes the start cheaper, for plans without faults of actors. */
+  readonly sharesThreads?: boolean
+  /** Whether it runs beside a cluster with the same application, which has the machine's ports. */
+  readonly isSide?: boolean
+}
+
+interface EphemeralCluster extends PlanCluster {
+  reasonForOneJob(): Promise<string | undefined>
+  /** Whether a command of the last run missed the machine's network, which a side cluster's commands lack. */
+  hasMissedNetwork(): boolean
+}
+
+/** A start keeps the cores busy, and chooses ports before it listens on them. So clusters start one after another. */
+let lastStart: Promise<unknown> = Promise.resolve()
+
+function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<Cluster> {
+  const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', startTimeout, sharesThreads, isSide } = options
+  const starting = lastStart.then(() => {
+    // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
+    const [cancelStart, started] = [new AbortController(), new AbortController()]
+    signal.throwIfAborted()
+    onAbort(signal, () => cancelStart.abort(), started.signal)
+    return (isSide ? createSideCluster : createCluster)({
+      ...{ name: 'chaos', nodes, apiServers, runtime, signal: cancelStart.signal },
+      ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
+      ...(replicas && { replicas }),
+      ...(sharesThreads && { sharedThreads: ['controller', 'scheduler'], spares: 0 }),
+    } as ClusterOptions).finally(() => started.abort())
+  })
+  lastStart = starting.catch(() => {})
+  return starting
 }
 
 /** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */
@@ -49,29 +89,16 @@ export function ephemeralCluster(
   base: Plan,
   signal: AbortSignal,
   onFailedStart: (error: unknown, isFirst: boolean) => Promise<void>,
-): PlanCluster {
-  const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', manifests = [], startTimeout, powerLoss, clientNode } = options
+): EphemeralCluster {
+  const { manifests = [], startTimeout, powerLoss, clientNode, isSide } = options
   let cluster: Cluster | undefined
   let starts = 0
-  const start = async (): Promise<Cluster> => {
-    if (cluster) return cluster
-    const limit = startTimeout === undefined ? {} : { startTimeoutMs: startTimeout }
+  let hasMissedNetwork = false
+  const setUp = async (): Promise<Cluster> => {
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
     const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
-    // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
-    const [cancelStart, started] = [new AbortController(), new AbortController()]
-    signal.throwIfAborted()
-    onAbort(signal, () => cancelStart.abort(), started.signal)
-    starts++
-    cluster = await createCluster({
-      name: 'chaos',
-      nodes,
-      apiServers,
-      runtime,
-      signal: cancelStart.signal,
-      ...limit,
-      ...(replicas && { replicas }),
-    } as ClusterOptions).finally(() => started.abort())
+    const isFirst = ++starts === 1 && !isSide
+    cluster = await startCluster(options, signal)
     if (powerLoss) await enablePowerLoss(cluster, limits)
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {
@@ -83,7 +110,7 @@ export function ephemeralCluster(
         onNotice: note,
       }).catch(async (error: unknown) => {
         // A later start that the deadline ends has not failed.
-        if (starts === 1 || !signal.aborted) await onFailedStart(error, starts === 1 && !signal.aborted)
+        if (isFirst || !signal.aborted) await onFailedStart(error, isFirst && !signal.aborted)
         throw error
       })
       if (warning) process.stderr.write(`${warning}\n`)
@@ -94,14 +121,31 @@ export function ephemeralCluster(
     await cluster?.stop()
     cluster = undefined
   }
+  // The search may go on after a failed set-up, and must not find its remains.
+  const start = async (): Promise<Cluster> => cluster ?? setUp().catch((error: unknown) => close().then(() => Promise.reject(error)))
+  const runOn = async (running: Cluster, plan: Plan, more: PlanRunOptions): Promise<ChaosResult> => {
+    const loopback = isSide && hasHostCommands(plan) ? await moveHostCommands(running, enterLoopback) : undefined
+    try {
+      return await running.chaos.run(plan, { ...more, signal: AbortSignal.any([signal, more.signal ?? signal]) }).result
+    } finally {
+      hasMissedNetwork = Object.values(loopback?.failedConnections() ?? {}).some(Boolean)
+      loopback?.close()
+    }
+  }
   return {
     isFresh: true,
+    hasMissedNetwork: () => hasMissedNetwork,
+    async reasonForOneJob() {
+      const { client, runtime } = await start()
+      const objects = [...(await readManifests(manifests)), ...(await client.list('pods', { allNamespaces: true }))]
+      return reasonForOneJob(base, runtime.name, objects as KubeObject[])
+    },
     generate: async (plan, namespace) => (await start()).chaos.randomPlan(plan, namespace),
     searchPlans: async (plan, scope) => (await start()).chaos.searchPlans(plan, scope),
     async run(plan, more) {
       let isReusable = false
       try {
-        const result = await (await start()).chaos.run(plan, { ...more, signal }).result
+        const result = await runOn(await start(), plan, more)
         // Troupe's own clients remove what they have created, so a cluster without an application is as good as new after a pass.
         isReusable = plan.contention === true && manifests.length === 0 && !plan.clients && result.verdict.outcome === 'passed'
         return result

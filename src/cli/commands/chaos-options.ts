@@ -15,6 +15,7 @@ export interface RunOptions extends EphemeralOptions {
   readonly duration?: number
   readonly random?: boolean
   readonly budget?: number
+  readonly jobs?: number
   readonly faults?: readonly string[]
   readonly allowPartial?: boolean
   readonly deleteData?: boolean
@@ -37,8 +38,11 @@ export function searchesActors({ budget, ephemeral, manifests = [], faults = [] 
   return isOfActors.includes(false) ? 'also' : 'only'
 }
 
+/** A try with faults of actors keeps the cores busy by itself. */
+export const mayHaveJobs = (options: RunOptions): boolean => options.ephemeral === true && searchesActors(options) === 'no'
+
 export function checkFlags(options: RunOptions, path: string | undefined): void {
-  const { random, budget, faults = [], allowPartial, namespace, dryRun } = options
+  const { random, budget, jobs, faults = [], allowPartial, namespace, dryRun } = options
   const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
   const obstacle = powerLoss && whyNoPowerLoss(runtimeOf(options))
   const needsWorkload = random && searchesActors(options) !== 'only'
@@ -47,6 +51,9 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [budget === 0, '--budget must be greater than 0'],
     [budget && !random, '--budget needs --random'],
     [!budget && (faults.length > 0 || allowPartial || deleteData), '--faults, --allow-partial and --delete-data need --budget'],
+    [jobs !== undefined && jobs < 1, '--jobs must be at least 1'],
+    [jobs && !budget, '--jobs needs --budget'],
+    [jobs && jobs > 1 && !mayHaveJobs(options), '--jobs above 1 needs --ephemeral and --manifests, and no faults of actors'],
     [deleteData && manifests.length === 0, '--delete-data needs --manifests, which lists what to delete and to create again'],
     [!ephemeral && (powerLoss !== undefined || clientNode), '--power-loss and --client-node need --ephemeral'],
     [obstacle, `--power-loss ${obstacle}`],

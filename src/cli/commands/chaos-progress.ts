@@ -4,9 +4,9 @@ import type { ChaosEvent } from '../../chaos/result.js'
 
 export const note = (line: string): void => void process.stderr.write(`${line}\n`)
 
-export function printProgress(event: ChaosEvent): void {
+export function printProgress(event: ChaosEvent, label = ''): void {
   const words = describeEvent(event)
-  if (words) process.stderr.write(`${(event.atMs / 1_000).toFixed(3).padStart(9)}  ${words}\n`)
+  if (words) process.stderr.write(`${(event.atMs / 1_000).toFixed(3).padStart(9)}  ${label}${words}\n`)
 }
 
 function describeEvent(event: ChaosEvent): string | undefined {

@@ -7,7 +7,8 @@ import { type SearchSummary, searchText } from '../../chaos/report/search.js'
 import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
-import { type SearchResult, search } from '../../chaos/search/search.js'
+import type { Job } from '../../chaos/search/job-pool.js'
+import { type SearchOptions, type SearchResult, search } from '../../chaos/search/search.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
 import { formatSections } from '../../checks/report/parts.js'
 import { Budget } from '../../checks/search/budget.js'
@@ -19,7 +20,8 @@ import { print } from '../output.js'
 import { exitCodeOfOutcome } from './chaos.js'
 import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clusters.js'
 import { namespaceOf, whyNoPowerLoss } from './chaos-deploy.js'
-import { type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
+import { sideJobs } from './chaos-jobs.js'
+import { mayHaveJobs, type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
 
@@ -51,28 +53,30 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
   const powerLoss = faultTypesOf(faults).includes('power-loss') && !whyNoPowerLoss(runtime, objects)
   // Without faults of the store, its other replicas and its test client would only take CPU time from the application.
   const replicas = searchesActors(given) === 'no' ? 1 : 3
-  const options = ephemeral ? { nodes: 3, replicas, runtime, powerLoss, clientNode: manifests.length > 0, ...given } : given
+  const options = ephemeral
+    ? { nodes: 3, replicas, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
+    : given
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
-  const target = ephemeral
-    ? ephemeralCluster(options, base, signal, failedStartKeeper(options, base))
-    : await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)
-  const searchPlans = keepingFaults(target, faults)
-  const cluster: PlanCluster = {
-    ...target,
-    searchPlans: async (plan, within) => {
-      const { missing, ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
-      if (!missing) return plans
-      const isWaived = given.powerLoss === false && !faults.includes('power-loss')
-      return { ...plans, missing: missing.filter(({ fault }) => !(isWaived && fault === 'power-loss')) }
-    },
-    run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
-  }
+  const temporary = (until: AbortSignal, isSide: boolean) =>
+    ephemeralCluster({ ...options, isSide }, base, until, failedStartKeeper(options, base))
+  const first = ephemeral ? temporary(signal, false) : undefined
+  const cluster = searchable(
+    first ?? (await runningCluster(given.name, signal, deleteData && !dryRun ? given : undefined)),
+    given,
+    podTryMsMin,
+  )
+  const jobOf = reportingJobs(options, scope, limits.budget)
+  const jobsUnless = sideJobs(given.jobs, (cancelled) => {
+    const side = temporary(AbortSignal.any([signal, cancelled]), true)
+    return { ...side, ...jobOf(searchable(side, given, podTryMsMin)) }
+  })
+  const jobs = { ...jobOf(cluster), sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined }
   try {
     note(`Seed ${base.seed}`)
     if (namespace && searchesActors(given) === 'only')
       note('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
-    if (!dryRun) return await searchAndReport(options, cluster, base, scope, limits)
+    if (!dryRun) return await searchAndReport(options, cluster, base, jobs, limits)
     const plans = await cluster.searchPlans(base, scope)
     print(plans, given.json ?? false, () =>
       formatSections({ Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
@@ -80,6 +84,20 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
     return exitCodes.ok
   } finally {
     await cluster.close()
+  }
+}
+
+function searchable(target: PlanCluster, { faults = [], powerLoss }: RunOptions, podTryMsMin: number): PlanCluster {
+  const searchPlans = keepingFaults(target, faults)
+  return {
+    ...target,
+    searchPlans: async (plan, within) => {
+      const { missing, ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
+      if (!missing) return plans
+      const isWaived = powerLoss === false && !faults.includes('power-loss')
+      return { ...plans, missing: missing.filter(({ fault }) => !(isWaived && fault === 'power-loss')) }
+    },
+    run: (plan, more) => target.run(plan, actsOnActors(plan) ? more : { ...more, workload: false }),
   }
 }
 
@@ -100,42 +118,58 @@ function lengthened({ candidates, ...rest }: SearchPlans, podTryMsMin: number): 
   return { candidates: candidates.map((one) => ({ ...one, plan: lengthen(one.plan) })), ...rest }
 }
 
+const spentOf = (options: RunOptions, budget: Budget): string => `${minutesOf(budget.spentMs())} of ${minutesOf(options.budget ?? 0)}`
+
+/** The function turns a cluster into a job that prints its progress. Once there are several, each line names its try. */
+function reportingJobs(options: RunOptions, scope: SearchScope, budget: Budget): (cluster: PlanCluster) => Job {
+  const progress = (line: string): void => note(`[${spentOf(options, budget)}] ${line}`)
+  const warned = new Set<string>()
+  let [jobs, failures] = [0, 0]
+  return (cluster) => {
+    jobs++
+    return {
+      async plansFor(plan) {
+        const plans = await cluster.searchPlans(plan, scope)
+        if (!plans.missing) return { ...plans, doubt: earlierRelease }
+        for (const { fault, reason } of plans.missing)
+          if (!warned.has(fault) && warned.add(fault)) note(`Warning: ${fault} cannot run: ${reason}`)
+        return plans
+      },
+      async run(plan, title, ofTry) {
+        const label = (): string => (ofTry && jobs > 1 ? `(try ${ofTry.number}) ` : '')
+        const onEvent = (event: ChaosEvent): void =>
+          void ((event.type === 'injected' || event.type === 'phase') && printProgress(event, label()))
+        progress(title)
+        const result = await cluster.run(plan, { mayIdle: false, onEvent, signal: ofTry?.signal })
+        progress(label() + [result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '))
+        // The search's report shows one run, and only a proof that is not one of several tries is sure to be that one.
+        const file =
+          result.verdict.outcome === 'failed' &&
+          (!isProven(result) || (ofTry && jobs > 1)) &&
+          (await keepReport(options, plan, `failure-${++failures}`, reportHtml(result)))
+        if (file) note(`The report of this run is in ${file}`)
+        return result
+      },
+    }
+  }
+}
+
 async function searchAndReport(
   options: RunOptions,
   cluster: PlanCluster,
   base: Plan,
-  scope: SearchScope,
+  jobs: Job & Pick<SearchOptions, 'sideJobs'>,
   { budget, interrupt, signal }: Limits,
 ): Promise<number> {
   const { allowPartial = false, faults = [], json } = options
   const { isOutOfTime, deadline, onFirstResult } = budget
-  const spent = (): string => `${minutesOf(budget.spentMs())} of ${minutesOf(options.budget ?? 0)}`
+  const spent = (): string => spentOf(options, budget)
   const progress = (line: string): void => note(`[${spent()}] ${line}`)
-  const onEvent = (event: ChaosEvent): void => void ((event.type === 'injected' || event.type === 'phase') && printProgress(event))
   if (!cluster.isFresh) note('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
-  let failures = 0
-  const warned = new Set<string>()
   const found = await search(base, {
     ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, allowPartial, isFresh: cluster.isFresh },
-    async plansFor(plan) {
-      const plans = await cluster.searchPlans(plan, scope)
-      if (!plans.missing) return { ...plans, doubt: earlierRelease }
-      for (const { fault, reason } of plans.missing)
-        if (!warned.has(fault) && warned.add(fault)) note(`Warning: ${fault} cannot run: ${reason}`)
-      return plans
-    },
-    async run(plan, title) {
-      progress(title)
-      const result = await cluster.run(plan, { mayIdle: false, onEvent })
-      progress([result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '))
-      // The search's report shows one run, and only a proof is sure to be that one.
-      const file =
-        result.verdict.outcome === 'failed' &&
-        !isProven(result) &&
-        (await keepReport(options, plan, `failure-${++failures}`, reportHtml(result)))
-      if (file) note(`The report of this run is in ${file}`)
-      return result
-    },
+    ...jobs,
+    onVoid: (number, reason) => progress(`(try ${number}) does not count, because ${reason}`),
     onFailure: (soFar) => saveSoFar(options, soFar),
     onFinding: (title) => progress(`Found: ${title}`),
   })

@@ -44,6 +44,11 @@ export function addChaos(program: Command, run: Run): void {
       listed,
       [],
     )
+    .option(
+      '--jobs <n>',
+      'With --budget, --ephemeral and --manifests: number of tries at once (default: by idle cores and memory)',
+      integer,
+    )
     .option('--allow-partial', 'With --budget: exit with 0 even if some strong faults were not tried')
     .option('--delete-data', 'With --budget on a running cluster: before each try, delete the objects of --manifests and their claims')
     .option(

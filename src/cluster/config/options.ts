@@ -55,6 +55,8 @@ export interface ClusterSettings {
   readonly keepsControllersActive?: boolean
   /** Unless `sharedThreads` is set, the scheduler runs on the control plane's shared thread. */
   readonly sharesSchedulerThread?: boolean
+  /** On the oci runtime, NodePorts and hostPorts are not published on the host. See drivers/side-cluster.ts. */
+  readonly hasOwnLoopback?: boolean
   /** Controllers ignore minReadySeconds. */
   readonly skipsMinReady?: boolean
   readonly heartbeatMs: number

@@ -112,6 +112,7 @@ export function podNetworkConfig(
     ...(nameServer?.endpoint ? { dns: { ip: nameServer.endpoint, server: { host: nameServer.ip, port: nameServer.port } } } : {}),
     hasProxies: components?.hasProxies !== false,
     hostLoopbackPorts: settings.hostLoopbackPorts ?? [],
+    ...(settings.hasOwnLoopback && { hasOwnLoopback: true }),
   }
 }
 

@@ -1,29 +1,50 @@
-/** The cores and memory that a hunt may use, within the limits of its container. */
+/** The cores and memory that a hunt or a chaos search may use, within the limits of its container. */
 
 import { readFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
+import type { Machine } from '../../checks/search/load.js'
 import { availableMemory } from '../../kernel/drivers/available-memory.js'
-import type { Machine } from '../ports.js'
 
-function readNumbers(file: string): number[] {
+function read(path: string): string {
   try {
-    return readFileSync(`/sys/fs/cgroup/${file}`, 'latin1').split(' ').map(Number)
+    return readFileSync(path, 'latin1')
   } catch {
-    return []
+    return ''
   }
 }
 
-function readTimes(): Readonly<Record<'wallMs' | 'idleMs' | 'ownMs', number>> {
+const readNumbers = (file: string): number[] => read(`/sys/fs/cgroup/${file}`).split(' ').filter(Boolean).map(Number)
+
+/** In cores. Node 20 does not count it in availableParallelism(). */
+function readQuota(): number | undefined {
+  const [quota = 0, period = 1] = ['cpu.max', 'cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'].flatMap(readNumbers)
+  return quota > 0 ? quota / period : undefined
+}
+
+/** Of the cores on which this process may run. Linux counts in hundredths of a second, and a core that waits for a disk is not idle. */
+function readIdleMs(): number {
+  const ranges = /^Cpus_allowed_list:\s*(.+)/m.exec(read('/proc/self/status'))?.[1]?.split(',') ?? []
+  const isAllowed = (core: number): boolean =>
+    ranges.map((range) => range.split('-').map(Number)).some(([from = 0, to = from]) => core >= from && core <= to)
+  const allowed = [...read('/proc/stat').matchAll(/^cpu(\d+)(?: \d+){3} (\d+)/gm)].filter(([, core]) => isAllowed(Number(core)))
+  const idleMs = allowed.length > 0 ? allowed.map(([, , idle]) => 10 * Number(idle)) : cpus().map(({ times }) => times.idle)
+  return idleMs.reduce((sum, ms) => sum + ms, 0)
+}
+
+/** Child processes and pods use up a quota too. */
+function readOwnMs(hasQuota: boolean): number {
   const { user, system } = process.cpuUsage()
-  return { wallMs: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0), ownMs: (user + system) / 1_000 }
+  const ofGroup = (): number =>
+    Number(/usage_usec (\d+)/.exec(read('/sys/fs/cgroup/cpu.stat'))?.[1] ?? (readNumbers('cpuacct/cpuacct.usage')[0] ?? 0) / 1_000)
+  return ((hasQuota && ofGroup()) || user + system) / 1_000
 }
 
 export function readMachine(): Machine {
-  // Node 20 does not count a CPU quota.
-  const [quota = 0, period = 1] = ['cpu.max', 'cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'].flatMap(readNumbers)
+  const quota = readQuota()
+  const readTimes = () => ({ wallMs: performance.now(), idleMs: readIdleMs(), ownMs: readOwnMs(quota !== undefined) })
   // process.availableMemory() counts a cgroup's page cache as used, so it is near zero after a build.
   const limit = process.constrainedMemory() || Number.POSITIVE_INFINITY
-  const cores = Math.min(availableParallelism(), quota > 0 ? quota / period : Number.POSITIVE_INFINITY)
+  const cores = Math.min(availableParallelism(), quota ?? Number.POSITIVE_INFINITY)
   let before = readTimes()
   return {
     cores,
@@ -35,5 +56,28 @@ export function readMachine(): Machine {
       return Math.min(now.idleMs - earlier.idleMs, availableMs - (now.ownMs - earlier.ownMs)) / availableMs
     },
     freeBytes: Math.min(availableMemory(), limit - process.memoryUsage.rss()),
+  }
+}
+
+const sampleMs = 200
+const saturatedIdleShare = 0.1
+/** Assumed where the queue cannot be read. Threads that a quota has stopped are not in it. */
+const unknownQueue = 8
+
+/**
+ * The function returns the threads per core that want to run, or 1 while cores are idle. The waits of our own thread would not show
+ * what pods suffer, because the kernel prefers a thread that mostly sleeps.
+ */
+export function measureRunQueue(): () => number {
+  const [{ cores, idleShare }, hasQuota] = [readMachine(), readQuota() !== undefined]
+  let [sampledAt, perCore] = [performance.now(), 1]
+  return () => {
+    if (performance.now() - sampledAt < sampleMs) return perCore
+    sampledAt = performance.now()
+    const runnable = hasQuota ? 0 : Number(/(\d+)\//.exec(read('/proc/loadavg'))?.[1])
+    // This thread is one of them.
+    const queue = runnable ? Math.max(1, (runnable - 1) / cores) : unknownQueue
+    perCore = idleShare() < saturatedIdleShare ? queue : 1
+    return perCore
   }
 }

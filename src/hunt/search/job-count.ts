@@ -1,8 +1,9 @@
 /** Chooses how many jobs a hunt may have. */
+
+import type { Machine } from '../../checks/search/load.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { runsInPods } from '../operator/options.js'
 import type { Settings } from '../options.js'
-import type { Machine } from '../ports.js'
 import type { Testbed } from '../testbed.js'
 
 /** Runs mostly wait. */

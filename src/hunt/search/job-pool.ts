@@ -3,14 +3,13 @@
 import { assert } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { Load, type Machine } from '../../checks/search/load.js'
 import type { Settings } from '../options.js'
-import type { Machine } from '../ports.js'
 import type { Testbed } from '../testbed.js'
 import { Baseline, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import { jobsFor, jobsWhileIdle, reasonForOneJob } from './job-count.js'
 import { needForNetwork, type Runners, recordFirst, type Trial, tryIsolation, trySharing } from './job-trial.js'
-import { Load } from './load.js'
 
 export interface PoolOptions {
   readonly settings: Settings

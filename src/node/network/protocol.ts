@@ -30,6 +30,8 @@ export interface PodNetworkConfig {
   readonly hasProxies: boolean
   /** The only ports of the host's loopback that pods reach. */
   readonly hostLoopbackPorts?: readonly number[]
+  /** Ports are published in a network namespace of the cluster, instead of on the host. */
+  readonly hasOwnLoopback?: boolean
 }
 
 /** Pods connect to `port`, and the ingress add-on listens on `hostPort` of 127.0.0.1. */
@@ -115,6 +117,8 @@ export interface NetworkRequests {
 export interface NetworkQueries {
   /** The address of the pod behind the connection that reaches the ingress add-on from this port, or ''. */
   readonly ingressClient: { readonly sourcePort: number }
+  /** With `hasOwnLoopback`, the path by which the host's programs enter that namespace. */
+  readonly ownLoopback: Record<string, never>
   /** Sends a UDP datagram from a node, and returns the first reply. Both are in base64. */
   readonly exchange: Address & { readonly datagram: string; readonly timeoutMs: number }
 }

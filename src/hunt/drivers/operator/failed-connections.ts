@@ -46,11 +46,13 @@ export async function countFailures(holder: ChildProcess, hasNameServer: boolean
 async function recordRefusals(holder: ChildProcess): Promise<() => number | undefined> {
   const [program = '', ...args] = [...inside(holder), tool('nft')]
   await run([program, ...args, rules])
+  // A fault can close a port of the namespace, while another job has the same one open on the machine.
+  const own = listeners(`/proc/${holder.pid}/net/tcp`)
   const seen = new Map<string, number>()
   return () => {
     const { status, stdout } = spawnSync(program, [...args, '-n', 'list table inet hunt'], { encoding: 'latin1' })
     if (status !== 0) return undefined
-    const listening = new Set([...listeners('/proc/net/tcp'), ...listeners('/proc/net/tcp6')])
+    const listening = new Set([...listeners('/proc/net/tcp'), ...listeners('/proc/net/tcp6')].filter((one) => !own.includes(one)))
     let added = 0
     for (const [, ip = '', port, packets] of stdout.matchAll(/([\da-f.:]+) \. (\d+) counter packets (\d+)/g)) {
       const accepting = [ip, '::', ...(ip.includes('.') ? ['0.0.0.0'] : [])]

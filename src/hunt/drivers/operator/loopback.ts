@@ -24,6 +24,26 @@ const listenScript = `(async () => {
 const holdScript = '"$0" link set lo up && "$@" && echo && read _'
 const nothing = ['/bin/sh', '-c', ':']
 
+/** A second user namespace gives the command the user's own ids back. */
+const asUser = (): string[] =>
+  isRoot() ? [] : [tool('unshare'), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`, '--']
+
+/** Uses the namespace that a process has bound at /proc/PID/root/PATH. Without root, it belongs to that process's user namespace. */
+export async function enterLoopback(path: string): Promise<Loopback> {
+  const user = isRoot() ? [] : [`--user=${path.replace(/\/root\/.*/s, '/ns/user')}`, '--preserve-credentials']
+  const holder = spawn(tool('nsenter'), [`--net=${path}`, ...user, '/bin/sh', '-c', 'echo && read _'], { detached: true, env: {} })
+  const close = (): void => void holder.kill('SIGKILL')
+  try {
+    await untilEntered(holder)
+    const prefix = [...inside(holder), ...asUser()]
+    await run([...prefix, ...nothing])
+    return { prefix, failedConnections: await countFailures(holder, false), close }
+  } catch (error) {
+    close()
+    throw error
+  }
+}
+
 /** `folder` is for its files. Rejects with the cause if this machine does not allow it. */
 export async function openLoopback(port: number, gateway: Server, folder: string, simulated?: SimulatedNetwork): Promise<Loopback> {
   if (process.platform !== 'linux') throw new Error('it needs the network namespaces of Linux')
@@ -52,10 +72,8 @@ export async function openLoopback(port: number, gateway: Server, folder: string
     else listener.unref().on('connection', (socket) => gateway.emit('connection', socket.setNoDelay()))
     holder.once('close', () => listener.close())
   })
-  /** A second user namespace gives the command the user's own ids back. */
   async function tryPrefix(mounts: readonly string[]): Promise<string[]> {
-    const asUser = isRoot() ? [] : [tool('unshare'), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`, '--']
-    const prefix = [...inside(holder), ...mounts, ...asUser]
+    const prefix = [...inside(holder), ...mounts, ...asUser()]
     await run([...prefix, ...nothing])
     hasNameServer = mounts.length > 0
     return prefix

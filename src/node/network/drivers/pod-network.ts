@@ -25,7 +25,8 @@ import type {
 import { IngressPorts } from './ingress-ports.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type NodeNetwork, openNodeNetwork } from './node-network.js'
-import { createPublishedPorts } from './published-ports.js'
+import { type OwnLoopback, openOwnLoopback } from './own-loopback.js'
+import { createPublishedPorts, type PublishedPorts } from './published-ports.js'
 import { openRouter, type Router } from './router.js'
 import { type NetworkHandlers, serveNetwork } from './server.js'
 
@@ -50,7 +51,8 @@ const podHelperIdleMs = 10_000
 export async function openPodNetwork({ runDirectory, config }: PodNetworkOptions): Promise<PodNetwork> {
   const directory = `${runDirectory}/netns`
   await mkdir(directory, { recursive: true })
-  const network = new PodNetwork(directory, config, await openRouter(`${directory}/router`, config))
+  const loopback = config.hasOwnLoopback ? await openOwnLoopback(`${directory}/loopback`, config.apiServers) : undefined
+  const network = new PodNetwork(directory, config, await openRouter(`${directory}/router`, config), loopback)
   await network.start()
   return network
 }
@@ -67,7 +69,8 @@ export class PodNetwork {
   readonly #policies = new Map<string, PolicyRules>()
   readonly #down = new Set<string>()
   readonly #pods = new Map<string, AttachedPod>()
-  readonly #published = createPublishedPorts((target) => this.#socketsFor(target))
+  readonly #loopback: OwnLoopback | undefined
+  readonly #published: PublishedPorts
   readonly #ingress: IngressPorts
   readonly #events = new EventEmitter().setMaxListeners(0)
   readonly #handlers: NetworkHandlers = {
@@ -76,14 +79,17 @@ export class PodNetwork {
     hostPorts: (params) => this.#setHostPorts(params),
     ingressPorts: ({ ports }) => this.#ingress.set(ports).then(() => []),
     ingressClient: async ({ sourcePort }) => this.#ingress.clientOf(sourcePort),
+    ownLoopback: () => this.#loopback?.expose() ?? Promise.reject(new Error('The cluster publishes its ports on the host')),
     exchange: (params) => this.#exchange(params),
   }
   #server: { close(): void } | undefined
 
-  constructor(directory: string, config: PodNetworkConfig, router: Router) {
+  constructor(directory: string, config: PodNetworkConfig, router: Router, loopback: OwnLoopback | undefined) {
     this.#directory = directory
     this.#config = config
     this.#router = router
+    this.#loopback = loopback
+    this.#published = createPublishedPorts((target) => this.#socketsFor(target), loopback?.sockets)
     this.#ingress = new IngressPorts({
       router,
       nodes: () => this.nodes(),
@@ -187,6 +193,7 @@ export class PodNetwork {
     this.#server?.close()
     this.#ingress.close()
     this.#router.close()
+    this.#loopback?.close()
     for (const { sockets } of this.#pods.values()) sockets.close()
     await Promise.all([this.#published, ...this.#nodes.values()].map((part) => part.close()))
   }

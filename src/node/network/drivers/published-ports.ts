@@ -3,7 +3,7 @@ import { messageOf } from '../../../base/errors.js'
 import type { BindFailure, DialTarget, PublishedPort } from '../protocol.js'
 import { batched } from './commands.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
-import { hostSockets, type Relay, relayTcp, relayUdp } from './relay.js'
+import { hostSockets, type Relay, relayTcp, relayUdp, type Sockets } from './relay.js'
 
 export interface PublishedPorts {
   /** Replaces the ports of one owner. Those that cannot be opened are returned, and retried for as long as they are claimed. */
@@ -14,14 +14,17 @@ export interface PublishedPorts {
 const retryMs = 2_000
 const addressOf = ({ protocol, host, port }: PublishedPort): string => `${protocol}/${host}:${port}`
 
-export function createPublishedPorts(socketsFor: (target: DialTarget) => NamespaceSockets): PublishedPorts {
+export function createPublishedPorts(
+  socketsFor: (target: DialTarget) => NamespaceSockets,
+  loopback: Sockets = hostSockets,
+): PublishedPorts {
   const claims = new Map<string, readonly PublishedPort[]>()
   const relays = new Map<string, Relay>()
   let wanted = new Map<string, PublishedPort>()
   let retry: NodeJS.Timeout | undefined
 
   async function open(address: string, port: PublishedPort): Promise<void> {
-    const relay = await (port.protocol === 'TCP' ? relayTcp : relayUdp)(hostSockets, port, () => {
+    const relay = await (port.protocol === 'TCP' ? relayTcp : relayUdp)(loopback, port, () => {
       const { target } = wanted.get(address) ?? port
       return { sockets: socketsFor(target), address: target }
     })

@@ -8,7 +8,7 @@ import { resetSocket, wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
-interface Sockets extends Pick<NamespaceSockets, 'listen' | 'bindUdp'> {
+export interface Sockets extends Pick<NamespaceSockets, 'listen' | 'bindUdp'> {
   /** Only the host's sockets can choose their `source` address. */
   connect(address: Address, source?: string): Promise<Socket>
 }

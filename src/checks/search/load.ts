@@ -1,6 +1,12 @@
 /** Tells whether the machine has room for one more run. */
 import type { Clock } from '../../base/clock.js'
-import type { Machine } from '../ports.js'
+
+export interface Machine {
+  readonly cores: number
+  readonly freeBytes: number
+  /** The share of the cores' time that was unused since the last call. */
+  idleShare(): number
+}
 
 const windowMs = 2_000
 const idleShareMin = 0.25
@@ -19,13 +25,13 @@ export class Load {
   }
 
   /** True at most once in each window of time, so that the next answer includes the load of what the caller starts. */
-  takeRoom(): boolean {
+  takeRoom(idleShareNeeded = idleShareMin): boolean {
     const now = this.#clock.monotonic()
     const ageMs = now - (this.#since ?? Number.NEGATIVE_INFINITY)
     if (ageMs < windowMs) return false
     this.#since = now
     const share = this.#machine.idleShare()
     this.#average += weight * (share - this.#average)
-    return Math.min(share, this.#average) >= idleShareMin && ageMs < 3 * windowMs
+    return Math.min(share, this.#average) >= idleShareNeeded && ageMs < 3 * windowMs
   }
 }

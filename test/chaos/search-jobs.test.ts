@@ -1,0 +1,137 @@
+/** A search with several jobs, with scripted runs in virtual time. */
+import { setImmediate as turn } from 'node:timers/promises'
+import t from 'tap'
+import { sleep } from '../../src/base/clock.js'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
+import { search } from '../../src/chaos/search/search.js'
+import { reasonForOneJob } from '../../src/chaos/search/sharing.js'
+import { scriptedStage } from './scripted-stage.js'
+
+const planWith = (client, more = {}) =>
+  parsePlan({ name: 'p', duration: '1s', clients: [{ name: 'c', model: 'set', command: 'c', ...client }], ...more })
+const [inPod, onHost] = [planWith({ pod: 'client' }), planWith({})]
+const result = (outcome, more = {}) => ({
+  verdict: { outcome, reasons: outcome === 'passed' ? [] : ['a probe'] },
+  events: [{ type: 'phase', phase: 'during' }],
+  steps: [{ injections: 1, hits: 1 }],
+  ...more,
+})
+const [failure, anomaly] = [result('failed'), result('failed', { clients: [{ anomaly: {} }] })]
+
+/** A set-up takes 10 s, and a run 60 s. The plans a, b and c are required. */
+async function searchWith({
+  base = inPod,
+  resultOf = () => false,
+  slowdown = () => 1,
+  room = 3,
+  budgetMs = 300_000,
+  side = {},
+  signal = new AbortController().signal,
+}) {
+  const { clock } = scriptedStage()
+  const candidates = [...'abcdefghijklmnopqrstuvwxyz'].map((title) => ({ title, required: title < 'd', plan: { ...base, name: title } }))
+  const [runs, limits] = [[], []]
+  let open = 1
+  const job = {
+    plansFor: () => sleep(clock, 10_000).then(() => ({ candidates, skipped: [] })),
+    async run({ name }, _title, ofTry) {
+      const run = { name, number: ofTry?.number, jobs: open }
+      runs.push(run)
+      await sleep(clock, 60_000, ofTry?.signal).catch(() => {})
+      run.jobs = Math.max(run.jobs, open)
+      return ofTry?.signal.aborted ? result('aborted') : resultOf(run) || result('passed')
+    },
+  }
+  const sideJobs = async () => ({
+    ...{ clock, jobsMax: 8, isFixed: false },
+    slowdown: () => slowdown(open, clock.monotonic()),
+    hasRoom: (jobs) => jobs < room,
+    onLimit: (jobsMax) => limits.push(jobsMax),
+    open: () => open++ && { ...job, close: async () => void open--, ...side },
+  })
+  let found = null
+  const isOutOfTime = () => clock.monotonic() >= budgetMs
+  void search(base, { ...job, sideJobs, isOutOfTime, isFresh: true, allowPartial: false, signal }).then((one) => (found = one))
+  for (await turn(); !found; await turn()) clock.step()
+  if (open > 1 || clock.pending() > 0) throw new Error('The search has left a job or a timer behind')
+  const passed = found.tries.filter(({ outcome }) => outcome === 'passed').map((one) => runs.find(({ number }) => number === one.number))
+  return { ...found, limits, passed, repeats: runs.filter(({ number }) => !number), names: passed.map(({ name }) => name).join('') }
+}
+
+t.test('jobs share the plans, as far as there is room', async (t) => {
+  t.has(await searchWith({ room: 1 }), { outcome: 'passed', names: 'abcde' })
+  t.has(await searchWith({ room: 3 }), { outcome: 'passed', names: 'abcdefghijklmn' })
+})
+
+t.test('a pass under overload does not count', async (t) => {
+  const slowdown = (jobs) => (jobs > 1 ? 4 : 1)
+  t.has(await searchWith({ slowdown, budgetMs: 60_000 }), { outcome: 'inconclusive', names: '' })
+  const hidden = await searchWith({ slowdown, budgetMs: 600_000, resultOf: ({ name, jobs }) => name === 'b' && jobs === 1 && anomaly })
+  t.has(hidden, { outcome: 'failed', names: 'a', limits: [2, 1] }, 'a bug that the load hides is found')
+  const burst = await searchWith({ slowdown: (_, ms) => (ms > 40_000 && ms < 58_000 ? 8 : 1) })
+  t.match(burst, { outcome: 'passed', tries: [{ reasons: [/overloaded/] }], names: /^abc/ })
+  t.equal(burst.passed.at(-1).jobs, 3, 'the jobs return after a burst')
+  t.equal((await searchWith({ slowdown: () => 4, room: 1 })).names, 'abcde', "a try that is alone keeps its run's verdict")
+})
+
+t.test('only a run that is alone confirms a failure', async (t) => {
+  const crowded = await searchWith({ resultOf: ({ jobs }) => jobs > 1 && failure, budgetMs: 400_000 })
+  t.match(crowded, { outcome: 'inconclusive', repeats: [{ jobs: 1 }, { jobs: 1 }], names: /^bc/ })
+  const real = await searchWith({ resultOf: ({ name }) => name === 'b' && failure })
+  t.has(real, { outcome: 'failed', shown: 'Try 2: b', repeats: { length: 1, 0: { jobs: 1 } } })
+  for (const [failures, outcome] of [
+    [2, 'inconclusive'],
+    [3, 'failed'],
+  ]) {
+    let left = failures
+    t.equal((await searchWith({ slowdown: () => 4, resultOf: () => left-- > 0 && failure })).outcome, outcome, 'twice after an overload')
+  }
+})
+
+t.test('an anomaly is proof, unless the clients share files', async (t) => {
+  const resultOf = ({ jobs }) => jobs > 1 && anomaly
+  t.has(await searchWith({ resultOf }), { outcome: 'failed', repeats: { length: 0 } })
+  t.equal((await searchWith({ resultOf, base: onHost })).outcome, 'inconclusive')
+  t.equal((await searchWith({ resultOf: () => anomaly, base: onHost })).outcome, 'failed')
+})
+
+t.test('the first job takes over from one that cannot work', async (t) => {
+  const broken = () => Promise.reject(new Error('no loop device'))
+  for (const side of [
+    { plansFor: broken },
+    { run: broken },
+    { run: async () => result('aborted', { events: [] }) },
+    { run: async () => anomaly, hasMissedNetwork: () => true },
+    { hasMissedNetwork: () => true },
+  ]) {
+    const { outcome, names, limits } = await searchWith({ side, room: 2, budgetMs: 400_000 })
+    t.match({ outcome, names: [...names].sort().join(''), limits }, { outcome: 'passed', names: /^abcd/, limits: [1] })
+  }
+})
+
+t.test('a failure that did not count prevents a pass until its plan has run again', async (t) => {
+  let hasFailed = false
+  const resultOf = ({ name }) => (hasFailed = name === 'd') && failure
+  const found = await searchWith({ resultOf, side: { hasMissedNetwork: () => hasFailed }, room: 2, budgetMs: 120_000 })
+  t.match(found, { outcome: 'inconclusive', names: 'abc', reasons: [/not repeated with it: d/] })
+})
+
+t.test('an interrupt ends all jobs', async (t) => {
+  const cancel = new AbortController()
+  t.match((await searchWith({ signal: cancel.signal, resultOf: () => cancel.abort() })).reasons, [/interrupted/])
+})
+
+t.test('what tries would share', async (t) => {
+  const reasonOf = (kind, spec) => reasonForOneJob(onHost, 'oci', [{ apiVersion: 'v1', kind, metadata: { name: 'x' }, spec }])
+  t.equal(reasonOf('Service', { type: 'NodePort' }), undefined)
+  t.match(reasonOf('Service', { type: 'ExternalName' }), /outside/)
+  t.match(reasonOf('Pod', { containers: [{ args: ['host.troupe.internal:80'] }] }), /outside/)
+  t.match(reasonOf('Pod', { volumes: [{ hostPath: { path: '/data' } }] }), /files/)
+  t.match(reasonOf('PersistentVolume', {}), /files/)
+  t.match(reasonForOneJob(inPod, 'process', []), /process runtime/)
+  t.match(reasonForOneJob(onHost, 'sim', []), /ports/)
+  t.match(
+    reasonForOneJob(planWith({}, { probes: [{ name: 'web', check: { type: 'http', url: 'http://localhost' } }] }), 'oci', []),
+    /"url"/,
+  )
+})
