@@ -1,4 +1,5 @@
 /** Bundles the dependencies that are not loaded from node_modules. */
+import http from 'node:http'
 import { createRequire } from 'node:module'
 import { build, transform } from 'esbuild'
 import { bundling, compact, dirname, modifiedAt, scriptModifiedAt, specifierOf, write } from './project.mjs'
@@ -36,6 +37,22 @@ export const loadOnUse = (dir, names) => ({
     }))
   },
 })
+
+/**
+ * For a bundle that defines requireOnUse(). An import of node:http reads all its exports, and from Node 22 on, the getter of WebSocket loads
+ * undici. The other names are still read at once, so that a test's later HTTP mocks do not intercept Troupe's requests.
+ */
+export const httpWithoutUndici = {
+  name: 'http-without-undici',
+  setup(bundler) {
+    const namespace = 'without-getters'
+    const names = Object.keys(http).filter((name) => !Object.getOwnPropertyDescriptor(http, name).get)
+    bundler.onResolve({ filter: /^node:http$/ }, ({ path, kind }) => (kind === 'import-statement' ? { path, namespace } : undefined))
+    bundler.onLoad({ filter: /./, namespace }, () => ({
+      contents: `const http = requireOnUse('node:http'); export default http; export const { ${names} } = http`,
+    }))
+  },
+}
 
 /** The etcd client also runs on the caller's thread, so it imports a build of grpc-js with real timers. */
 export const grpcBundle = 'dist/src/etcd/drivers/grpc-js.cjs'
