@@ -13,6 +13,7 @@ import type { HostEvent } from '../kernel/host-diagnostics.js'
 import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
+import type { SpareThreads } from '../kernel/thread/spare-threads.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import { ControlEndpoint } from './control/endpoint.js'
 import type { Prepared } from './environment.js'
@@ -53,6 +54,7 @@ export interface ActorSystem {
 export interface ActorSystemConfig extends Prepared {
   readonly settings: ClusterSettings
   readonly options: ClusterOptions
+  readonly spareThreads: SpareThreads
   /** Aborted when the cluster begins to stop. */
   readonly signal: AbortSignal
   onHostEvent(event: HostEvent): void
@@ -81,6 +83,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     heapMiBDefault: limits.heapMiBDefault,
     heapMiBMax: limits.heapMiBMax,
     spares: sparesOf(tree, spares),
+    spareThreads: config.spareThreads,
     actorMonitor: {
       onEvent(event) {
         journal.event(event)

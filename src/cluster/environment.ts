@@ -66,6 +66,7 @@ export async function prepare(
     directory: dataDir.path,
     syncs: dataDir.syncs,
     prefills: true,
+    followsHints: true,
     pki,
     frontProxy,
     kubeletPki: createKubeletPki(pki),

@@ -1,10 +1,12 @@
 /** The order in which a cluster's parts start and stop. */
 
 import { CodedError, messageOf } from '../base/errors.js'
+import { limits } from '../base/limits.js'
 import { heapLimitWarning } from '../base/node-flags.js'
 import { createClient } from '../client/client.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { createSystemClock } from '../kernel/thread/platform.js'
+import { SpareThreads } from '../kernel/thread/spare-threads.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
@@ -24,7 +26,9 @@ import { watchForLoss } from './store/lost-store.js'
 import { withRestoredReplicas } from './store/restored.js'
 import { type ScheduledBackups, startBackups } from './store/scheduled-backups.js'
 import { chooseVersion, recordVersion, recordVersionInStore, storedVersion } from './store/stored-version.js'
+import { entryOf } from './topology/entries.js'
 import { handOver } from './topology/leader-election.js'
+import { earlySparesOf } from './topology/placement.js'
 import { podNetworkConfig } from './topology/pod-network.js'
 import { replicaNames } from './topology/topology.js'
 import type { ClusterEvent, Progress } from './types.js'
@@ -58,6 +62,7 @@ export class Lifecycle {
   readonly #stopping = new AbortController()
   readonly #startFailed = new AbortController()
   readonly #running = new Set<string>()
+  readonly #spares = new SpareThreads(entryOf, limits.heapMiBDefault)
   #apiServerCrashes = 0
   #isFounding = false
   #hasServed = false
@@ -107,6 +112,8 @@ export class Lifecycle {
   async #start(owner: object): Promise<Started> {
     const options = this.#options
     const { signal } = this.#stopping
+    // Until the actors start, this thread works alone and the other cores are idle.
+    this.#spares.reserve('controller', earlySparesOf(this.#settings, options))
     if (options.kubeconfig) {
       const { openKubeconfig } = await import('./pki/drivers/kubeconfig-file.js')
       this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name)
@@ -140,11 +147,13 @@ export class Lifecycle {
       settings,
       options,
       signal,
+      spareThreads: this.#spares,
       onHostEvent: (event) => this.events.push(event),
       onSupervisionEvent: (event) => this.#onSupervisionEvent(event),
     })
     this.#actors = actors
     await this.#startActors(actors, prepared)
+    this.#spares.release()
     if (isVersionRecorded && !settings.externalEtcd)
       await recordVersionInStore(actors.context, replicaNames(settings.replicas), kubernetesVersion)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
@@ -248,7 +257,7 @@ export class Lifecycle {
     if (started) await leave(started.context, this.#settings.components?.leaveMs)
     if (this.#dataDir?.ephemeral) await this.#userKubeconfig?.remove().catch((error: unknown) => this.#warn(messageOf(error)))
     await this.#backups?.stop()
-    await this.#actors?.close()
+    await Promise.all([this.#spares.close(), this.#actors?.close()])
     await this.#runtime?.stop()
     await this.#standIns?.close()
     this.#loopback?.release()

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net'
 import t from 'tap'
 import { resolveOptions } from '../../src/cluster/config/options.js'
-import { sparesOf, withPlacement } from '../../src/cluster/topology/placement.js'
+import { earlySparesOf, sparesOf, withPlacement } from '../../src/cluster/topology/placement.js'
 import { topology } from '../../src/cluster/topology/topology.js'
 import { tree, worker } from '../kernel/harness.js'
 
@@ -14,6 +14,15 @@ t.test('there are two spare threads for controllers by default, or the requested
   t.same(sparesOf(whole, 2), { apiserver: 2, controller: 2 })
   t.same(Object.values(sparesOf(whole, 0)), [0, 0])
   t.same(sparesOf(actors('apiserver')), {})
+})
+
+t.test('spares start with the cluster only if a Deployment would use them', async (t) => {
+  const options = [{}, { spares: 4 }, { spares: 1 }, { spares: 0 }, { sharedThreads: ['controller'] }, { processes: ['deployment-*'] }]
+  t.same(
+    options.map((one) => earlySparesOf({}, one)),
+    [2, 2, 1, 0, 0, 0],
+  )
+  t.equal(earlySparesOf({ components: { controllersOff: ['deployment-controller'] } }, {}), 0)
 })
 
 const workers = (spec) => (spec.type === 'worker' ? [spec.start] : spec.children.flatMap(workers))

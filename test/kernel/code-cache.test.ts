@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import {
+  appendFileSync,
   chmodSync,
   chownSync,
   existsSync,
@@ -16,7 +17,7 @@ import {
 import { syncBuiltinESMExports } from 'node:module'
 import os, { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { crc32, gzipSync } from 'node:zlib'
 import t from 'tap'
@@ -88,15 +89,22 @@ t.test('an edit of the bundle that keeps its length takes effect', async (t) => 
   t.equal(globalThis.result, 2)
 })
 
+const late = `function late() { let n = 0; ${'n += Math.random();'.repeat(500)} }`
+
 /** A bundle without a cache, in a package of its own. It calls a large function if CALL is set, and exits with the code in EXIT. */
 function installedBundle(name) {
   const bundle = join(dir, name, 'actors', 'actor.cjs')
   mkdirSync(dirname(bundle), { recursive: true })
-  const late = `function late() { let n = 0; ${'n += Math.random();'.repeat(500)} }`
   writeFileSync(bundle, `${late}; setImmediate(() => { if (process.env.CALL) late(); process.exit(Number(process.env.EXIT ?? 0)) })`)
-  const entry = new URL('../../src/kernel/thread/bundle-entry.cjs', import.meta.url)
   const home = join(dir, name, 'cache')
   const folder = join(home, 'troupe', 'code')
+  const start = (entry, env, options = {}) =>
+    new Worker(new URL(`../../src/kernel/thread/${entry}-entry.cjs`, import.meta.url), {
+      argv: [bundle],
+      env: { XDG_CACHE_HOME: home, ...env },
+      execArgv: [],
+      ...options,
+    })
   const file = () =>
     join(
       folder,
@@ -107,8 +115,8 @@ function installedBundle(name) {
     home,
     folder,
     file,
-    run: async (env = {}) =>
-      (await once(new Worker(entry, { argv: [bundle], env: { XDG_CACHE_HOME: home, ...env }, execArgv: [] }), 'exit'))[0],
+    start,
+    run: async (env = {}) => (await once(start('bundle', env), 'exit'))[0],
     cache: () => readCodeCache(file(), crc32(readFileSync(bundle))),
   }
 }
@@ -130,6 +138,36 @@ t.test('threads that exit together replace a damaged local cache, and leave one 
   t.same(await Promise.all([run(), run({ CALL: '1' }), run()]), [0, 0, 0])
   t.ok(cache())
   t.equal(readdirSync(dirname(file())).length, 1)
+})
+
+t.test('a thread that exits last does not discard what another has added', async (t) => {
+  const { bundle, run, cache, start } = installedBundle('overlapping')
+  appendFileSync(
+    bundle,
+    `; if (process.env.WAIT) { const { parentPort, workerData } = require('node:worker_threads'); parentPort.postMessage(0); Atomics.wait(workerData, 0, 0) }`,
+  )
+  const gate = new Int32Array(new SharedArrayBuffer(4))
+  const waiting = start('bundle', { WAIT: '1' }, { workerData: gate })
+  await once(waiting, 'message')
+  await run({ CALL: '1' })
+  const { length } = cache().code
+  Atomics.store(gate, 0, 1)
+  Atomics.notify(gate, 0)
+  await once(waiting, 'exit')
+  t.equal(cache().code.length, length)
+})
+
+t.test('an unused spare saves what it compiled, and an actor without a cache of its own starts from that', async (t) => {
+  const { bundle, start, cache, folder } = installedBundle('spare')
+  writeFileSync(bundle, `${late}; if (process.env.CALL) late(); globalThis[Symbol.for('troupe.kernel.entryRegistrar')]?.(() => {})`)
+  const spare = start('shared-worker', { CALL: '1' }, { workerData: 'spare' })
+  spare.postMessage({ type: 'load', entry: pathToFileURL(bundle).href })
+  await once(spare, 'message')
+  await spare.terminate()
+  t.equal(cache().runs, 0)
+  await once(start('bundle', {}, { argv: [bundle, 'named'] }), 'exit')
+  const named = readdirSync(folder).find((name) => name.startsWith('named-'))
+  t.ok(statSync(join(folder, named)).size > 5000)
 })
 
 t.test('nothing is saved after a crash, or when caching is off', async (t) => {

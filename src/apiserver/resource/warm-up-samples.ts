@@ -29,6 +29,7 @@ export const samples: readonly KubeObject[] = [
   { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { key: 'value' } },
   { apiVersion: 'v1', kind: 'Service', metadata, spec: { ...headless, selector: labels, ports: [{ port: 80 }] } },
   { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: workload },
+  { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: workload },
   { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: workload },
   { apiVersion: 'v1', kind: 'Pod', metadata, spec: podSpec },
   { apiVersion: 'v1', kind: 'ServiceAccount', metadata },

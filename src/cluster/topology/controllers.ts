@@ -29,12 +29,13 @@ interface ControllerEnvironment {
   readonly pki: ClusterPki
   readonly directory: string
   readonly prefills?: boolean
+  readonly followsHints?: boolean
 }
 
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
 export function controllerWorkers(
   settings: ClusterSettings,
-  { pki, directory, prefills }: ControllerEnvironment,
+  { pki, directory, prefills, followsHints }: ControllerEnvironment,
   powerLossObstacle?: string,
 ): WorkerSpec[] {
   const { components, kubernetesVersion } = settings
@@ -71,9 +72,10 @@ export function controllerWorkers(
   const { election } = manager
   const kept = settings.keepsControllersActive ? { releasesOnce: true } : {}
   const prefilled = prefills ? prefillOf(settings, pki).controllers : []
+  const hints = Object.fromEntries(enabled.flatMap((one) => (followsHints && one.hints ? [[one.name, one.hints]] : [])))
   return [
     ...specs,
-    worker('activator', 'activator', { triggers, prefilled, ...kept, ...(election ? { elected: { election, names } } : {}) }),
+    worker('activator', 'activator', { triggers, hints, prefilled, ...kept, ...(election ? { elected: { election, names } } : {}) }),
   ]
 }
 

@@ -10,6 +10,7 @@ import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 const isolatedNodesMax = 10
 /** Half of them are dormant proxies. Each further thread compiles the same code again, and has a young generation of its own. */
 const actorsPerThread = 1_000
+const sparesDefault = 2
 const nodeRoles = ['kubelet', 'proxy']
 export const controlPlaneThread = 'control-plane'
 
@@ -58,6 +59,16 @@ export function withPlacement(
  */
 export function sparesOf(tree: SupervisorSpec, count?: number): Readonly<Record<string, number>> {
   const entries = new Set(workersOf(tree).map(({ start }) => start.entry))
-  if (count === undefined) return entries.has('controller') ? { controller: 2 } : {}
+  if (count === undefined) return entries.has('controller') ? { controller: sparesDefault } : {}
   return Object.fromEntries([...entries].map((entry) => [entry, count]))
+}
+
+/** How many of the controllers' spares start with the cluster, for its first workload. None if a Deployment would not use them. */
+export function earlySparesOf(
+  { components }: Pick<ClusterSettings, 'components'>,
+  { spares = sparesDefault, processes = [], sharedThreads = [] }: Pick<ClusterOptions, 'spares' | 'processes' | 'sharedThreads'>,
+): number {
+  const controller = { role: 'controller', name: 'deployment-controller' }
+  if (components?.controllersOff.includes(controller.name) || matchesActor([...processes, ...sharedThreads], controller)) return 0
+  return Math.min(spares, sparesDefault)
 }

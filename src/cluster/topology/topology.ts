@@ -39,6 +39,8 @@ export interface ClusterEnvironment {
    * simulator leaves it off, to test that work too.
    */
   readonly prefills?: boolean
+  /** Controllers are activated ahead of their work. Only threads take long enough to start. */
+  readonly followsHints?: boolean
   readonly pki: ClusterPki
   /** Absent where extension servers cannot be reached, as in the simulator. */
   readonly frontProxy?: FrontProxyPki

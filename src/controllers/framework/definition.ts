@@ -2,7 +2,8 @@
 
 import type { GateName } from '../../api/gates/history.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
-import type { Trigger } from './activation/trigger.js'
+import { daemonSets, deployments, jobs, statefulSets } from '../../client/resources.js'
+import type { Hint, Trigger } from './activation/trigger.js'
 import type { ControllerSettings } from './settings.js'
 
 /** The settings that a controller gets only if its definition lists them. `signing` holds a CA's private key. */
@@ -38,6 +39,8 @@ export interface ControllerDefinition<Name extends string = string> {
    * cleans up after its main object is gone. Without triggers the controller is always active.
    */
   readonly triggers?: readonly Trigger[]
+  /** Objects that activate it ahead of its triggers, because their pods will wait for it. */
+  readonly hints?: readonly Hint[]
   /** The API server can create a new cluster's objects as this controller would leave them (apiserver/bootstrap/prefill.ts). */
   readonly isPrefilled?: boolean
   /** A start with nodes waits for this controller, so it loads while the API server starts instead of waiting for a trigger. */
@@ -52,3 +55,9 @@ export interface ControllerDefinition<Name extends string = string> {
   /** By default cluster.clock.advance() moves the controller's time and fires its timers. 'wall' moves only its time, and 'none' neither. */
   readonly clockAdvance?: 'wall' | 'none'
 }
+
+/** The workloads whose pods will have a generic ephemeral volume. */
+export const ephemeralVolumeHints: readonly Hint[] = [deployments, statefulSets, daemonSets, jobs].map((resource) => ({
+  resource,
+  has: 'spec.template.spec.volumes.ephemeral',
+}))

@@ -1,9 +1,10 @@
-import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
-import type { ControllerDefinition } from '../framework/definition.js'
+import { persistentVolumeClaims, persistentVolumes, statefulSets } from '../../client/resources.js'
+import { type ControllerDefinition, ephemeralVolumeHints } from '../framework/definition.js'
 
 export const persistentVolumeBinderDefinition = {
   name: 'persistentvolume-binder-controller',
   serviceAccount: 'persistent-volume-binder',
   triggers: [{ resource: persistentVolumeClaims }, { resource: persistentVolumes }],
+  hints: [{ resource: statefulSets, has: 'spec.volumeClaimTemplates' }, ...ephemeralVolumeHints],
   privateSettings: ['volumeDirectory', 'nodeLocalVolumes', 'powerLossObstacle'],
 } as const satisfies ControllerDefinition

@@ -4,7 +4,6 @@
  * each bundle write one in the user's cache folder.
  */
 
-import { createRequire } from 'node:module'
 import { basename, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -30,36 +29,57 @@ function wrapped(source: Buffer): string {
 /** Later runs would add few functions, and every thread has to load all of them. */
 const cachedRunsMax = 5
 
+/** Most bundles need only Node's own modules, and node:module would load Node's ES module loader into each thread. */
+function requireOf(file: string): (name: string) => unknown {
+  return (name) => process.getBuiltinModule(name) ?? process.getBuiltinModule('node:module').createRequire(file)(name)
+}
+
 function evaluate(file: string, source: Buffer, cachedData?: Buffer): Script {
   const script = new Script(wrapped(source), { filename: file, ...(cachedData ? { cachedData } : {}) })
   const module = { exports: {} }
   const importModule = (specifier: string) => import(specifier)
-  script.runInThisContext()(module.exports, createRequire(file), module, file, dirname(file), importModule)
+  script.runInThisContext()(module.exports, requireOf(file), module, file, dirname(file), importModule)
   return script
 }
 
-/** Runs a bundle as a CommonJS module. Actors that run different parts of it have their own `cacheName`. */
-export function runBundle(file: string, cacheName = basename(file, '.cjs')): Script {
+/**
+ * Runs a bundle as a CommonJS module. Actors that run different parts of it have their own `cacheName`. A spare thread may be terminated
+ * unused, so it saves the code at once if it had to compile it.
+ */
+export function runBundle(file: string, cacheName?: string, { isSpare = false } = {}): Script {
   const source = readBuiltFile(file)
   const sourceCrc = crc32(source)
   // An actor in its own process has other V8 flags than the threads. Cached functions have no coverage counters.
   const learns = !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']
-  const userCache = learns ? new UserCodeCache(file, cacheName, sourceCrc) : undefined
-  const cache = userCache?.read() ?? readCodeCache(codeFileOf(file), sourceCrc)
+  const cacheOf = (name = basename(file, '.cjs')): UserCodeCache | undefined =>
+    learns ? new UserCodeCache(file, name, sourceCrc) : undefined
+  const userCache = cacheOf(cacheName)
+  const own = userCache?.read()
+  const cache = own ?? readCodeCache(codeFileOf(file), sourceCrc) ?? cacheOf()?.read()
   const script = evaluate(file, source, cache?.code)
   // V8 rejects a cache that was made with other flags.
-  const runs = cache && !script.cachedDataRejected ? cache.runs : 0
-  if (userCache && runs < cachedRunsMax)
-    process.once('exit', (exitCode) => {
-      // Saving would delay the restart of a crashed actor.
-      if (exitCode === 0) userCache.write(() => ({ code: script.createCachedData(), runs: runs + 1 }))
-    })
+  const isCached = cache !== undefined && !script.cachedDataRejected
+  if (isSpare && !isCached) userCache?.write(() => ({ code: script.createCachedData(), runs: 0 }))
+  const runs = own && isCached ? own.runs : 0
+  if (userCache && runs < cachedRunsMax) saveAtExit(userCache, script, runs + 1, own?.runs ?? 0)
   return script
 }
 
+/** Of the threads that started from one cache, the one that added the most code wins. The others add theirs in later runs. */
+function saveAtExit(userCache: UserCodeCache, script: Script, runs: number, runsAtStart: number): void {
+  process.once('exit', (exitCode) => {
+    // Saving would delay the restart of a crashed actor.
+    if (exitCode !== 0) return
+    userCache.write(() => {
+      const [code, saved] = [script.createCachedData(), userCache.read()]
+      return saved && saved.runs > runsAtStart && saved.code.length > code.length ? saved : { code, runs }
+    })
+  })
+}
+
 /** Runs an entry, given as a URL string. It is either a bundle or, like the tests' actors, an ES module. */
-export async function runEntry(entry: string): Promise<void> {
-  if (isBundle(entry)) runBundle(fileURLToPath(entry))
+export async function runEntry(entry: string, { isSpare = false } = {}): Promise<void> {
+  if (isBundle(entry)) runBundle(fileURLToPath(entry), undefined, { isSpare })
   else await import(entry)
 }
 

@@ -16,6 +16,7 @@ import { InjectedExits } from './injected-exits.js'
 import { createLoadLimiter } from './launcher.js'
 import { MemberTable } from './member-table.js'
 import { createSystemClock } from './platform.js'
+import { SpareThreads } from './spare-threads.js'
 import { type HostServices, ThreadIncarnation } from './thread-incarnation.js'
 import { createTraceIntake, type RecordingOptions } from './trace-intake.js'
 import { createWatchdog, type WatchdogOptions } from './watchdog.js'
@@ -36,6 +37,8 @@ export interface ThreadHostOptions {
    * milliseconds.
    */
   readonly spares?: Readonly<Record<string, number>>
+  /** Spares that were started before the host, which takes them over. */
+  readonly spareThreads?: SpareThreads
   readonly onLog?: (record: LogRecord) => void
   readonly actorMonitor?: ActorMonitorOptions
 }
@@ -60,8 +63,10 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
   const threads = new Map<string, ThreadIncarnation>()
   /** By actor name: threads that are still exiting after their actor died. */
   const exiting = new Map<string, Promise<void>>()
-  const services = createServices(options, threads, exiting)
-  const { members, heaps, clocks, intake, faults, actorMonitor, watchdog, launcher } = services
+  const spares = options.spareThreads ?? new SpareThreads(options.entryOf, options.heapMiBDefault)
+  spares.wanted = options.spares ?? {}
+  const services = createServices(options, spares, threads, exiting)
+  const { members, heaps, clocks, intake, faults, actorMonitor, watchdog } = services
   return {
     start(spec, onRequest) {
       const { address, slot } = members.allocate(spec.role, spec.name)
@@ -83,20 +88,20 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
       return process.memoryUsage.rss()
     },
     get spares() {
-      return launcher.spares
+      return spares.loaded
     },
     async close() {
       watchdog.close()
-      launcher.close()
       const left = [...threads.values()]
       for (const thread of left) thread.kill('killed', 'the host was closed')
-      await Promise.all([...left.map((thread) => thread.gone), ...exiting.values()])
+      await Promise.all([spares.close(), ...left.map((thread) => thread.gone), ...exiting.values()])
     },
   }
 }
 
 function createServices(
   options: ThreadHostOptions,
+  spares: SpareThreads,
   threads: Map<string, ThreadIncarnation>,
   exiting: Map<string, Promise<void>>,
 ): HostServices {
@@ -107,7 +112,7 @@ function createServices(
     members,
     watchdog: createWatchdog(options.watchdog),
     loadLimiter: createLoadLimiter(),
-    launcher: createWorkerLauncher(options),
+    launcher: createWorkerLauncher(options, spares),
     heaps: new HeapLimits(options.heapMiBDefault, options.heapMiBMax),
     injectedExits: new InjectedExits(),
     actorMonitor: createActorMonitor(options.actorMonitor ?? {}, {

@@ -18,7 +18,7 @@ const workerSlots = new Map<number, WorkerSlot>()
 /** Entries load one at a time, so that each runActor() call can be attributed to its entry. */
 let loading: Promise<unknown> = Promise.resolve()
 
-function load(entry: string): Promise<RunActor> {
+function load(entry: string, { isSpare = false } = {}): Promise<RunActor> {
   const known = entries.get(entry)
   if (known) return known
   const run = loading.then(async () => {
@@ -26,7 +26,7 @@ function load(entry: string): Promise<RunActor> {
     setRegistrar((registered) => {
       found = registered
     })
-    await runEntry(entry)
+    await runEntry(entry, { isSpare })
     return defined(found, `${entry} calls runActor()`)
   })
   entries.set(entry, run)
@@ -37,7 +37,7 @@ function load(entry: string): Promise<RunActor> {
 async function receive(message: ToSharedWorker): Promise<void> {
   switch (message.type) {
     case 'load':
-      await load(message.entry)
+      await load(message.entry, { isSpare: true })
       return post({ type: 'loaded', entry: message.entry })
     case 'start': {
       const { id, solo } = message

@@ -20,7 +20,7 @@ import type { Context } from '../../../kernel/context.js'
 import type { NoProtocol } from '../../../kernel/protocol.js'
 import { Collections } from './collections.js'
 import type { ActivatorConfig } from './config.js'
-import { evaluate, type Holds, type TriggerTarget } from './evaluate.js'
+import { evaluate, followHint, type Holds, type TriggerTarget } from './evaluate.js'
 import type { ControllerProtocol } from './idle.js'
 
 /** How often to check whether an active controller is idle. The check is skipped while an object matches one of its triggers. */
@@ -98,7 +98,10 @@ export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
     const [always, asLeader] = [new Collections(), new Collections()]
     const isElected = (name: string): boolean => config.elected?.names.includes(name) ?? false
-    const demands = Object.keys(config.triggers).map((name) => new Demand(context, name, config, isElected(name) ? asLeader : always))
+    const collectionsOf = (name: string): Collections => (isElected(name) ? asLeader : always)
+    const demands = Object.keys(config.triggers).map((name) => new Demand(context, name, config, collectionsOf(name)))
+    // Hints fire after triggers, so that the controllers which act first get the spare threads.
+    for (const demand of demands) for (const hint of config.hints?.[demand.name] ?? []) followHint(hint, collectionsOf(demand.name), demand)
     const elected = demands.filter(({ name }) => isElected(name))
     for (const demand of elected) demand.isStandby = true
     let watches = always.start(context, client)

@@ -2,7 +2,7 @@
 import type { Clock } from '../../../base/clock.js'
 import { type ApiObject, keyOf, type ResourceType } from '../../../client/resources.js'
 import type { Collections } from './collections.js'
-import { type CountTrigger, fingerprint, type ObjectTrigger, readsOnlyMetadata, type Trigger } from './trigger.js'
+import { type CountTrigger, fingerprint, type Hint, type ObjectTrigger, readsOnlyMetadata, type Trigger } from './trigger.js'
 
 const quietMs = 1_000
 
@@ -18,6 +18,23 @@ export type Holds = () => boolean | undefined
 export function evaluate(trigger: Trigger, collections: Collections, target: TriggerTarget, clock: Clock): Holds {
   if ('moreThan' in trigger) return evaluateCount(trigger, collections, target, clock)
   return evaluateObjects(trigger, collections, target)
+}
+
+/** Objects that a list finds are ignored: their work is done, or the controller's triggers show it. */
+export function followHint(hint: Hint, collections: Collections, target: TriggerTarget): void {
+  let matching = new Set<string>()
+  const matches = (object: ApiObject): boolean => fingerprint(hint, object) !== undefined
+  collections.observe(hint, {
+    needsWholeObjects: !readsOnlyMetadata(hint),
+    listed(items) {
+      matching = new Set(items.filter(matches).map(keyOf))
+    },
+    changed(key, object) {
+      if (!object || !matches(object)) return void matching.delete(key)
+      if (!matching.has(key)) target.fire()
+      matching.add(key)
+    },
+  })
 }
 
 function evaluateObjects(trigger: ObjectTrigger, collections: Collections, target: TriggerTarget): Holds {

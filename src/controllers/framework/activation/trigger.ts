@@ -36,6 +36,12 @@ export interface CountTrigger extends Watched {
 
 export type Trigger = ObjectTrigger | CountTrigger
 
+/**
+ * Objects from which another controller will soon make work for this one. A new match activates the controller, so that the two start
+ * together, but does not keep it active. Only speed depends on a hint.
+ */
+export type Hint = Pick<ObjectTrigger, 'resource' | 'has'>
+
 function valuesAt(object: ApiObject, path: string): unknown[] {
   let values: unknown[] = [object]
   for (const field of path.split('.')) {

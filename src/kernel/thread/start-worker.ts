@@ -1,0 +1,23 @@
+/** Creates worker threads with the options that all actors need. */
+import { type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
+import { limits } from '../../base/limits.js'
+import { pnpFlags } from '../../base/node-flags.js'
+import { reserveStdioListeners } from './stdio-listeners.js'
+
+const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
+
+/** Under load V8 grows every thread's young generation to 48 MiB. Only the busiest threads gain from that. */
+function limitsOf(heapMiB: number): ResourceLimits {
+  return { maxOldGenerationSizeMb: heapMiB, ...(heapMiB >= limits.heapMiBBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
+}
+
+export function startWorker(entry: URL, heapMiB: number, options: WorkerOptions): Worker {
+  // Workers must not inherit a test runner's loader or a debugger's flags.
+  const flags = { execArgv: pnpFlags(process), env: { ...process.env, NODE_OPTIONS: '' } }
+  const worker = new Worker(entry, { ...options, ...flags, resourceLimits: limitsOf(heapMiB) })
+  worker.stdout.once('end', reserveStdioListeners(1))
+  return worker
+}
+
+export const startSharedWorker = (name: string, heapMiB: number): Worker =>
+  startWorker(sharedWorkerEntry, heapMiB, { name, workerData: name })
