@@ -15,13 +15,14 @@ import type { Manifest } from '../../sim/manifests/types.js'
 import { failuresOf, releaseObject, unknownKindsIn } from './failures.js'
 import { Recorder } from './recorder.js'
 import { ageRelease, applySurroundings, ignoreRefusal, type KindRef, standInDefinition, startServer } from './server.js'
-import { emptyChart, readOutput, renderChart, templateFile } from './templates.js'
+import { createOutputReader, emptyChart, type readOutput, renderChart, templateFile } from './templates.js'
 
 /** An installation or an upgrade. The release's `installed` objects are applied before it. */
 interface Operation {
   readonly release: HelmRelease
   /** From `helm template`, which fails for a chart that needs `lookup`. */
   readonly template: readonly Manifest[] | undefined
+  readonly read: typeof readOutput
 }
 
 interface Outcome extends Omit<Recording, 'helm'> {
@@ -36,11 +37,13 @@ export async function recordChart(
   const releases = upgrade ? [install, upgrade] : [install]
   const helm = `Helm ${/\d+\.\d+\.\d+/.exec((await runHelm(install, ['version', '--short'])).stdout) ?? ''}`.trim()
   const further: KindRef[] = []
+  const read = createOutputReader()
   // Each further round has a CRD for a kind that `helm template` did not show.
   for (;;) {
     const starting = startServer(kubernetesVersion)
     try {
-      const [cluster, operations, isOwnName] = await Promise.all([starting, Promise.all(releases.map(operationOf)), ownNamesOf(releases)])
+      const rendering = Promise.all(releases.map((release) => operationOf(release, read)))
+      const [cluster, operations, isOwnName] = await Promise.all([starting, rendering, ownNamesOf(releases)])
       const { outcomes, assumed, unexpected } = await recordOn(cluster, operations, further)
       const [first, second] = outcomes.map((outcome): Recording => ({ ...outcome, helm }))
       if (first && unexpected.length === 0)
@@ -82,9 +85,10 @@ function ignoreInvalid(error: unknown): undefined {
   return undefined
 }
 
-const operationOf = async (release: HelmRelease): Promise<Operation> => ({
+const operationOf = async (release: HelmRelease, read: Operation['read']): Promise<Operation> => ({
   release,
-  template: await renderChart(release).catch(ignoreInvalid),
+  read,
+  template: await renderChart(release, read).catch(ignoreInvalid),
 })
 
 /** A name can contain the release's name by chance. It is then also in the output for a release with another name. */
@@ -94,7 +98,7 @@ async function ownNamesOf(releases: readonly HelmRelease[]): Promise<ChartRecord
 }
 
 /** `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read or rendered. */
-async function perform(cluster: Cluster, { release, template }: Operation, installation: Outcome | undefined): Promise<Outcome> {
+async function perform(cluster: Cluster, { release, template, read }: Operation, installation: Outcome | undefined): Promise<Outcome> {
   if (installation?.failures.length) return { rendered: template ?? [], requests: [], failures: [], unknownKinds: [] }
   const { chart, namespace, installed } = release
   await applySurroundings(cluster, installed, namespace)
@@ -102,7 +106,7 @@ async function perform(cluster: Cluster, { release, template }: Operation, insta
   const { recorder, error } = await runRecorded(cluster, release)
   const unknownKinds = unknownKindsIn(error ?? '')
   if (error !== undefined && !template && !recorder.hasRevision && unknownKinds.length === 0) throw cannotRender(release, error)
-  const objects = withStored(template ?? [], recorder.hasRevision ? await storedManifests(cluster, release) : [], namespace)
+  const objects = withStored(template ?? [], recorder.hasRevision ? await storedManifests(cluster, release, read) : [], namespace)
   if (error === undefined && objects.length === 0) throw emptyChart(chart)
   const file = templateFile(chart, /[\w./-]+\/templates\/[\w./-]+/.exec(error ?? '')?.[0] ?? chart)
   const rendered = [...objects, { object: releaseObject(release), locate: () => ({ file }) }]
@@ -139,9 +143,9 @@ async function runRecorded(
 }
 
 /** The objects and hooks of the latest revision. There are none if the server refused to store it. */
-async function storedManifests({ kubeconfigPath }: Cluster, release: HelmRelease): Promise<Manifest[]> {
+async function storedManifests({ kubeconfigPath }: Cluster, release: HelmRelease, read: Operation['read']): Promise<Manifest[]> {
   const parts = await Promise.all(['manifest', 'hooks'].map((part) => runHelm(release, ['get', part, '--', release.name], kubeconfigPath)))
-  return (await Promise.all(parts.map(({ stdout }) => readOutput(release.chart, stdout).catch(ignoreInvalid)))).flatMap((all) => all ?? [])
+  return (await Promise.all(parts.map(({ stdout }) => read(release.chart, stdout).catch(ignoreInvalid)))).flatMap((all) => all ?? [])
 }
 
 /** The stored revision has the real objects. `helm template` adds crds/, and has the line numbers that the user can look up. */

@@ -9,6 +9,7 @@ import type { Cluster } from '../../cluster/types.js'
 import { annotationOf, isDefinition, isKind } from '../../sim/manifests/objects.js'
 import type { HelmRequest, HelmWrite } from '../../sim/manifests/recording.js'
 import { rangeOf, withoutIpv6 } from '../../sim/manifests/service-ranges.js'
+import { openApiResponse } from './open-api.js'
 import { completeHook, ignoreRefusal, withoutCallbacks } from './server.js'
 
 export interface RefusedRequest {
@@ -52,16 +53,26 @@ export class Recorder {
   }
 
   async *serve(request: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
-    const query = new URLSearchParams(request.path.slice(pathOf(request).length))
-    if (request.method === 'GET') await this.#beforeRead(request)
-    else if (isReleaseRecord(request)) this.hasRevision = true
-    else if (!query.has('dryRun')) {
-      const { body: bytes, ...head } = await (request.method === 'DELETE' ? this.#delete(request) : this.#write(request))
+    const response = await this.#intercept(request)
+    if (response) {
+      const { body: bytes, ...head } = response
       return yield* [{ head }, { bytes }]
     }
     const { chunks, ...head } = await this.#transport.open(request, { signal })
     yield { head }
     for await (const bytes of chunks) yield { bytes }
+  }
+
+  /** Undefined if the request goes to the API server as it is. */
+  async #intercept(request: ApiRequest): Promise<ApiResponse | undefined> {
+    if (request.method === 'GET') {
+      await this.#beforeRead(request)
+      return openApiResponse(this.#cluster, pathOf(request))
+    }
+    const query = new URLSearchParams(request.path.slice(pathOf(request).length))
+    if (isReleaseRecord(request)) this.hasRevision = true
+    else if (!query.has('dryRun')) return request.method === 'DELETE' ? this.#delete(request) : this.#write(request)
+    return undefined
   }
 
   /** Helm waits for a hook by listing and watching it. The hook succeeds at once here, and the runs find out whether it can. */

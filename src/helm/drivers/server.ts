@@ -37,7 +37,7 @@ export const startServer = (kubernetesVersion: string): Promise<Cluster> =>
     hangMs: 0,
     seed: 'helm',
     disable: ['scheduler', 'dns'],
-    sharedThreads: controllers,
+    sharedThreads: [...controllers, 'activator'],
     kubeControllerManager: { controllers },
     kubeApiServer: { 'disable-admission-plugins': disabledAdmission, 'enable-priority-and-fairness': false },
   })

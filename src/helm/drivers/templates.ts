@@ -12,20 +12,49 @@ export function templateFile(chart: string, template: string): string {
   return existsSync(onDisk) ? onDisk : template
 }
 
-export async function readOutput(chart: string, output: string): Promise<Manifest[]> {
-  const manifests = await readText(output, chart, { origin: `the output of the chart "${chart}"` })
-  return manifests.map((manifest) => ({
-    ...manifest,
+const parse = (chart: string, text: string): Promise<Manifest[]> => readText(text, chart, { origin: `the output of the chart "${chart}"` })
+
+function inChart(chart: string, manifest: Manifest, linesBefore = 0): Manifest {
+  return {
+    object: { ...manifest.object },
     helm: 'output',
     locate(field) {
-      const location = manifest.locate(field)
-      return { ...location, file: templateFile(chart, location.file), renderedBy: 'helm' }
+      const { file, line = 1, renderedBy } = manifest.locate(field)
+      return { file: templateFile(chart, renderedBy ? file : chart), line: linesBefore + line, renderedBy: 'helm' }
     },
-  }))
+  }
+}
+
+export const readOutput = async (chart: string, output: string): Promise<Manifest[]> =>
+  (await parse(chart, output)).map((manifest) => inChart(chart, manifest))
+
+function mayHaveAlias(text: string): boolean {
+  const marked = new Set(text.match(/[&*][^\s,:[\]{}]+/g))
+  return [...marked].some((word) => word.startsWith('&') && marked.has(`*${word.slice(1)}`))
+}
+
+/** A readOutput() that parses each document once. Most are the same in `helm template`, in the stored release, and after an upgrade. */
+export function createOutputReader(): typeof readOutput {
+  const parsed = new Map<string, Promise<Manifest[]>>()
+  async function readParts(chart: string, output: string): Promise<Manifest[]> {
+    const manifests: Manifest[] = []
+    let linesBefore = 0
+    for (const part of output.split(/(?<=\n)(?=---\n# Source: )/)) {
+      const parsing = parsed.get(part) ?? parse(chart, part)
+      parsed.set(part, parsing)
+      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, linesBefore))
+      linesBefore += part.match(/\r\n?|\n/g)?.length ?? 0
+    }
+    return manifests
+  }
+  // The limit on expanded aliases, and the place of an error, are those of the whole output.
+  return (chart, output) =>
+    mayHaveAlias(output) ? readOutput(chart, output) : readParts(chart, output).catch(() => readOutput(chart, output))
 }
 
 /** The objects of `helm template`. Throws 'InvalidManifest'. */
-export const renderChart = async (release: HelmRelease): Promise<Manifest[]> => readOutput(release.chart, await helmTemplate(release))
+export const renderChart = async (release: HelmRelease, read = readOutput): Promise<Manifest[]> =>
+  read(release.chart, await helmTemplate(release))
 
 export const emptyChart = (chart: string): CodedError =>
   new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
