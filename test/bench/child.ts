@@ -1,7 +1,7 @@
 /** Runs a benchmark in its own process, so that no measurement inherits another's heap and compiled code. */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /**
  * Runs dist/test/bench/NAME.js with `args` and passes each line of its stdout to `onLine`. Resolves if it exits with 0, and rejects
@@ -24,4 +24,20 @@ export function runProgram(name: string, args: readonly string[], onLine: (line:
       else reject(new Error(`Cannot run ${name}: it ended with ${signal ?? code}`))
     })
   })
+}
+
+const baseline = process.env['TROUPE_BENCH_BASELINE']
+/** The package's entry in this build and, with `--baseline`, in that one. */
+export const entries = [
+  new URL('../../src/index.js', import.meta.url),
+  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : []),
+]
+
+/** Runs a program with each of `entries` as its first argument, in turns. Returns the JSON lines of this build and of the baseline. */
+export async function alternate(name: string, args: readonly string[], { warmUps, samples }) {
+  const runs = [[], []]
+  for (let i = -warmUps; i < samples; i++)
+    for (const [side, { href }] of entries.entries())
+      await runProgram(name, [href, ...args], (line) => i < 0 || runs[side].push(JSON.parse(line)), 300_000)
+  return runs
 }

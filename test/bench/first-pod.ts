@@ -4,10 +4,11 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { createCluster } from '../../src/index.js'
+import { entries } from './child.js'
 import { accessOf, ask, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'
 import { peerDirectory, startPeer } from './peer.js'
-import { reportBesidePeer } from './report.js'
+import { median, reportBesidePeer, reportRatio } from './report.js'
 
 const bench = 'first-pod'
 const idleMs = 3_000
@@ -46,17 +47,23 @@ async function measure(cluster, pods: number): Promise<number[]> {
   return times.map((at) => at - sentAt)
 }
 
+const baseline = entries[1] && (await import(entries[1].href))
+const options = { nodes: 0, runtime: 'sim', fsync: true, disable: ['node-lifecycle-controller'] }
+
 for (const { pods, samples } of [
   { pods: 0, samples: 7 },
   { pods: 3_000, samples: 5 },
 ]) {
-  const [ours, theirs] = [[], []]
+  const [ours, theirs, earlier] = [[], [], []]
   for (let i = 0; i < samples; i++) {
-    ours.push(await measure(await createCluster({ nodes: 0, runtime: 'sim', fsync: true, disable: ['node-lifecycle-controller'] }), pods))
+    ours.push(await measure(await createCluster(options), pods))
+    if (baseline) earlier.push(await measure(await baseline.createCluster(options), pods))
     if (peerDirectory) theirs.push(await measure(await startPeer({ controllers: '*,-node-lifecycle-controller' }), pods))
   }
   for (const [i, stage] of Object.keys(stages).entries()) {
     const what = `first pod of a Deployment ${stage}${pods > 0 ? `, beside ${pods} pods` : ''}`
-    reportBesidePeer({ bench, what }, ...[ours, theirs].map((all) => all.map((times) => times[i])))
+    const timesOf = (all) => all.map((times) => times[i])
+    reportBesidePeer({ bench, what }, timesOf(ours), timesOf(theirs))
+    if (baseline) reportRatio(bench, `${what} / the baseline's`, median(timesOf(ours)) / median(timesOf(earlier)))
   }
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- [--peer DIR [--kwok FILE]] [--baseline DIR] [NAME...]` runs the benchmarks, each in its own process. It prints the
- * machine's description and then the results as JSON lines on stdout, and a final table on stderr.
+ * `npm run bench -- [--peer DIR [--kwok FILE]] [--baseline DIR] [--node FILE]... [--chart DIR]... [NAME...]` runs the benchmarks, each in
+ * its own process. It prints the machine's description and then the results as JSON lines on stdout, and a final table on stderr.
  * The exit status shows whether all benchmarks ran, and whether reset-soak found a difference. Its options (see reset-soak.ts) are passed on.
  */
 import { execFileSync } from 'node:child_process'
@@ -13,6 +13,8 @@ import { type Figure, machine, table } from './report.js'
 const benchmarks = [
   'start',
   'one-test',
+  'node-versions',
+  'first-workload',
   'envtest',
   'test-files',
   'reset',
@@ -37,6 +39,7 @@ const benchmarks = [
   'hunt',
   'histories',
   'manifests',
+  'helm',
   'dashboard',
   'study-site',
   'images',
@@ -76,9 +79,10 @@ async function main(names: readonly string[], soakArgs: readonly string[]): Prom
 }
 
 const text = { type: 'string' } as const
+const texts = { ...text, multiple: true } as const
 const soakFlags = { seed: text, resets: text, runtime: text, package: text, busy: { type: 'boolean' } } as const
 const { values, positionals } = parseArgs({
-  options: { peer: text, kwok: text, baseline: text, ...soakFlags },
+  options: { peer: text, kwok: text, baseline: text, node: texts, chart: texts, ...soakFlags },
   allowPositionals: true,
 })
 if (values.kwok && !values.peer) {
@@ -94,6 +98,8 @@ if (values.peer) {
   process.stdout.write(`${JSON.stringify({ peer: peerVersions(resolve(values.peer)) })}\n`)
 }
 if (values.baseline) process.env['TROUPE_BENCH_BASELINE'] = resolve(values.baseline)
+if (values.node) process.env['TROUPE_BENCH_NODES'] = JSON.stringify(values.node.map((file) => resolve(file)))
+if (values.chart) process.env['TROUPE_BENCH_CHARTS'] = JSON.stringify(values.chart.map((dir) => resolve(dir)))
 const soakArgs = Object.entries(values)
   .filter(([name]) => name in soakFlags)
   .map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`))

@@ -3,16 +3,15 @@
  * alternates with the build in that checkout. On Linux it also reports each thread's CPU time.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { pathToFileURL } from 'node:url'
 import { deployment } from '../support/manifests.js'
-import { runProgram } from './child.js'
-import { median, report, reportRatio } from './report.js'
+import { alternate } from './child.js'
+import { report, reportBesideBaseline } from './report.js'
 import { ownUsage } from './usage.js'
 
 const bench = 'one-test'
 /** The first runs fill the code cache. */
 const [warmUps, samples] = [5, 9]
-const units = { import: 'ms', time: 'ms', CPU: 'ms', 'peak memory': 'MiB' }
+const units = { import: 'ms', start: 'ms', Deployment: 'ms', time: 'ms', CPU: 'ms', 'peak memory': 'MiB' }
 
 function threadTimes() {
   const times = {}
@@ -29,28 +28,24 @@ async function measure(entry) {
   const { createCluster } = await import(entry)
   const imported = performance.now() - began
   const cluster = await createCluster({ nodes: 1, runtime: 'sim' })
+  const started = performance.now() - began
   await cluster.apply(deployment('web'))
   await cluster.waitFor('deployment/web', 'Available')
+  const parts = { import: imported, start: started - imported, Deployment: performance.now() - began - started }
   await cluster.reset()
   const threads = threadTimes()
   await cluster.stop()
   const { cpuMs, peakMiB } = ownUsage()
-  return { import: imported, time: performance.now() - began, CPU: cpuMs, 'peak memory': peakMiB, threads }
+  return { ...parts, time: performance.now() - began, CPU: cpuMs, 'peak memory': peakMiB, threads }
 }
 
-async function compare(baseline) {
-  const entries = [new URL('../../src/index.js', import.meta.url), ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : [])]
-  const runs = [[], []]
-  for (let i = -warmUps; i < samples; i++)
-    for (const [side, { href }] of entries.entries())
-      await runProgram(bench, [href], (line) => i < 0 || runs[side].push(JSON.parse(line)), 60_000)
-  for (const [what, unit] of Object.entries(units)) {
-    const [ours, theirs] = runs.map((side) => side.map((run) => run[what]))
-    report({ bench, what, unit }, ours)
-    if (!baseline) continue
-    report({ bench, what: `${what} (baseline)`, unit }, theirs)
-    reportRatio(bench, `${what} / the baseline's`, median(ours) / median(theirs))
-  }
+async function compare() {
+  const runs = await alternate(bench, [], { warmUps, samples })
+  for (const [what, unit] of Object.entries(units))
+    reportBesideBaseline(
+      { bench, what, unit },
+      runs.map((side) => side.map((run) => run[what])),
+    )
   for (const name of Object.keys(runs[0][0].threads))
     report(
       { bench, what: `CPU of the threads named ${name}`, unit: 'ms' },
@@ -59,4 +54,4 @@ async function compare(baseline) {
 }
 
 if (process.argv[2]) process.stdout.write(`${JSON.stringify(await measure(process.argv[2]))}\n`)
-else await compare(process.env['TROUPE_BENCH_BASELINE'])
+else await compare()

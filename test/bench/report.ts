@@ -96,6 +96,14 @@ export function reportBesidePeer({ bench, what }, ours: readonly number[], their
   reportRatio(bench, `${what}: Troupe's time / upstream's`, median(ours) / median(theirs))
 }
 
+/** Prints this build's samples and, if there are any, the baseline's and the ratio of the medians. */
+export function reportBesideBaseline({ bench, what, unit }, [ours, theirs]: readonly (readonly number[])[]): void {
+  report({ bench, what, unit }, ours)
+  if (theirs.length === 0) return
+  report({ bench, what: `${what} (baseline)`, unit }, theirs)
+  reportRatio(bench, `${what} / the baseline's`, median(ours) / median(theirs))
+}
+
 /** Formats the results as a text table, one per row. */
 export function table(figures: readonly Figure[]): string {
   const rows = [
