@@ -214,7 +214,8 @@ export async function check(system: SystemDefinition | string | URL, options: Ch
   const { saveTrace, traceFormatOf } = await import('../trace/drivers/save.js')
   if (trace !== undefined) traceFormatOf(trace)
   const { checkModel, exhaustModel } = await import('../user-actors/model/check.js')
-  const common = { ...rest, seed: '1', turn: nextTurn, rejectionScope }
+  const { modelScope } = await import('../user-actors/drivers/model-scope.js')
+  const common = { ...rest, seed: '1', turn: nextTurn, rejectionScope: modelScope }
   const result = await (exhaustive ? exhaustModel(definition, common) : checkModel(definition, common))
   checkSignal(options.signal)
   if (trace !== undefined && result.counterexample) await saveTrace(trace, result.counterexample.trace)

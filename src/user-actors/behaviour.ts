@@ -46,6 +46,25 @@ function checkUsage(checks: () => void): void {
   }
 }
 
+/** Building a schema takes longer than setting a timer, so only a wrong value gets one. */
+function checkMs(method: string, ms: number, minMs: number): void {
+  if (!isAtLeast(ms, minMs)) checkUsage(() => check(`${method}(): ms`, ms, atLeast(minMs)))
+}
+
+const isAtLeast = (value: unknown, min: number): boolean => Number.isFinite(value) && (value as number) >= min
+
+function checkCallOptions(options: CallOptions | undefined): void {
+  if (options === undefined || (isAtLeast(options?.timeoutMs, 1) && Object.keys(options).length === 1)) return
+  checkUsage(() => checkOptions('call()', options, { timeoutMs: atLeast(1) }))
+}
+
+const isThenable = (value: unknown): boolean => typeof (value as Promise<unknown> | undefined)?.then === 'function'
+
+/** Crashes the actor if a callback's result is a promise that rejects. Any other result needs no promise, and so no turn in a model. */
+function awaitResult(context: WorkerContext, label: string, result: unknown): void {
+  if (isThenable(result)) context.spawn(label, () => Promise.resolve(result as Promise<void>))
+}
+
 /** Why a simulation cannot check code that made this call. */
 export const ambientUse = (call: string): string => `used ${call}, which a seed cannot replay. Use the context's now(), random and timers`
 
@@ -62,8 +81,8 @@ function packed(context: WorkerContext, what: string, value: unknown, format: 'm
 
 export function createEnvironment(context: WorkerContext, names: readonly string[]): Environment {
   const { clock, random, log, signal } = context
-  const call = async (name: string, method: string, message: unknown, options: CallOptions = {}): Promise<unknown> => {
-    checkUsage(() => checkOptions('call()', options, { timeoutMs: atLeast(1) }))
+  const call = async (name: string, method: string, message: unknown, options?: CallOptions): Promise<unknown> => {
+    checkCallOptions(options)
     try {
       return unpack(await context.actor(name).call(method, packed(context, `send "${method}"`, message), options))
     } catch (error) {
@@ -79,24 +98,34 @@ export function createEnvironment(context: WorkerContext, names: readonly string
     log,
     now: () => clock.now(),
     sleep(ms) {
-      checkUsage(() => check('sleep(): ms', ms, atLeast(0)))
+      checkMs('sleep', ms, 0)
       return sleep(clock, ms)
     },
     actor(name) {
       checkName(name, names)
       const cast = (method: string, message: unknown) => context.actor(name).cast(method, packed(context, `send "${method}"`, message))
-      return { call: call.bind(undefined, name), cast } as never
+      return { call: (method: string, message: unknown, options?: CallOptions) => call(name, method, message, options), cast } as never
     },
   }
 }
 
-const readAll = (file: StorageFile): Record<string, unknown> => Object.assign(Object.create(null), parseStored(file.read()))
+const valuesOf = (json: string | undefined): Record<string, unknown> => Object.assign(Object.create(null), parseStored(json))
 
 function createStorage(file: StorageFile, context: WorkerContext): StableStorage {
+  let last: { readonly json: string | undefined; readonly values: Record<string, unknown> } | undefined
+  /** The stored values, whose objects must not reach the actor. */
+  const current = (): Record<string, unknown> => {
+    const json = file.read()
+    if (!last || last.json !== json) last = { json, values: valuesOf(json) }
+    return last.values
+  }
   return {
-    get: (key) => readAll(file)[key] as never,
+    get(key) {
+      const value = current()[key]
+      return (typeof value === 'object' ? valuesOf(last?.json)[key] : value) as never
+    },
     set(key, value) {
-      if (!context.signal.aborted) file.write(JSON.stringify(packed(context, 'store', { ...readAll(file), [key]: value }, 'json')))
+      if (!context.signal.aborted) file.write(JSON.stringify(packed(context, 'store', { ...current(), [key]: value }, 'json')))
     },
   }
 }
@@ -106,9 +135,16 @@ function createActorContext(
   names: readonly string[],
   { file, enter, onExpose }: Required<WorkerPorts>,
 ): ActorContext {
+  const invoke = (label: string, run: () => unknown): void => {
+    try {
+      awaitResult(context, label, enter(run))
+    } catch (error) {
+      context.spawn(label, () => Promise.reject(error))
+    }
+  }
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
-    checkUsage(() => check(`${kind}(): ms`, ms, atLeast(minMs)))
-    const own = (context.clockFor?.(run) ?? context.clock)[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
+    checkMs(kind, ms, minMs)
+    const own = (context.clockFor?.(run) ?? context.clock)[kind](ms, () => invoke('timer', run))
     return { cancel: () => own.cancel() }
   }
   return {
@@ -120,7 +156,7 @@ function createActorContext(
     every: timer('every', 1),
     monitor(name, listener) {
       checkName(name, names)
-      return context.monitor(name, ({ type }) => context.spawn('monitor', async () => void (await enter(() => listener(type)))))
+      return context.monitor(name, ({ type }) => invoke('monitor', () => listener(type)))
     },
     stop: () => context.finish?.(),
     expose(read) {
@@ -172,17 +208,14 @@ export async function startWorker(
     calls[method] = (message: never, received: Received) => {
       const result = handle(message, received)
       const reply = (value: unknown) => packed(context, `reply to "${method}"`, value)
-      return typeof (result as Promise<unknown> | undefined)?.then === 'function' ? Promise.resolve(result).then(reply) : reply(result)
+      return isThenable(result) ? Promise.resolve(result).then(reply) : reply(result)
     }
-    casts[method] = (message: never, received: Received) => {
-      const result = handle(message, received)
-      context.spawn(method, async () => void (await result))
-    }
+    casts[method] = (message: never, received: Received) => awaitResult(context, method, handle(message, received))
   }
   return {
     calls: withMissingHandlers(calls, name, 'call'),
     casts: withMissingHandlers(casts, name, 'cast'),
-    inspect: () => ({ storage: readAll(file), ...(exposed && { exposed: exposed() }) }),
+    inspect: () => ({ storage: valuesOf(file.read()), ...(exposed && { exposed: exposed() }) }),
   }
 }
 
@@ -211,5 +244,5 @@ function withMissingHandlers<T extends Record<string, unknown>>(handlers: T, nam
       const problem = `"${name}" has no handler "${method}" for a ${type} from "${from.name}"; its handlers are: ${Object.keys(handlers).join(', ') || 'none'}`
       throw type === 'call' && from.name === scenarioName ? new CodedError('NoSuchMethod', problem) : new TypeError(problem)
     }
-  return new Proxy(handlers, { get: (_, method) => handlers[String(method)] ?? missing(String(method)) })
+  return Object.setPrototypeOf(handlers, new Proxy(Object.create(null), { get: (_, method) => missing(String(method)) }))
 }

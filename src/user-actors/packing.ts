@@ -1,5 +1,5 @@
 /** Turns users' messages and stored values into what msgpack and JSON keep, and back. A Set becomes `{ $Set: [...] }`, for example. */
-import { checkDepth, classesOf, hasPrivateFields, refusal, typeOf } from './values.js'
+import { checkDepth, classesOf, hasPrivateFields, isPlain, isScalar, refusal, typeOf } from './values.js'
 
 type Entries = [string, unknown][]
 
@@ -15,45 +15,64 @@ const revivers = new Map<string, (content: never) => unknown>([
   ['$undefined', () => undefined],
 ])
 
+const reviverOf = (key: string) => (key[0] === '$' ? revivers.get(key) : undefined)
+
 /** Throws a TypeError that names a value which would not come back the same. */
-export function pack(root: unknown, format: 'msgpack' | 'json'): unknown {
-  const path: string[] = []
-  const isJson = format === 'json'
-  function field(key: string, value: unknown): unknown {
-    checkDepth(path.push(key))
-    const packed = typeof value === 'object' && value !== null ? packObject(value) : packPrimitive(value)
-    path.pop()
+export const pack = (root: unknown, format: 'msgpack' | 'json'): unknown => new Packer(format === 'json').field('', root)
+
+class Packer {
+  readonly #path: string[] = []
+  readonly #isJson: boolean
+
+  constructor(isJson: boolean) {
+    this.#isJson = isJson
+  }
+
+  field(key: string | number, value: unknown): unknown {
+    checkDepth(this.#path.length + 1)
+    if (isScalar(value)) return value
+    this.#path.push(String(key))
+    const packed = typeof value === 'object' ? this.#object(value as object) : this.#primitive(value)
+    this.#path.pop()
     return packed
   }
-  const list = (items: unknown): unknown[] => [...(items as unknown[])].map((item, i) => field(String(i), item))
-  function packPrimitive(value: unknown): unknown {
-    if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, path.slice(1))
-    if (typeof value === 'bigint') return { $BigInt: String(value) }
-    if (isJson && value === undefined) return { $undefined: 0 }
-    return isJson && typeof value === 'number' && !Number.isFinite(value) ? { $Number: String(value) } : value
+
+  #list(items: unknown): unknown[] {
+    return [...(items as unknown[])].map((item, i) => this.field(i, item))
   }
-  function packObject(value: object): unknown {
+
+  #primitive(value: unknown): unknown {
+    if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, this.#path.slice(1))
+    if (typeof value === 'bigint') return { $BigInt: String(value) }
+    if (this.#isJson && value === undefined) return { $undefined: 0 }
+    return this.#isJson && typeof value === 'number' && !Number.isFinite(value) ? { $Number: String(value) } : value
+  }
+
+  #object(value: object): unknown {
     const type = typeOf(value)
-    if (type === 'Uint8Array') return isJson ? { $Bytes: list(value) } : value
-    if (type === 'Date') return { $Date: packPrimitive(Number(value)) }
-    if (type === 'Error') return { $Error: packObject({ ...value, name: (value as Error).name, message: (value as Error).message }) }
-    if ('toJSON' in value && typeof value.toJSON === 'function') return field('toJSON()', value.toJSON())
+    if (type === 'Uint8Array') return this.#isJson ? { $Bytes: this.#list(value) } : value
+    if (type === 'Date') return { $Date: this.#primitive(Number(value)) }
+    if (type === 'Error') return { $Error: this.#object({ ...value, name: (value as Error).name, message: (value as Error).message }) }
+    const { toJSON, cancel } = value as Record<string, unknown>
+    if (typeof toJSON === 'function') return this.field('toJSON()', toJSON.call(value))
     // A handler such as `() => after(10, run)` returns its timer by accident.
-    if (!isJson && 'cancel' in value && typeof value.cancel === 'function' && Object.keys(value).length === 1) return {}
-    if (type !== 'Object' && type !== 'Array' && type !== 'Set' && type !== 'Map') throw refusal(`a ${type}`, path.slice(1))
-    checkClass(value, path)
-    if (type !== 'Object') return type === 'Array' ? list(value) : { [`$${type}`]: list(value) }
-    const keys = Object.keys(value)
-    if (keys.some((key) => revivers.has(key) || key === '__proto__'))
-      return { $Object: list(Object.entries(value).filter(([, item]) => !isJson || item !== undefined)) }
+    if (!this.#isJson && typeof cancel === 'function' && Object.keys(value).length === 1) return {}
+    if (type !== 'Object' && type !== 'Array' && type !== 'Set' && type !== 'Map') throw refusal(`a ${type}`, this.#path.slice(1))
+    if (!isPlain(value)) checkClass(value, this.#path)
+    if (type === 'Object') return this.#fields(value)
+    return type === 'Array' ? this.#list(value) : { [`$${type}`]: this.#list(value) }
+  }
+
+  #fields(value: object): unknown {
     const packed: Record<string, unknown> = {}
-    for (const key of keys) {
+    for (const key of Object.keys(value)) {
+      if (reviverOf(key) || key === '__proto__')
+        return { $Object: this.#list(Object.entries(value).filter(([, item]) => !this.#isJson || item !== undefined)) }
       const item = value[key as never]
-      if (!isJson || item !== undefined) packed[key] = field(key, item)
+      if (!this.#isJson || item !== undefined) packed[key] = this.field(key, item)
     }
     return packed
   }
-  return field('', root)
 }
 
 function checkClass(value: object, path: readonly string[]): void {
@@ -67,7 +86,7 @@ export function unpack(value: unknown): unknown {
   const unpacked: Record<string, unknown> = {}
   for (const key of Object.keys(value)) {
     const item = value[key as never]
-    const revive = revivers.get(key)
+    const revive = reviverOf(key)
     if (revive) return revive(unpack(item) as never)
     unpacked[key] = unpack(item)
   }

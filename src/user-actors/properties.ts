@@ -5,18 +5,43 @@ import type { Broken, Unmet } from './convergence.js'
 import { FieldWatch } from './field-watch.js'
 import { parseStored } from './packing.js'
 import type { Properties, States, SystemDefinition } from './types.js'
-import { canonical, define, isUnchanged, StateCopier, typeOf } from './values.js'
+import { canonical, define, isUnchanged, plainlyDiffers, StateCopier, typeOf } from './values.js'
 
 /** An actor's state at one moment. It shares nothing with the actor. */
-export interface Snapshot {
+export class Snapshot {
   readonly values: States[string]
-  /** Equal for equal values. */
-  readonly text: string
   /** Set if it lacks some object's private fields. */
   readonly isPartial: boolean
   readonly stored: string | undefined
   /** A second copy, to detect changes. A property may change `values`, as sort() does. */
   readonly exposed: unknown
+  #text: string | undefined
+
+  constructor(stored: string | undefined, exposed: object) {
+    const copier = new StateCopier()
+    this.values = copier.copy(exposed) as States[string]
+    this.exposed = copier.copy(exposed)
+    this.isPartial = copier.isPartial
+    this.stored = stored
+    if (stored === undefined) return
+    for (const [key, value] of Object.entries(parseStored(stored))) if (!Object.hasOwn(this.values, key)) define(this.values, key, value)
+  }
+
+  /** Equal for equal values. */
+  get text(): string {
+    return (this.#text ??= `${this.stored ?? '{}'}${canonical(this.exposed)}`)
+  }
+
+  /** Whether the texts are equal, which seldom needs them. */
+  equals(other: Snapshot | undefined): boolean {
+    if (this === other) return true
+    return (
+      other !== undefined &&
+      (this.stored ?? '{}') === (other.stored ?? '{}') &&
+      !plainlyDiffers(this.exposed, other.exposed) &&
+      this.text === other.text
+    )
+  }
 }
 
 /** Combines the stored values with what the actor exposes. Throws a TypeError if that is not an object of data. */
@@ -24,12 +49,8 @@ export function snapshotOf(stored: string | undefined, read?: () => object, prev
   const exposed = read ? read() : {}
   if (typeOf(exposed) !== 'Object') throw new TypeError('The argument of expose() must return an object, as in expose(() => ({ count }))')
   if (previous && stored === previous.stored && isUnchanged(exposed, previous.exposed)) return previous
-  const copier = new StateCopier()
-  const values = copier.copy(exposed) as States[string]
-  const text = `${stored ?? '{}'}${canonical(values)}`
-  if (text === previous?.text) return previous
-  for (const [key, value] of Object.entries(parseStored(stored))) if (!Object.hasOwn(values, key)) define(values, key, value)
-  return { text, values, isPartial: copier.isPartial, stored, exposed: copier.copy(exposed) }
+  const snapshot = new Snapshot(stored, exposed)
+  return previous?.equals(snapshot) ? previous : snapshot
 }
 
 interface Watched {

@@ -9,6 +9,16 @@ export function typeOf(value: object): string {
   return tag === '[object Object]' ? 'Object' : tag.slice(8, -1)
 }
 
+/** Whether it is an object or array of this realm, without a class. */
+export function isPlain(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === Array.prototype
+}
+
+/** Whether every kind of copy keeps it as it is. */
+export const isScalar = (value: unknown): boolean =>
+  typeof value === 'string' || typeof value === 'boolean' || value === null || Number.isFinite(value)
+
 /** The prototypes that the user's classes add to a built-in type, innermost first. */
 export function classesOf(value: object): object[] {
   const classes: object[] = []
@@ -19,6 +29,8 @@ export function classesOf(value: object): object[] {
 const isBuiltIn = (prototype: object): boolean =>
   prototype === Object.prototype ||
   prototype === Array.prototype ||
+  prototype === Set.prototype ||
+  prototype === Map.prototype ||
   (Object.hasOwn(prototype, 'constructor') && /\[native code\]\s*\}$/.test(String(prototype.constructor)))
 
 export const hasPrivateFields = (prototype: object): boolean => /\.#\w/.test(String(prototype.constructor))
@@ -67,11 +79,37 @@ export function isUnchanged(value: unknown, copy: unknown): boolean {
   if (typeof value !== 'object' || value === null || typeof copy !== 'object' || copy === null) return Object.is(value, copy)
   const prototype = Object.getPrototypeOf(value)
   if (prototype !== Object.getPrototypeOf(copy)) return false
+  if (prototype === Array.prototype && isDense(value) && isDense(copy)) return hasSameItems(value, copy)
   if (prototype === Set.prototype || prototype === Map.prototype) {
-    if (!isUnchanged([...(value as unknown[])], [...(copy as unknown[])])) return false
-  } else if (prototype !== Object.prototype && prototype !== Array.prototype) return false
-  const [keys, before] = [Object.getOwnPropertyNames(value), Object.getOwnPropertyNames(copy)]
-  return keys.length === before.length && keys.every((key, i) => key === before[i] && isUnchanged(value[key as never], copy[key as never]))
+    const [now, before] = [value as Set<unknown>, copy as Set<unknown>]
+    if (!hasSameItems([...now.keys()], [...before.keys()])) return false
+    if (prototype === Map.prototype && !hasSameItems([...now.values()], [...before.values()])) return false
+  } else if (prototype !== Object.prototype) return false
+  const keys = Object.getOwnPropertyNames(value)
+  let count = 0
+  for (const key in copy) if (key !== keys[count++] || !isUnchanged(value[key as never], copy[key as never])) return false
+  return count === keys.length
+}
+
+/** Whether it is an array without holes, undefined items or named fields. Listing an array's keys is slow. */
+const isDense = (value: object): value is unknown[] =>
+  Array.isArray(value) && !value.includes(undefined) && Object.values(value).length === value.length
+
+function hasSameItems(items: readonly unknown[], copies: readonly unknown[]): boolean {
+  if (items.length !== copies.length) return false
+  for (let i = 0; i < items.length; i++) if (!isUnchanged(items[i], copies[i])) return false
+  return true
+}
+
+/** A quick test that two copies have different canonical texts. If it is false, they may still differ. */
+export function plainlyDiffers(one: unknown, other: unknown): boolean {
+  if (typeof one !== 'object' || one === null || typeof other !== 'object' || other === null) return one !== other && !Object.is(one, other)
+  if (Array.isArray(one) && Array.isArray(other))
+    return one.length !== other.length || one.some((item, i) => plainlyDiffers(item, other[i]))
+  if (one instanceof Map && other instanceof Map) return plainlyDiffers([...one.values()], [...other.values()])
+  if (!isPlain(one) || !isPlain(other)) return false
+  for (const key in one) if (Object.hasOwn(other, key) && plainlyDiffers(one[key as never], other[key as never])) return true
+  return false
 }
 
 /** Copies an actor's state for its properties. An instance keeps its class, and its getters keep the values that they have now. */
@@ -86,6 +124,7 @@ export class StateCopier {
     if (typeof value === 'function' || typeof value === 'symbol') throw refusal(`a ${typeof value}`, this.#path)
     if (typeof value !== 'object' || value === null) return value
     checkDepth(this.#path.length)
+    if (isDense(value) && isPlain(value)) return value.map((item, i) => this.#field(i, item))
     const type = typeOf(value)
     if (type === 'Date' || type === 'RegExp' || type === 'ArrayBuffer' || (ArrayBuffer.isView(value) && type !== 'DataView'))
       return structuredClone(value)
@@ -101,8 +140,9 @@ export class StateCopier {
     return classes.length > 0 || type === 'Error' ? Object.setPrototypeOf(copy, Object.getPrototypeOf(value)) : copy
   }
 
-  #field(key: string, value: unknown): unknown {
-    this.#path.push(key)
+  #field(key: string | number, value: unknown): unknown {
+    if (isScalar(value)) return value
+    this.#path.push(String(key))
     try {
       return this.copy(value)
     } finally {
@@ -115,7 +155,7 @@ export class StateCopier {
     if (type === 'Array') return new Array((value as unknown[]).length)
     if (type === 'Error') return new Error()
     if (type !== 'Set' && type !== 'Map') throw refusal(`a ${type}`, this.#path)
-    const items = Array.from(value as Set<unknown>, (item, i) => this.#field(String(i), item))
+    const items = Array.from(value as Set<unknown>, (item, i) => this.#field(i, item))
     return type === 'Set' ? new Set(items) : new Map(items as [unknown, unknown][])
   }
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { check, defineSystem, simulate, supervisor, worker } from '../../src/entry/actors.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { explore } from '../../src/user-actors/model/explore.js'
+import { explore } from '../../src/user-actors/model/exhaustive/explore.js'
 import { withModel } from '../../src/user-actors/model/model.js'
 
 t.setTimeout(120_000)
@@ -161,7 +161,7 @@ t.test('sleep sets and merging lose no state that the plain search or a random r
     const search = async (merge, unreduced) => {
       const seen = new Set()
       const covered = await withModel(randomSystem(seed, seen), { seed: '1', turn: nextTurn, merge }, (model) =>
-        explore(model, { unreduced }),
+        explore(model, { reductions: { sleepSets: !unreduced } }),
       )
       return { ...covered, seen: [...seen].sort() }
     }

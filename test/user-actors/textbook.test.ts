@@ -1,12 +1,14 @@
 /** The default search finds textbook bugs without a tuned scenario, and passes their fixes. */
+
 import t from 'tap'
 import { check, simulate } from '../../src/entry/actors.js'
+import { heartbeats } from './textbook/heartbeats.js'
 import { protocols } from './textbook/protocols.js'
 import { raft } from './textbook/raft.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
-const systems = { ...protocols, 'Raft compares only log lengths': raft }
+const systems = { ...protocols, ...heartbeats, 'Raft compares only log lengths': raft }
 
 for (const [name, systemWith] of Object.entries(systems))
   t.test(name, { timeout }, async (t) => {

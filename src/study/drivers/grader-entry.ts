@@ -1,9 +1,11 @@
 /** The entry of the thread that runs a student's code. */
+
 import { parentPort, workerData } from 'node:worker_threads'
 import { codeOf, toWire } from '../../base/errors.js'
-import { nextTurn, rejectionScope } from '../../kernel/thread/platform.js'
+import { nextTurn } from '../../kernel/thread/platform.js'
 import { importUserModule } from '../../kernel/thread/user-module.js'
 import { loadSystem } from '../../user-actors/drivers/load.js'
+import { modelScope } from '../../user-actors/drivers/model-scope.js'
 import { checkModel } from '../../user-actors/model/check.js'
 import { labOf, reportOf, runTest } from '../labs/grade.js'
 import type { LabTest } from '../labs/lab.js'
@@ -17,7 +19,7 @@ const turn = (run: () => void): void => {
 }
 
 async function perform({ type, file, test = 0 }: Job): Promise<JobResult> {
-  const options = { turn, rejectionScope }
+  const options = { turn, rejectionScope: modelScope }
   if (type === 'check') {
     const [system, { schedule }] = [await loadSystem(file), readLesson(file)]
     return { checked: reportOf(await checkModel(system, { ...options, schedules: schedule ? [schedule] : [] })) }

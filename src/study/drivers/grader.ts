@@ -20,11 +20,11 @@ export interface JobResult {
 
 export interface ThreadData {
   readonly job: Job
-  /** Counts the steps that the thread has begun. */
+  /** Counts the thread's turns of the event loop. The model checker takes one every few steps. */
   readonly turns: Int32Array
 }
 
-/** How long one step, or loading the module, may take. */
+/** How long one turn, or loading the module, may take. */
 const blockedSecondsMax = 20
 const heapMiBMax = 1_024
 

@@ -5,12 +5,13 @@
  *
  * It reads only who sends to whom and which requests look alike, and takes only steps that the model offers. Any failure is therefore a real run, whatever the design.
  */
+
 import { createRandom, type Random } from '../../base/random.js'
 import { scenarioName } from '../../user-actors/definition.js'
 import type { Choice } from '../../user-actors/model/choices.js'
-import { payloadOf } from '../../user-actors/model/message.js'
 import type { Model, Position } from '../../user-actors/model/model.js'
 import { complete } from '../../user-actors/model/runs.js'
+import { visibleOf } from '../../user-actors/model/transition.js'
 import type { Flight } from '../../user-actors/model/world.js'
 import { canonical } from '../../user-actors/values.js'
 
@@ -42,7 +43,7 @@ interface Habits {
 const isBad = ({ verdict }: Position): boolean => verdict !== undefined && verdict.outcome !== 'passed'
 
 /** A request without its numbers, so that it is the same in every ballot. */
-const shapeOf = ({ message }: Flight): string => `${message.method} ${canonical(payloadOf(message)).replace(/[\d.]+/g, '')}`
+const shapeOf = ({ message }: Flight): string => `${message.method} ${canonical(message.payload).replace(/[\d.]+/g, '')}`
 
 export async function runAgainstPaxos(model: Model, start: Position, seed: string): Promise<Position> {
   const random = createRandom(`adversary/${seed}`)
@@ -282,8 +283,8 @@ class Trial {
 
   /** A crash does the most harm before a store that the last step made after a send or another store. */
   async #crash(acceptor: string): Promise<void> {
-    const { previous, visible } = this.#position
-    const cuts = this.#model.interruptions(this.#position).filter(({ cut = 0 }) => visible[cut]?.type === 'store')
+    const { previous, step } = this.#position
+    const cuts = this.#model.interruptions(this.#position).filter(({ cut = 0 }) => visibleOf(step)[cut]?.type === 'store')
     if (previous && cuts.length > 0 && this.#random.chance(0.5)) this.#position = await this.#model.take(previous, this.#random.pick(cuts))
     else await this.#take(({ type, actor }) => type === 'crash' && actor === acceptor)
   }

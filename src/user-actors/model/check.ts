@@ -2,7 +2,7 @@
 import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import type { SystemDefinition } from '../types.js'
 import { Evidence } from './evidence.js'
-import { type ExploreOptions, explore } from './explore.js'
+import { type ExploreOptions, explore } from './exhaustive/explore.js'
 import { checkIsolation, isolationLimit } from './isolation.js'
 import { idsTo, type ModelOptions, type Position, withModel } from './model.js'
 import { confirm } from './play.js'
@@ -131,8 +131,10 @@ export async function exhaustModel(
   await sampleIsolation(definition, options)
   const merge = definition.completeState === true
   const evidence = new Evidence(definition)
-  const { failed, inconclusive, leftTimers, ...covered } = await withModel(definition, { ...options, merge, evidence }, (model) =>
-    explore(model, options),
+  const { failed, inconclusive, leftTimers, interchangeable, ...covered } = await withModel(
+    definition,
+    { ...options, merge, evidence },
+    (model) => explore(model, options),
   )
   const { states, transitions, skipped, runs, depth, limit } = covered
   const visited = `Visited ${counted(states, 'state')} and ${counted(transitions, 'transition')}; partial-order reduction skipped ${skipped} more`
@@ -150,6 +152,7 @@ export async function exhaustModel(
   const notes = [
     `${visited}. No failure in ${scope}, with the random numbers of seed ${options.seed}.`,
     ...(limit && runs === 0 ? ['No run reached its end, so only the invariants were checked.'] : []),
+    ...interchangeable.map((names) => `Symmetry reduction treated ${names.join(', ')} as interchangeable where they acted alike.`),
     ...(merge ? ['States with equal stored and exposed values were merged (completeState).'] : []),
   ]
   const obligations = [

@@ -6,6 +6,7 @@ import { faultObligation, killObligation } from '../faults.js'
 import { noHistory } from '../operations.js'
 import { PropertyWatch } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
+import { cached } from './cached.js'
 import { type FaultKind, faultKinds } from './protocol.js'
 
 export const longestMsDefault = 1_000
@@ -41,7 +42,7 @@ export class Evidence {
   readonly #definition: SystemDefinition
   readonly #injected = new Map<string, number>()
   readonly #kills = new Map<string, number>()
-  readonly #timers = new Map<string, Record<TimerEvent, number> & { readonly longestMs: Partial<Record<TimerEvent, number>> }>()
+  readonly #timers = new Map<string, { fired: number; cancelled: number; readonly longestMs: { fired: number; abandoned: number } }>()
 
   constructor(definition: SystemDefinition) {
     this.#definition = definition
@@ -59,10 +60,10 @@ export class Evidence {
   }
 
   timer(site: string, event: TimerEvent, ms = 0): void {
-    const counts = this.#timers.get(site) ?? { set: 0, fired: 0, cancelled: 0, abandoned: 0, longestMs: {} }
-    counts[event]++
-    counts.longestMs[event] = Math.max(ms, counts.longestMs[event] ?? 0)
-    this.#timers.set(site, counts)
+    const seen = cached(this.#timers, site, () => ({ fired: 0, cancelled: 0, longestMs: { fired: 0, abandoned: 0 } }))
+    if (event === 'fired') seen.fired++
+    if (event === 'cancelled') seen.cancelled++
+    if (event === 'fired' || event === 'abandoned') seen.longestMs[event] = Math.max(ms, seen.longestMs[event])
   }
 
   /** Whether no timer of this site has fired or been cancelled yet. */
@@ -101,7 +102,7 @@ export class Evidence {
     return [...this.#timers].flatMap(([site, { fired, cancelled, longestMs }]) => {
       const timer = `Timer ${shorten(site.replace(/\s+/g, ' '), 100)}`
       const advice = "Shorten it, or add 'timers' to faults.optional"
-      const isTooLong = fired + cancelled > 0 && (longestMs.abandoned ?? 0) > similarLength * (longestMs.fired ?? 0)
+      const isTooLong = fired + cancelled > 0 && longestMs.abandoned > similarLength * longestMs.fired
       return [
         { measured: fired + cancelled, unmet: `${timer} was still pending when every run ended. ${advice}`, optional },
         ...(isTooLong ? [{ measured: 0, unmet: `${timer} was once set for longer than a run can last. ${advice}`, optional }] : []),

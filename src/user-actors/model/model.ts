@@ -4,13 +4,14 @@ import { afterRest, decideConvergence, type Rest, undecided } from '../convergen
 import { scenarioName, supervisorSpec, workersOf } from '../definition.js'
 import { snapshotOf } from '../properties.js'
 import type { States, SystemDefinition } from '../types.js'
-import { type Choice, choicesOf, interrupted, type Limits, sidesOf } from './choices.js'
-import { Evidence, longestMsDefault } from './evidence.js'
-import { type LocalOptions, Locals } from './local.js'
-import type { Effect } from './process.js'
+import type { Awaitable } from './awaitable.js'
+import { type Choice, choicesOf, interrupted, type Limits, limitsOf } from './choices.js'
+import { Evidence } from './evidence.js'
+import { type LocalOptions, type LocalStep, Locals } from './local.js'
 import { type Budget, faultKinds, type Verdict } from './protocol.js'
-import { type ModelEvent, type Rules, Transition } from './transition.js'
-import { type Slot, timersOf, type World } from './world.js'
+import { Supervision } from './supervision.js'
+import { type ModelEvent, type Rules, Transition, visibleOf } from './transition.js'
+import { copyWorld, type Draft, type Slot, timersOf, type World } from './world.js'
 
 /** A state, and the way that led to it. */
 export interface Position {
@@ -21,8 +22,7 @@ export interface Position {
   readonly steps: number
   readonly events: readonly ModelEvent[]
   /** See Transition. */
-  readonly visible: readonly Effect[]
-  readonly isLocal: boolean
+  readonly step: LocalStep | undefined
   /** Whether the faults have ended, and nothing more happens until time passes. */
   readonly isAtRest: boolean
   /** Empty if there is a verdict. */
@@ -49,55 +49,87 @@ export class Model {
   readonly options: ModelOptions
   readonly budget: Budget
   readonly evidence: Evidence
+  readonly limits: Limits
+  readonly locals: Locals
   readonly #rules: Rules
-  readonly #limits: Limits
   readonly #names: readonly string[]
 
   constructor(definition: SystemDefinition, options: ModelOptions) {
     const names = [...workersOf(definition).keys()]
     const { faults = {} } = definition
-    const { longestMs = longestMsDefault, crashable = names } = faults
     const tree = supervisorSpec('root', definition.root, { entry: '', config: undefined })
     this.definition = definition
     this.options = options
     this.budget = Object.fromEntries(faultKinds.map((kind) => [kind, faults[kind] ?? 0])) as Budget
     this.evidence = options.evidence ?? new Evidence(definition)
     this.#names = names
-    this.#limits = { longestMs, crashable, sides: this.budget.partitions > 0 ? sidesOf(names) : [] }
-    this.#rules = { definition, tree, locals: new Locals(definition, options), evidence: this.evidence, seed: options.seed, longestMs }
+    this.limits = limitsOf(names, faults)
+    this.locals = new Locals(definition, options)
+    const indexes = new Map([...names, scenarioName].map((name, index) => [name, index]))
+    this.#rules = {
+      definition,
+      supervision: new Supervision(tree),
+      indexes,
+      locals: this.locals,
+      evidence: this.evidence,
+      seed: options.seed,
+      longestMs: this.limits.longestMs,
+    }
   }
 
   close(): void {
-    this.#rules.locals.close()
+    this.locals.close()
   }
 
   /** Starts the actors in order, and then the scenario. */
   async start(budget: Budget = this.budget): Promise<Position> {
     const names = [...this.#names, scenarioName]
-    const transition = new Transition(this.#rules, firstWorld(names, budget, this.#rules.locals))
+    const transition = new Transition(this.#rules, firstWorld(names, budget, this.locals))
     for (const name of names) await transition.start(name)
-    return this.#positionOf(transition, undefined, undefined)
+    return this.#after(transition)
   }
 
-  async take(from: Position, choice: Choice): Promise<Position> {
-    const transition = new Transition(this.#rules, from.world)
-    await transition.apply(choice)
-    return this.#positionOf(transition, from, choice)
+  take(from: Position, choice: Choice): Awaitable<Position> {
+    const transition = this.transition(from.world, choice)
+    return transition instanceof Promise
+      ? transition.then((done) => this.#after(done, from, choice))
+      : this.#after(transition, from, choice)
+  }
+
+  /** The first half of take(), which neither lists choices nor checks properties. */
+  transition(world: World, choice: Choice): Awaitable<Transition> {
+    return new Transition(this.#rules, world).apply(choice)
   }
 
   /** The choices that would have ended the last step with a crash between two of its stores and sends. */
-  interruptions({ choice, world, visible }: Position): Choice[] {
-    if (!choice || choice.cut || world.budget.crashes === 0 || !this.#limits.crashable.includes(choice.actor ?? '')) return []
-    return visible.slice(1).map((_, index) => interrupted(choice, index + 1))
+  interruptions({ choice, world, step }: Pick<Position, 'choice' | 'world' | 'step'>): Choice[] {
+    if (!choice || choice.cut || world.budget.crashes === 0 || !this.limits.crashable.includes(choice.actor ?? '')) return []
+    return visibleOf(step)
+      .slice(1)
+      .map((_, index) => interrupted(choice, index + 1))
   }
 
-  #positionOf({ world, events, visible, isLocal }: Transition, previous: Position | undefined, choice: Choice | undefined): Position {
-    const steps = previous ? previous.steps + 1 : 0
-    const choices = choicesOf(world, this.#limits)
+  /** A position without a past. It does not check the invariants. */
+  positionAt(world: World, steps: number): Position {
+    return this.#positionOf({ world, events: [], step: undefined }, steps, abortOf(world))
+  }
+
+  #after(transition: Transition, previous?: Position, choice?: Choice): Position {
+    const broken = abortOf(transition.world) ?? this.#violation(transition.world, previous?.world)
+    return this.#positionOf(transition, previous ? previous.steps + 1 : 0, broken, previous, choice)
+  }
+
+  #positionOf(
+    { world, events, step }: Pick<Transition, 'world' | 'events' | 'step'>,
+    steps: number,
+    broken: Verdict | undefined,
+    previous?: Position,
+    choice?: Choice,
+  ): Position {
+    const choices = choicesOf(world, this.limits)
     for (const { cost } of choices) if (cost && cost !== 'partitions') this.evidence.possible.add(cost)
-    const [next] = choices
+    const next = choices[0]
     const isAtRest = world.calmAt !== undefined && (!next || (next.type === 'timer' && next.at > world.now && isQuiet(world)))
-    const broken = world.refused ? inconclusive(world.refused) : (world.failure ?? this.#violation(world, previous?.world))
     const rested = isAtRest && !broken ? this.#rest(world, steps) : { world, verdict: broken }
     const verdict = rested.verdict ?? stalled(world, next, steps)
     const beyond = verdict?.outcome === 'passed' ? next : undefined
@@ -107,8 +139,7 @@ export class Model {
       choice,
       steps,
       events,
-      visible,
-      isLocal,
+      step,
       isAtRest,
       choices: verdict ? [] : choices,
       verdict,
@@ -132,10 +163,18 @@ export class Model {
     const isExcused =
       !rest.unmet && convergence.lapses === 0 && steps >= optionalTimerSteps && this.definition.faults?.optional?.includes('timers')
     const decision = isExcused ? 'held' : decideConvergence(convergence, rest, isLast)
-    const observed = { ...world, convergence }
+    const observed = convergence === world.convergence ? world : Object.assign(copyWorld(world), { convergence })
     if (decision) return { world: observed, verdict: unchecked ?? (decision === 'held' ? passed : { outcome: 'failed', ...decision }) }
     return { world: observed, verdict: isLast ? inconclusive(undecided(convergence, rest, world.now)) : undefined }
   }
+}
+
+/** A quick test that a state is not at rest and has no verdict, unless from an invariant. Here, a message can arrive or a partition heal. */
+export function plainlyGoesOn(world: World, steps: number): boolean {
+  const { calmAt, rules, network, now } = world
+  return (
+    calmAt === undefined && steps < stepsMax && !abortOf(world) && rules.length === 0 && network[0] !== undefined && network[0].due <= now
+  )
 }
 
 /** The verdict of a run that cannot go on. */
@@ -161,9 +200,16 @@ export async function withModel<T>(definition: SystemDefinition, options: ModelO
 const passed: Verdict = { outcome: 'passed', property: '', message: '' }
 const inconclusive = (message: string): Verdict => ({ outcome: 'inconclusive', property: '', message })
 
+/** The verdict that a step has caused by itself. */
+export const abortOf = ({ refused, failure }: World): Verdict | undefined => (refused ? inconclusive(refused) : failure)
+
 const isQuiet = ({ network, slots }: World): boolean => network.length === 0 && slots.every(({ restart }) => !restart)
 
-const statesOf = ({ slots }: World): States => Object.fromEntries(slots.slice(0, -1).map(({ name, snapshot }) => [name, snapshot.values]))
+function statesOf({ slots }: World): States {
+  const states: Draft<States> = {}
+  for (const { name, snapshot } of slots) if (name !== scenarioName) states[name] = snapshot.values
+  return states
+}
 
 function firstWorld(names: readonly string[], budget: Budget, locals: Locals): World {
   const empty = {
@@ -203,6 +249,9 @@ export function pathTo(position: Position): Position[] {
   return path.reverse()
 }
 
-export const choicesTo = (position: Position): Choice[] => pathTo(position).flatMap(({ choice }) => choice ?? [])
+export const choicesTo = (position: Position): Choice[] =>
+  pathTo(position)
+    .map(({ choice }) => choice)
+    .filter((choice) => choice !== undefined)
 
 export const idsTo = (position: Position): string[] => choicesTo(position).map(({ id }) => id)

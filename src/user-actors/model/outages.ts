@@ -2,11 +2,14 @@
  * Chooses a chain of outages for a long run. A replicated system repairs one outage within a heartbeat, so independent faults seldom add up.
  * Here the first outage hits an actor that knows something the others do not, and each later one starts before that actor has caught up.
  */
+
 import type { Random } from '../../base/random.js'
+import type { Awaitable } from './awaitable.js'
 import { type Choice, isBetweenActors } from './choices.js'
 import type { Model, Position } from './model.js'
 import { isOrigin, isRequest, type Pace } from './pace.js'
 import type { FaultKind } from './protocol.js'
+import { visibleOf } from './transition.js'
 
 /** The number of recent messages that show which actor is the busiest. */
 const recentMessages = 12
@@ -115,7 +118,7 @@ export class OutageChain {
   /** Takes the last step again, so that the outage stops its messages. */
   async #silence(next: Position, outage: Choice): Promise<Position | undefined> {
     const [model, before] = [this.#model, next.previous as Position]
-    const again = (from: Position, id: string | undefined): Promise<Position> | undefined => {
+    const again = (from: Position, id: string | undefined): Awaitable<Position> | undefined => {
       const choice = from.choices.find((one) => one.id === id)
       return choice && model.take(from, choice)
     }
@@ -124,7 +127,7 @@ export class OutageChain {
       return split && again(split, next.choice?.id)
     }
     const cuts = hitting(model.interruptions(next), outage.actor)
-    const beforeSends = cuts[next.visible.findIndex(({ type }) => type === 'send') - 1]
+    const beforeSends = cuts[visibleOf(next.step).findIndex(({ type }) => type === 'send') - 1]
     const cut = (this.#random.chance(0.5) && beforeSends) || this.#random.pick(cuts)
     return cut && model.take(before, cut)
   }

@@ -22,7 +22,7 @@ const known = new WeakMap<SystemDefinition, Pace>()
 
 /** Whether the last step changed what an actor stores or exposes, as a heartbeat usually does not. */
 export const isChange = ({ world, previous }: Position): boolean =>
-  world.slots.some(({ snapshot }, i) => snapshot.text !== previous?.world.slots[i]?.snapshot.text)
+  world.slots.some(({ snapshot }, i) => !snapshot.equals(previous?.world.slots[i]?.snapshot))
 
 /** Whether a timer or the scenario has just changed an actor's state. The other actors do not know of that yet. */
 export const isOrigin = (position: Position): boolean =>

@@ -13,6 +13,7 @@ import { createPathRecorder, hashOf } from './record.js'
 import { continued, RunOn } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
 import { verdictOf } from './single-run.js'
+import { visibleOf } from './transition.js'
 import { actorViews, choiceView, messageView, stepViews } from './view.js'
 
 export interface PlayOptions extends Omit<ModelOptions, 'seed' | 'merge'> {
@@ -65,7 +66,9 @@ function runView(model: Model, position: Position): ModelRun {
     inFlight: world.network.map(({ message }) => messageView(message)),
     budget: world.budget,
     choices: position.choices.map((choice) => choiceView(choice, world)),
-    interruptions: previous ? model.interruptions(position).map((choice) => choiceView(choice, previous.world, position.visible)) : [],
+    interruptions: previous
+      ? model.interruptions(position).map((choice) => choiceView(choice, previous.world, visibleOf(position.step)))
+      : [],
     ...(verdict && { verdict }),
     ...(world.returned?.value !== undefined && { value: world.returned.value }),
     trace: {

@@ -24,7 +24,8 @@ import { NotLinearizable } from '../operations.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
-import { createMessage, type Message, payloadOf } from './message.js'
+import { cached } from './cached.js'
+import { Message } from './message.js'
 import type { Verdict } from './protocol.js'
 
 export type Input =
@@ -69,6 +70,8 @@ const effectsMax = 10_000
 export class Process {
   /** Whether the last input read the clock. If not, its effects are the same at any time. */
   readsTime = false
+  /** See StepWatch. */
+  readonly unsettled = new Set<number>()
   readonly #host: ProcessHost
   readonly #name: string
   #incarnation = 0
@@ -112,10 +115,8 @@ export class Process {
   }
 
   finish(previous: Snapshot | undefined): { readonly effects: readonly Effect[]; readonly snapshot: Snapshot } {
-    const exposed = this.#exposed
-    const read = exposed && (() => this.#host.enter(exposed))
     try {
-      return { effects: this.#effects, snapshot: snapshotOf(this.#stored, this.#exited ? undefined : read, previous) }
+      return { effects: this.#effects, snapshot: snapshotOf(this.#stored, this.#exited ? undefined : this.#exposed, previous) }
     } catch (error) {
       this.crash(new TypeError(`expose(): ${messageOf(error)}`, { cause: error }))
       return { effects: this.#effects, snapshot: snapshotOf(this.#stored) }
@@ -162,7 +163,7 @@ export class Process {
         this.emit({ type: 'store', stored: json })
       },
     }
-    const onExpose = (read: () => object): void => void (this.#exposed = read)
+    const onExpose = (read: () => object): void => void (this.#exposed = () => this.#host.enter(read))
     startWorker(this.#context(), this.#host.workers, { file, enter: this.#host.enter, onExpose })
       .then((instance) => {
         this.#instance = instance
@@ -216,16 +217,16 @@ export class Process {
     if (type === 'monitor') return this.#monitors[id]?.({ type: method as 'up' | 'down', address: { role, name: from, incarnation } })
     if (!this.#instance) return void this.#early.push(message)
     const received = { from: { role, name: from, incarnation } } as Received
-    if (type === 'cast') return this.#instance.casts?.[method]?.(payloadOf(message), received)
+    if (type === 'cast') return this.#instance.casts?.[method]?.(message.payload, received)
     const reply = (as: 'result' | 'failure', value: unknown): void =>
-      this.emit({ type: 'send', message: createMessage({ type: as, from: this.#name, to: from, method, id, incarnation }, value) })
+      this.emit({ type: 'send', message: new Message({ type: as, from: this.#name, to: from, method, id, incarnation }, value) })
     const failed = (error: unknown): void => {
       const { stack: _, ...wire } = toWire(error)
       reply('failure', wire)
       if (!(error instanceof CodedError)) this.crash(error)
     }
     try {
-      const result = this.#instance.calls?.[method]?.(payloadOf(message), received)
+      const result = this.#instance.calls?.[method]?.(message.payload, received)
       if (result instanceof Promise) this.#track(result.then((value) => reply('result', value), failed))
       else reply('result', result)
     } catch (error) {
@@ -243,17 +244,21 @@ export class Process {
 
   #context(): WorkerContext {
     const [name, incarnation] = [this.#name, this.#incarnation]
+    const clocks = new Map<string, Clock>()
     const log = ({ at: _, ...record }: LogRecord): void => this.emit({ type: 'log', record })
     return {
       self: { role, name, incarnation },
       clock: this.#clock(`of sleep() in ${name}`),
-      clockFor: (run) => this.#clock(siteOf(run)),
+      clockFor: (run) => {
+        const source = sourceOf(run)
+        return cached(clocks, source, () => this.#clock(cached(sites, source, () => `\`${source}\``)))
+      },
       random: counting(createRandom(`${this.#host.seed}/${name}/${incarnation}`), () => this.#draws++),
       log: createLogger(name, () => 0, log),
       signal,
       actor: (to) => ({
         cast: (method, value) =>
-          this.emit({ type: 'send', message: createMessage({ type: 'cast', from: name, to, method, id: 0, incarnation: 0 }, value) }),
+          this.emit({ type: 'send', message: new Message({ type: 'cast', from: name, to, method, id: 0, incarnation: 0 }, value) }),
         call: (method, value, options) => this.#call(to, method, value, options?.timeoutMs) as never,
       }),
       spawn: (label, run) => this.#track(run(), label),
@@ -271,7 +276,7 @@ export class Process {
       const id = ++this.#callCount
       this.emit({
         type: 'send',
-        message: createMessage({ type: 'call', from: this.#name, to, method, id, incarnation: this.#incarnation }, value),
+        message: new Message({ type: 'call', from: this.#name, to, method, id, incarnation: this.#incarnation }, value),
       })
       const deadline = this.#after(`of call "${method}"`, timeoutMs, () => {
         this.#calls.delete(id)
@@ -280,8 +285,8 @@ export class Process {
       this.#calls.set(id, (reply) => {
         this.#calls.delete(id)
         deadline.cancel()
-        if (reply.type === 'result') resolve(payloadOf(reply))
-        else reject(fromWire(payloadOf(reply) as WireError))
+        if (reply.type === 'result') resolve(reply.payload)
+        else reject(fromWire(reply.payload as WireError))
       })
     })
   }
@@ -324,7 +329,10 @@ export class Process {
 }
 
 /** All bound methods have the same source, so their names tell them apart. */
-const siteOf = (run: () => unknown): string => `\`${run.name.startsWith('bound ') ? run.name : run}\``
+const sourceOf = (run: () => unknown): string => (run.name.startsWith('bound ') ? run.name : String(run))
+
+/** One string for each site, which is quick to compare and to look up. */
+const sites = new Map<string, string>()
 
 /** Calls `onDraw` for each use, because the generator's position is part of the actor's state. */
 function counting(random: Random, onDraw: () => void): Random {

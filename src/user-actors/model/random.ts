@@ -4,12 +4,14 @@
  */
 
 import { createRandom, type Random } from '../../base/random.js'
-import { checkSignal } from '../definition.js'
+import { type Awaitable, andThen } from './awaitable.js'
+import { cached } from './cached.js'
 import type { Choice } from './choices.js'
 import type { Model, Position } from './model.js'
 import { busiest, endsOutage, hitting, isOutage, OutageChain } from './outages.js'
 import { isChange, isOrigin, type Pace, paceOf } from './pace.js'
 import { type Budget, type FaultKind, faultKinds } from './protocol.js'
+import { advance } from './runs.js'
 
 /** The chance that a step ignores the priorities, so that a loop of messages cannot starve the others. */
 const fairness = 0.02
@@ -31,23 +33,29 @@ export async function runAtRandom(model: Model, from: Position, seed: string): P
   const restartsAtOnce = random.chance(0.7)
   const priorityOf = priorities(random)
   const choose = (position: Position): Choice => {
-    const free = position.choices.filter(({ cost }) => !cost)
-    const released = free.filter((choice) => !isHeld(choice, position))
-    const allowed = chain ? released.filter((choice) => !chain.withholds(choice)) : released
-    const open = [allowed, released].find(({ length }) => length > 0) ?? free
+    const free = preferred(position.choices, ({ cost }) => !cost)
+    const released = preferred(free, (choice) => !isHeld(choice, position))
+    const open = chain && !isHeld(released[0] as Choice, position) ? preferred(released, (choice) => !chain.withholds(choice)) : released
     if (restartsAtOnce && open[0]?.type === 'restart') return open[0]
     return faults?.pick(position) ?? (random.chance(fairness) ? random.pick(open) : highest(open, priorityOf))
   }
-  let position = from
-  while (!position.verdict) {
-    checkSignal(model.options.signal)
-    const choice = choose(position)
-    const next = await model.take(position, chain?.insteadOf(choice, position) ?? choice)
-    const cuts = !next.verdict && faults?.interrupts(next) ? model.interruptions(next) : []
-    position = cuts.length > 0 ? await model.take(position, random.pick(cuts)) : next
-    if (chain?.isDue(position)) position = await chain.strike(position)
+  const interfere = (next: Position): Awaitable<Position> => {
+    if (chain?.isDue(next)) return chain.strike(next)
+    const cuts = !next.verdict && faults?.interrupts(next) ? model.interruptions(next) : undefined
+    return cuts?.length ? model.take(next.previous as Position, random.pick(cuts)) : next
   }
-  return position
+  return advance(model, from, (position) => {
+    if (position.verdict) return undefined
+    const choice = choose(position)
+    return andThen(model.take(position, chain?.insteadOf(choice, position) ?? choice), interfere)
+  })
+}
+
+/** The choices that pass the test, or all if none does. */
+function preferred(choices: readonly Choice[], test: (choice: Choice) => boolean): readonly Choice[] {
+  if (choices.every(test)) return choices
+  const passing = choices.filter(test)
+  return passing.length > 0 ? passing : choices
 }
 
 const suitsChain = ({ world: { budget } }: Position, { steps, repeats }: Pace): boolean =>
@@ -127,22 +135,25 @@ function ratesOf(budget: Budget, random: Random): Budget {
 /** A run gives a lasting priority to each message, or to each kind of message on a link, or it makes a few links slow. */
 function priorities(random: Random): (choice: Choice) => number {
   const mode = random.pick(['message', 'message', 'kind', 'link'] as const)
-  const drawn = new Map<string | number, number>()
-  const lasting = (key: string | number): number => {
-    if (!drawn.has(key)) drawn.set(key, random.float())
-    return drawn.get(key) as number
-  }
+  // A duplicate has the serial number of its original, and should not follow it at once.
+  const [inOrder, loose] = [new Map<string | number, number>(), new Map<string | number, number>()]
   return ({ type, flight }) => {
     if (type === 'restart' || type === 'heal') return random.float() * random.float()
     if (type === 'extend') return 3 * random.float()
     if (!flight) return random.float()
-    if (mode === 'link') return random.float() * (lasting(flight.message.link) < 0.2 ? 0.01 : 1)
-    // A duplicate has the serial number of its original, and should not follow it at once.
-    return lasting(`${mode === 'kind' ? flight.message.label : flight.serial} ${flight.loose}`)
+    if (mode === 'link') return random.float() * (cached(inOrder, flight.message.link, random.float) < 0.2 ? 0.01 : 1)
+    return cached(flight.loose ? loose : inOrder, mode === 'kind' ? flight.message.label : flight.serial, random.float)
   }
 }
 
 function highest(choices: readonly Choice[], priorityOf: (choice: Choice) => number): Choice {
-  const all = choices.map(priorityOf)
-  return choices[all.indexOf(Math.max(...all))] as Choice
+  let best: Choice | undefined
+  let most = -1
+  for (const choice of choices) {
+    const priority = priorityOf(choice)
+    if (priority <= most) continue
+    best = choice
+    most = priority
+  }
+  return best as Choice
 }

@@ -4,10 +4,8 @@
  */
 import { outOfScope } from '../../base/obligations.js'
 import { settleMs } from '../convergence.js'
-import { checkSignal } from '../definition.js'
-import type { Choice } from './choices.js'
 import { type Model, type Position, stepsMax } from './model.js'
-import { complete } from './runs.js'
+import { advance, complete } from './runs.js'
 import { timersOf } from './world.js'
 
 /** Slow timers get this many steps, however much time that takes. */
@@ -42,12 +40,11 @@ export class RunOn {
     const isEnough = ({ steps, world }: Position): boolean =>
       (!isAffordable || (world.now > until && steps >= end.steps + stepsMin)) &&
       (this.#hasGivenUp || !world.slots.some(({ timers }) => timers.some(({ site }) => model.evidence.awaits(site))))
-    let position = end
-    while ((position.beyond || !position.verdict) && !isEnough(position) && position.steps < stepsMax - 1) {
-      checkSignal(model.options.signal)
-      position = await model.take(position, position.beyond ?? (position.choices[0] as Choice))
-      this.#spent++
-    }
+    let position = await advance(model, end, (last) => {
+      const choice = last.beyond ?? last.choices[0]
+      return choice && !isEnough(last) && last.steps < stepsMax - 1 ? model.take(last, choice) : undefined
+    })
+    this.#spent += position.steps - end.steps
     if (position.steps >= stepsMax - 1) {
       this.#hasGivenUp = true
       const awaited = new Set(timersOf(end.world))

@@ -1,7 +1,8 @@
 /** Runs a model by a schedule, or in the default order. */
+
 import { CodedError } from '../../base/errors.js'
 import { checkSignal } from '../definition.js'
-import type { Choice } from './choices.js'
+import type { Awaitable } from './awaitable.js'
 import type { Model, Position } from './model.js'
 
 export const parseSchedule = (schedule: string): string[] => schedule.split(/[\s,]+/).filter((id) => id !== '')
@@ -35,11 +36,19 @@ export async function follow(model: Model, from: Position, ids: readonly string[
 }
 
 /** Runs to the verdict without further faults, oldest message first. */
-export async function complete(model: Model, from: Position): Promise<Position> {
+export const complete = (model: Model, from: Position): Promise<Position> =>
+  advance(model, from, (position) => position.choices[0] && model.take(position, position.choices[0]))
+
+/** Moves on until `next` returns no position. */
+export async function advance(
+  model: Model,
+  from: Position,
+  next: (position: Position) => Awaitable<Position> | undefined,
+): Promise<Position> {
   let position = from
-  while (!position.verdict) {
+  for (let reached = next(position); reached; reached = next(position)) {
+    position = reached instanceof Promise ? await reached : reached
     checkSignal(model.options.signal)
-    position = await model.take(position, position.choices[0] as Choice)
   }
   return position
 }

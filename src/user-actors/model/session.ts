@@ -16,6 +16,7 @@ import { createPathRecorder } from './record.js'
 import { continued } from './run-on.js'
 import { follow, parseSchedule } from './runs.js'
 import { runOf, verdictOf } from './single-run.js'
+import { visibleOf } from './transition.js'
 import { choiceView } from './view.js'
 
 export function steppableModel(definition: SystemDefinition, options: ModelOptions, replay: (schedule: string) => string): Steppable {
@@ -53,7 +54,7 @@ async function offersOf(model: Model, position: Position): Promise<Offer[]> {
   const offers = choices.map((choice) => ({ choice, text: choiceView(choice, world).text }))
   for (const whole of world.budget.crashes > 0 ? choices : []) {
     const next = await model.take(position, whole)
-    for (const choice of model.interruptions(next)) offers.push({ choice, text: choiceView(choice, world, next.visible).text })
+    for (const choice of model.interruptions(next)) offers.push({ choice, text: choiceView(choice, world, visibleOf(next.step)).text })
   }
   return offers
 }

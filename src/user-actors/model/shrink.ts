@@ -15,7 +15,11 @@ const retriesMax = 300
 /** Shrinking a long run stops after this many steps in all. */
 const workMax = 250_000
 
-export const faultCount = (position: Position): number => choicesTo(position).reduce((sum, choice) => sum + faultsIn(choice), 0)
+export function faultCount(position: Position): number {
+  let count = 0
+  for (let one: Position | undefined = position; one?.choice; one = one.previous) count += faultsIn(one.choice)
+  return count
+}
 
 /** Negative if `a` is the smaller run. */
 const compare = (a: Position, b: Position): number => faultCount(a) - faultCount(b) || a.steps - b.steps

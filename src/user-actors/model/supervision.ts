@@ -22,7 +22,26 @@ function ancestorsOf(spec: SupervisorSpec, name: string): SupervisorSpec[] {
   return child?.type === 'supervisor' ? [...ancestorsOf(child, name), spec] : [spec]
 }
 
-export function recover(root: SupervisorSpec, name: string, reason: ExitReason, { now, restarts }: World): Recovery {
+export class Supervision {
+  readonly #root: SupervisorSpec
+  /** An exhaustive search crashes an actor in many states that share their time and their restarts. */
+  readonly #last = new Map<string, Pick<World, 'now' | 'restarts'> & { readonly reason: ExitReason; readonly recovery: Recovery }>()
+
+  constructor(root: SupervisorSpec) {
+    this.#root = root
+  }
+
+  recover(name: string, reason: ExitReason, world: World): Recovery {
+    const { now, restarts } = world
+    const last = this.#last.get(name)
+    if (last?.reason === reason && last.now === now && last.restarts === restarts) return last.recovery
+    const recovery = recover(this.#root, name, reason, world)
+    this.#last.set(name, { now, restarts, reason, recovery })
+    return recovery
+  }
+}
+
+function recover(root: SupervisorSpec, name: string, reason: ExitReason, { now, restarts }: World): Recovery {
   const gaveUp: string[] = []
   for (const { name: supervisor, strategy, children, intensity, periodMs, backoff } of ancestorsOf(root, name)) {
     const failed = children.findIndex((child) => nameOf(child) === (gaveUp.at(-1) ?? name))

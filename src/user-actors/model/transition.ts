@@ -4,20 +4,19 @@ import { unreachable } from '../../base/assert.js'
 import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
 import type { ExitReason } from '../../kernel/host.js'
-import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { createCrashWatch } from '../../sim/crash-watch.js'
 import { afterTimer, startConvergence } from '../convergence.js'
 import { hasEventually } from '../definition.js'
-import { snapshotOf } from '../properties.js'
 import type { SystemDefinition } from '../types.js'
+import type { Awaitable } from './awaitable.js'
 import { type Choice, isBetweenActors, isCut, isPaused } from './choices.js'
 import type { Evidence } from './evidence.js'
-import type { Locals } from './local.js'
-import { createMessage, failureOf, type Message } from './message.js'
+import type { Local, LocalStep, Locals } from './local.js'
+import { failureOf, Message } from './message.js'
 import type { Effect, Input, ScenarioEffect } from './process.js'
-import { type Budget, faultKinds } from './protocol.js'
-import { recover } from './supervision.js'
-import { type Flight, hasFired, type Slot, type World } from './world.js'
+import { type Budget, type FaultKind, faultKinds } from './protocol.js'
+import type { Supervision } from './supervision.js'
+import { copyFlight, copySlot, copyWorld, type Draft, type Flight, hasFired, type Slot, type World } from './world.js'
 
 /** What a transition did, for its trace. */
 export type ModelEvent =
@@ -29,7 +28,9 @@ export type ModelEvent =
 
 export interface Rules {
   readonly definition: SystemDefinition
-  readonly tree: SupervisorSpec
+  readonly supervision: Supervision
+  /** The index of each slot. */
+  readonly indexes: ReadonlyMap<string, number>
   readonly locals: Locals
   readonly evidence: Evidence
   readonly seed: string
@@ -39,9 +40,10 @@ export interface Rules {
 const chosenCrash: ExitReason = { type: 'killed', message: 'the model checker crashed it' }
 const noBudget = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budget
 
-/** The effects that leave other actors, and the order of their steps, alone. */
-const localEffects: ReadonlySet<Effect['type']> = new Set(['send', 'store', 'timer', 'cancel', 'log'])
-const isVisible = ({ type }: Effect): boolean => type === 'send' || type === 'store'
+/** The stores and sends of a step, in order. A crash can come between any two. */
+export const visibleOf = (step: LocalStep | undefined): Effect[] =>
+  step?.effects.filter(({ type }) => type === 'send' || type === 'store') ?? []
+
 const isReply = ({ type }: Message): boolean => type === 'result' || type === 'failure'
 
 /**
@@ -54,47 +56,79 @@ function isLostWith(world: World, name: string, { message, due }: Flight): boole
   return message.from === name && (isDelayed || (message.type !== 'cast' && isCut({ partition: undefined, rules: world.rules }, message)))
 }
 
+const duplicateOf = ({ message, serial, due }: Flight, by: number): Flight => ({
+  message,
+  serial,
+  due,
+  by,
+  late: true,
+  loose: true,
+  isCopy: true,
+})
+
+/** splice() would also allocate an array. */
+function remove(network: Flight[], index: number): Flight {
+  const flight = network[index] as Flight
+  for (let i = index + 1; i < network.length; i++) network[i - 1] = network[i] as Flight
+  network.pop()
+  return flight
+}
+
+function spend({ drops, duplicates, reorders, delays, partitions, crashes }: Budget, kind: FaultKind): Budget {
+  const left = { drops, duplicates, reorders, delays, partitions, crashes }
+  left[kind]--
+  return left
+}
+
+function withTimer(timers: Slot['timers'], timer: Slot['timers'][number]): Slot['timers'] {
+  const later = timers.findIndex(({ due }) => due > timer.due)
+  return timers.toSpliced(later < 0 ? timers.length : later, 0, timer)
+}
+
+/** Set while an actor's step waits for its callbacks. */
+type Pending = Promise<Transition> | undefined
+
 export class Transition {
   readonly events: ModelEvent[] = []
-  /** The stores and sends of the step, in order. A crash can come between any two. */
-  visible: readonly Effect[] = []
-  /** Whether it commutes with every such transition of another actor. */
-  isLocal = false
+  /** The step of the actor that ran, if one did. */
+  step: LocalStep | undefined
   readonly #rules: Rules
-  readonly #world: { -readonly [K in keyof World]: World[K] } & { slots: Slot[]; network: Flight[] }
+  readonly #before: World
+  readonly #world: ReturnType<typeof copyWorld>
 
   constructor(rules: Rules, before: World) {
     this.#rules = rules
-    this.#world = { ...before, slots: [...before.slots], network: [...before.network] }
+    this.#before = before
+    this.#world = copyWorld(before)
   }
 
   get world(): World {
     return this.#world
   }
 
-  async apply(choice: Choice): Promise<void> {
+  apply(choice: Choice): Awaitable<Transition> {
+    return this.#apply(choice) ?? this
+  }
+
+  #apply(choice: Choice): Pending {
     const world = this.#world
     const { type, at, cost, cut, actor = '', side = [] } = choice
     const flight = choice.flight as Flight
     const index = world.network.indexOf(flight)
-    const isInstant = at === world.now && !cost && !cut
-    if (cost) world.budget = { ...world.budget, [cost]: world.budget[cost] - 1 }
-    if (cut) world.budget = { ...world.budget, crashes: world.budget.crashes - 1 }
+    if (cost) world.budget = spend(world.budget, cost)
+    if (cut) world.budget = spend(world.budget, 'crashes')
     if (cost === 'delays') this.#delay(actor, at)
     world.now = at
     this.#measureHeld()
     switch (type) {
       case 'deliver':
-        await this.#deliver(index, choice)
-        // A loose message's id depends on an order that equal states need not share.
-        this.isLocal &&= isInstant && !flight.loose
-        return
+        return this.#deliver(index, choice)
       case 'drop':
-        world.network.splice(index, 1)
+        remove(world.network, index)
         if (this.#slot(actor).local) this.#rules.evidence.acted.add('drops')
         return this.#fault(flight.message.from, `${flight.message.method} to ${actor} is dropped`)
       case 'duplicate':
-        world.network.push({ ...flight, by: Math.max(at, flight.due) + this.#rules.longestMs, late: true, loose: true, isCopy: true })
+        world.network.push(duplicateOf(flight, Math.max(at, flight.due) + this.#rules.longestMs))
         return this.#fault(flight.message.from, `${flight.message.method} to ${actor} is duplicated`)
       case 'timer':
         return this.#fire(actor, cut)
@@ -119,32 +153,34 @@ export class Transition {
     }
   }
 
-  async start(name: string, cut?: number): Promise<void> {
-    const { incarnation: last, stored } = this.#slot(name)
-    const incarnation = last + 1
-    this.#update(name, { incarnation, restart: undefined, local: this.#rules.locals.root(name) })
+  start(name: string, cut?: number): Pending {
+    const slot = this.#draft(name)
+    const incarnation = ++slot.incarnation
+    slot.restart = undefined
+    slot.local = this.#rules.locals.root(name)
     this.events.push({ type: 'started', actor: name, incarnation })
     this.#announce(name, 'up')
-    await this.#run(name, { type: 'start', incarnation, stored }, cut)
-    this.isLocal = false
+    return this.#run(name, { type: 'start', incarnation, stored: slot.stored }, cut)
   }
 
   #slot(name: string): Slot {
-    return this.#world.slots.find((slot) => slot.name === name) as Slot
+    return this.#world.slots[this.#rules.indexes.get(name) as number] as Slot
   }
 
-  #update(name: string, changes: Partial<Slot>): void {
+  /** This transition's own copy of a slot. */
+  #draft(name: string): Draft<Slot> {
     const { slots } = this.#world
-    const index = slots.findIndex((slot) => slot.name === name)
-    slots[index] = { ...(slots[index] as Slot), ...changes }
+    const index = this.#rules.indexes.get(name) as number
+    if (slots[index] === this.#before.slots[index]) slots[index] = copySlot(slots[index] as Slot)
+    return slots[index] as Slot
   }
 
-  #fault(actor: string, detail: string): void {
+  #fault(actor: string, detail: string): undefined {
     this.events.push({ type: 'fault', actor, detail })
   }
 
   /** The extra millisecond keeps the faults in force for the messages that the timer causes. */
-  #extend(): void {
+  #extend(): undefined {
     const world = this.#world
     const due = Math.min(...world.slots.flatMap(({ timers }) => timers[0]?.due ?? []))
     world.returned = { value: world.returned?.value, faultsEndAt: due + 1 }
@@ -173,73 +209,77 @@ export class Transition {
   #delay(actor: string, at: number): void {
     const world = this.#world
     const by = world.now + this.#rules.longestMs
-    world.network = world.network.map((flight) => (flight.by < at && !flight.late ? { ...flight, by, late: true } : flight))
+    world.network = world.network.map((flight) =>
+      flight.by < at && !flight.late ? Object.assign(copyFlight(flight), { by, late: true }) : flight,
+    )
     this.#rules.evidence.acted.add('delays')
     this.#fault(actor, 'the messages in flight are delayed')
   }
 
-  async #deliver(index: number, { cost, cut }: Choice): Promise<void> {
+  #deliver(index: number, { cost, cut }: Choice): Pending {
     const { network } = this.#world
-    const { message, serial, isCopy } = network.splice(index, 1)[0] as Flight
+    const { message, serial, isCopy } = remove(network, index)
     if (cost === 'reorders') {
       for (const [i, flight] of network.slice(0, index).entries())
-        if (flight.message.link === message.link) network[i] = { ...flight, loose: true }
+        if (flight.message.link === message.link) network[i] = Object.assign(copyFlight(flight), { loose: true })
       this.#fault(message.from, `${message.method} to ${message.to} overtakes an earlier message`)
     }
     const { local, serving } = this.#slot(message.to)
     if (!local) return void this.events.push({ type: 'note', actor: message.to, detail: `${message.method} from ${message.from} is lost` })
     if (isCopy) this.#rules.evidence.acted.add('duplicates')
     if (cost === 'reorders') this.#rules.evidence.acted.add(cost)
-    if (message.type === 'call') this.#update(message.to, { serving: [...serving, message] })
+    if (message.type === 'call') this.#draft(message.to).serving = [...serving, message]
     this.events.push({ type: 'received', message, serial })
-    await this.#run(message.to, { type: 'message', message }, cut)
+    return this.#run(message.to, { type: 'message', message }, cut)
   }
 
-  async #fire(name: string, cut: number | undefined): Promise<void> {
-    const [timer, ...timers] = this.#slot(name).timers
-    const { id, site, ms } = timer as Slot['timers'][number]
-    this.#update(name, { timers })
+  #fire(name: string, cut: number | undefined): Pending {
+    const slot = this.#draft(name)
+    const { id, site, ms } = slot.timers[0] as Slot['timers'][number]
+    slot.timers = slot.timers.slice(1)
     this.#rules.evidence.timer(site, 'fired', ms)
     this.#world.convergence &&= afterTimer(this.#world.convergence, ms)
     if (!hasFired(this.#world, name, site)) this.#world.fired = [...this.#world.fired, { name, site }]
     this.events.push({ type: 'note', actor: name, detail: 'timer fires' })
-    await this.#run(name, { type: 'timer', id }, cut)
-    this.isLocal = false
+    return this.#run(name, { type: 'timer', id }, cut)
   }
 
-  async #run(name: string, input: Input, cut: number | undefined): Promise<void> {
-    const { local, snapshot } = this.#slot(name)
-    const { effects, to } = await this.#rules.locals.step(local as NonNullable<Slot['local']>, input, this.#world.now)
-    this.#update(name, { local: to, snapshot: to.snapshot ?? snapshot })
-    if (this.#world.convergence && to.snapshot?.text !== snapshot.text)
-      this.#world.convergence = { ...this.#world.convergence, changedAt: this.#world.now }
-    this.visible = effects.filter(isVisible)
-    this.isLocal = effects.every(({ type }) => localEffects.has(type))
-    for (const effect of cut ? this.visible.slice(0, cut) : effects) this.#perform(name, effect)
-    if (cut) this.#crash(name)
+  #run(name: string, input: Input, cut: number | undefined): Pending {
+    const slot = this.#draft(name)
+    const step = this.#rules.locals.step(slot.local as Local, input, this.#world.now)
+    return step instanceof Promise ? step.then((done) => this.#finish(slot, done, cut)) : void this.#finish(slot, step, cut)
   }
 
-  #perform(name: string, effect: Effect): void {
+  #finish(slot: Draft<Slot>, step: LocalStep, cut: number | undefined): this {
+    const world = this.#world
+    const { snapshot = slot.snapshot } = step.to
+    if (world.convergence && world.convergence.changedAt !== world.now && !snapshot.equals(slot.snapshot))
+      world.convergence = { ...world.convergence, changedAt: world.now }
+    slot.local = step.to
+    slot.snapshot = snapshot
+    this.step = step
+    for (const effect of cut ? visibleOf(step).slice(0, cut) : step.effects) this.#perform(slot, effect)
+    if (cut) this.#crash(slot.name)
+    return this
+  }
+
+  #perform(slot: Draft<Slot>, effect: Effect): void {
     const world = this.#world
     const { evidence } = this.#rules
-    const { timers, monitors } = this.#slot(name)
+    const { name, timers, monitors } = slot
     switch (effect.type) {
       case 'send':
         return this.#send(effect.message)
       case 'store':
-        return this.#update(name, { stored: effect.stored })
+        return void (slot.stored = effect.stored)
       case 'timer':
         evidence.timer(effect.site, 'set')
-        return this.#update(name, {
-          timers: [...timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms }].sort(
-            (a, b) => a.due - b.due,
-          ),
-        })
+        return void (slot.timers = withTimer(timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms }))
       case 'cancel':
         for (const { id, site } of timers) if (id === effect.id) evidence.timer(site, 'cancelled')
-        return this.#update(name, { timers: timers.filter(({ id }) => id !== effect.id) })
+        return void (slot.timers = timers.filter(({ id }) => id !== effect.id))
       case 'monitor':
-        this.#update(name, { monitors: [...monitors, effect] })
+        slot.monitors = [...monitors, effect]
         return this.#slot(effect.name).local && this.#notify(name, effect, 'up')
       case 'exit':
         return this.#exit(name, effect.reason, 0)
@@ -268,7 +308,7 @@ export class Transition {
         return this.#slot(effect.name).local && this.#exit(effect.name, { type: 'killed', message: 'killed by the scenario' }, 0)
       case 'restart':
         this.#stop(effect.name, { type: 'shutdown', message: 'restarted by the scenario' })
-        return this.#update(effect.name, { restart: { due: world.now, by: world.now, after: undefined } })
+        return void (this.#draft(effect.name).restart = { due: world.now, by: world.now, after: undefined })
       case 'fault':
         world.rules = [...world.rules, { name: effect.name, spec: effect.spec, description: effect.description, draws: 0 }]
         evidence.injected(effect.description, 0)
@@ -291,7 +331,7 @@ export class Transition {
     const receiver = this.#slot(to)
     if (isReply(message)) {
       const serving = this.#slot(from).serving.filter((call) => call.from !== to || call.id !== id || call.incarnation !== incarnation)
-      this.#update(from, { serving })
+      this.#draft(from).serving = serving
     }
     const serial = ++world.sent
     this.events.push({ type: 'sent', message, serial })
@@ -301,7 +341,7 @@ export class Transition {
     if (type === 'cast' && isCut(world, message)) return this.#measureCut(message)
     const { copies, delayMs } = this.#injected(message)
     const due = world.now + delayMs
-    for (let i = 0; i < copies; i++) world.network.push({ message, serial, due, by: due, late: false, loose: false })
+    for (let i = 0; i < copies; i++) world.network.push({ message, serial, due, by: due, late: false, loose: false, isCopy: false })
   }
 
   /** What the scenario's own faults do to a message. */
@@ -325,7 +365,7 @@ export class Transition {
     return result
   }
 
-  #crash(name: string): void {
+  #crash(name: string): undefined {
     this.#rules.evidence.acted.add('crashes')
     this.#fault(name, 'crash')
     this.#exit(name, chosenCrash, this.#rules.longestMs)
@@ -334,34 +374,43 @@ export class Transition {
   /** An actor ends without its supervisor having asked. It can stay down for `downMs` longer than the supervisor's delay. */
   #exit(name: string, reason: ExitReason, downMs: number): void {
     const world = this.#world
-    const watch = createCrashWatch(this.#rules.definition.expectedCrashes)
-    const message = watch.exited(name, reason)
-    world.crashes = [...world.crashes, ...watch.crashes()]
-    if (message !== undefined) world.failure ??= { outcome: 'failed', property: 'crash', message }
-    else if (watch.crashes()[0]?.expected === false) this.#rules.evidence.crashes.add(`${name}: ${reason.message}`)
+    if (reason !== chosenCrash) this.#recordCrash(name, reason)
     this.#stop(name, reason)
-    const { actors, delayMs, restarts, gaveUp } = recover(this.#rules.tree, name, reason, world)
+    const { actors, delayMs, restarts, gaveUp } = this.#rules.supervision.recover(name, reason, world)
     world.restarts = restarts
-    for (const one of gaveUp) this.#perform(name, { type: 'warning', text: `Supervisor "${one}" gave up after too many restarts` })
+    for (const one of gaveUp)
+      this.#perform(this.#draft(name), { type: 'warning', text: `Supervisor "${one}" gave up after too many restarts` })
     if (gaveUp.includes('root'))
       world.failure ??= { outcome: 'failed', property: 'crash', message: `The root supervisor gave up on "${name}": ${reason.message}` }
     const due = world.now + delayMs
     for (const [i, one] of actors.entries()) {
       this.#stop(one, { type: 'shutdown', message: `restarted with "${name}"` })
-      this.#update(one, { restart: { due, by: due + downMs, after: actors[i - 1] } })
+      this.#draft(one).restart = { due, by: due + downMs, after: actors[i - 1] }
     }
+  }
+
+  #recordCrash(name: string, reason: ExitReason): void {
+    const world = this.#world
+    const watch = createCrashWatch(this.#rules.definition.expectedCrashes)
+    const message = watch.exited(name, reason)
+    world.crashes = [...world.crashes, ...watch.crashes()]
+    if (message !== undefined) world.failure ??= { outcome: 'failed', property: 'crash', message }
+    else if (watch.crashes()[0]?.expected === false) this.#rules.evidence.crashes.add(`${name}: ${reason.message}`)
   }
 
   /** Casts in flight stay there, so a late one reaches the next incarnation. Calls fail, as they do when a link closes. */
   #stop(name: string, reason: ExitReason): void {
     const world = this.#world
-    const { local, stored, serving, timers } = this.#slot(name)
+    const slot = this.#draft(name)
+    const { local, stored, serving, timers } = slot
     if (!local) return
     // Had the model checker not crashed the actor, its timers would still have to fire.
     if (reason !== chosenCrash) for (const { site } of timers) this.#rules.evidence.timer(site, 'cancelled')
     const closed = world.network.filter((flight) => isLostWith(world, name, flight))
-    world.network = world.network.filter((flight) => !closed.includes(flight))
-    this.#update(name, { local: undefined, snapshot: snapshotOf(stored), timers: [], serving: [], monitors: [] })
+    if (closed.length > 0) world.network = world.network.filter((flight) => !closed.includes(flight))
+    slot.local = undefined
+    slot.snapshot = this.#rules.locals.snapshotWhileDown(name, stored)
+    slot.timers = slot.serving = slot.monitors = []
     for (const message of [...serving, ...closed.map((flight) => flight.message)]) {
       if (message.type === 'call' && message.to === name) this.#send(failureOf(message, 'ActorDown'))
       else if (isReply(message) && message.to !== name) this.#send(failureOf({ ...message, from: message.to, to: name }, 'ActorDown'))
@@ -376,6 +425,6 @@ export class Transition {
   }
 
   #notify(to: string, { name: from, id }: Slot['monitors'][number], method: 'up' | 'down'): void {
-    this.#send(createMessage({ type: 'monitor', from, to, method, id, incarnation: 0 }))
+    this.#send(new Message({ type: 'monitor', from, to, method, id, incarnation: 0 }))
   }
 }

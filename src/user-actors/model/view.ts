@@ -5,17 +5,18 @@ import { encodeValue, inlineValue, shorten, stateCharsMax } from '../../trace/va
 import { unpack } from '../packing.js'
 import { canonical } from '../values.js'
 import type { Choice } from './choices.js'
-import { type Message, payloadOf } from './message.js'
+import type { Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { Effect } from './process.js'
 import type { ActorView, ChoiceView, MessageView } from './protocol.js'
+import { visibleOf } from './transition.js'
 import type { World } from './world.js'
 
 const valueCharsMax = 120
 
 export function messageView(message: Message): MessageView {
   const { from, to, type, method } = message
-  const value = unpack(payloadOf(message))
+  const value = unpack(message.payload)
   return { from, to, type, method, value: value === undefined ? '' : encodeValue(value) }
 }
 
@@ -80,7 +81,9 @@ export function choiceView(choice: Choice, world: World, visible: readonly Effec
 }
 
 export const stepViews = (position: Position): ChoiceView[] =>
-  pathTo(position).flatMap(({ previous, choice, visible }) => (previous && choice ? [choiceView(choice, previous.world, visible)] : []))
+  pathTo(position).flatMap(({ previous, choice, step }) =>
+    previous && choice ? [choiceView(choice, previous.world, visibleOf(step))] : [],
+  )
 
 export function actorViews({ world, previous }: Position): ActorView[] {
   return world.slots.slice(0, -1).map(({ name, local, snapshot: { values } }, index) => {

@@ -5,7 +5,7 @@ import type { Convergence } from '../convergence.js'
 import type { Snapshot } from '../properties.js'
 import type { Local } from './local.js'
 import type { Message } from './message.js'
-import { type Budget, faultKinds, type Verdict } from './protocol.js'
+import type { Budget, Verdict } from './protocol.js'
 
 /** The earliest and the latest virtual time at which something can happen. */
 interface Window {
@@ -21,7 +21,7 @@ export interface Flight extends Window {
   readonly late: boolean
   /** It is outside the order of its link. */
   readonly loose: boolean
-  readonly isCopy?: boolean
+  readonly isCopy: boolean
 }
 
 export interface Slot {
@@ -79,40 +79,57 @@ export interface World {
   readonly asked: readonly string[]
 }
 
-export const timersOf = ({ slots }: World): Slot['timers'] => slots.flatMap(({ timers }) => timers)
+export type Draft<T> = { -readonly [K in keyof T]: T[K] }
+
+// These copies are made in every step. A literal gives all copies one shape, which a spread does not.
+export const copySlot = ({ name, local, incarnation, stored, snapshot, timers, serving, monitors, restart }: Slot): Draft<Slot> => ({
+  name,
+  local,
+  incarnation,
+  stored,
+  snapshot,
+  timers,
+  serving,
+  monitors,
+  restart,
+})
+
+export const copyFlight = ({ message: own, serial, due, by, late, loose, isCopy }: Flight, message = own): Draft<Flight> => ({
+  message,
+  serial,
+  due,
+  by,
+  late,
+  loose,
+  isCopy,
+})
+
+export const copyWorld = (world: World): Draft<World> & { slots: Slot[]; network: Flight[] } => ({
+  now: world.now,
+  slots: world.slots.slice(),
+  network: world.network.slice(),
+  sent: world.sent,
+  budget: world.budget,
+  partition: world.partition,
+  rules: world.rules,
+  restarts: world.restarts,
+  returned: world.returned,
+  fired: world.fired,
+  convergence: world.convergence,
+  refused: world.refused,
+  calmAt: world.calmAt,
+  failure: world.failure,
+  crashes: world.crashes,
+  warnings: world.warnings,
+  unchecked: world.unchecked,
+  asked: world.asked,
+})
+
+export function timersOf({ slots }: World): Slot['timers'] {
+  const all = []
+  for (const { timers } of slots) for (const timer of timers) all.push(timer)
+  return all
+}
 
 export const hasFired = ({ fired }: World, name: string, site: string): boolean =>
   fired.some((one) => one.name === name && one.site === site)
-
-/** Equal for states with the same future. `intern` shortens a text to a number. */
-export function keyOf(world: World, intern: (text: string) => number): string {
-  const { now, slots, network, budget, partition, rules, restarts, returned, calmAt, unchecked } = world
-  const links = new Map<string, string>()
-  const loose: string[] = []
-  for (const flight of network) {
-    const timing = flight.late || flight.due > now ? `@${Math.max(now, flight.due)}-${flight.by}` : ''
-    const text = `${intern(flight.message.key)}${timing}`
-    if (flight.loose) loose.push(text)
-    else links.set(flight.message.link, `${links.get(flight.message.link) ?? ''}${text} `)
-  }
-  const actors = slots.map(({ local, incarnation, stored, timers, serving, restart }) =>
-    local
-      ? `${local.id}${timers.map(({ id, due }) => ` ${id}@${due}`)}${serving.map(({ key }) => ` ${intern(key)}`)}`
-      : `-${intern(JSON.stringify([incarnation, stored, restart]))}`,
-  )
-  const fired = world.fired.map(({ name, site }) => `${name} ${intern(site)}`).sort()
-  const rest = [
-    now,
-    faultKinds.map((kind) => budget[kind]),
-    partition,
-    rules,
-    restarts,
-    returned?.faultsEndAt,
-    calmAt,
-    unchecked,
-    timersOf(world).length > 0 && world.convergence,
-    fired,
-  ]
-  // join() makes one flat string, which takes far less memory than a chain of concatenations.
-  return [actors.join(), [...links.values()].sort().join(), loose.sort().join(), intern(JSON.stringify(rest))].join('|')
-}

@@ -2,13 +2,12 @@
  * Finishes the runs of an exhaustive search whose `eventually` properties wait for timers. Many rounds of timers have too many orders to
  * visit, so each run is finished in the default order, and the first runs also in random orders.
  */
-import { hasHeldOneRound } from '../convergence.js'
-import { checkSignal } from '../definition.js'
-import type { Choice } from './choices.js'
-import type { Model, Position } from './model.js'
-import { runAtRandom } from './random.js'
-import { complete } from './runs.js'
-import { timersOf } from './world.js'
+import { hasHeldOneRound } from '../../convergence.js'
+import type { Choice } from '../choices.js'
+import type { Model, Position } from '../model.js'
+import { runAtRandom } from '../random.js'
+import { advance, complete } from '../runs.js'
+import { timersOf } from '../world.js'
 
 /** Each kind of work stops when the search has spent this many steps here. After that, a run lasts one round of its timers. */
 const allowance = { lookAhead: 30_000, randomOrders: 30_000, fullLength: 200_000 }
@@ -41,11 +40,11 @@ export class Endings {
       world.convergence?.lapses === 0 &&
       hasHeldOneRound(world.convergence, timersOf(world))
     this.hasSampled = true
-    let end = from
-    while (!end.verdict && !isEnough(end)) {
-      checkSignal(this.#model.options.signal)
-      end = this.#counted(end, await this.#model.take(end, end.choices[0] as Choice))
-    }
+    let end = await advance(this.#model, from, (last) => {
+      if (last.verdict || isEnough(last)) return undefined
+      this.steps++
+      return this.#model.take(last, last.choices[0] as Choice)
+    })
     for (let i = 0; i < randomOrders && this.steps < allowance.randomOrders && !isBad(end); i++)
       end = this.#counted(from, await runAtRandom(this.#model, from, `ending/${this.steps}`))
     return end
