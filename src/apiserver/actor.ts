@@ -13,7 +13,7 @@ import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { messageOf } from '../base/errors.js'
 import type { CreateHeaderCompression, Listener } from '../http/listener.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
-import { createStoreClient } from '../store/client.js'
+import { createStoreClient, type StoreClient } from '../store/client.js'
 import { chaosAuthorization } from './admission/chaos-authorization.js'
 import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
@@ -63,6 +63,8 @@ export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'r
   readonly chaosRights?: () => Promise<RequiredRights>
   /** The simulator's history of causes, which outlives the server. */
   readonly causes?: CauseHistory
+  /** Replaces the store's replicas in a simulation. */
+  readonly store?: StoreClient | undefined
 }
 
 /** The grace period for responses in flight at shutdown. */
@@ -100,7 +102,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       afterResponses: ports.spareTime?.afterResponses,
       context,
       registry,
-      store: withEncryption(createStoreClient(context, config.replicas), config, ports, registry),
+      store: withEncryption(ports.store ?? createStoreClient(context, config.replicas), config, ports, registry),
       storeNames: config.replicas,
       settings: { ...resourceSettings(config, address), readTemplates: ports.readTemplates },
       verify: crypto.verifySignature,
@@ -222,6 +224,7 @@ function resourceSettings(
     ...(config.admissionPluginsOn ? { admissionPluginsOn: config.admissionPluginsOn } : {}),
     ...(config.podSecurity ? { podSecurity: config.podSecurity } : {}),
     ...(config.tolerationSeconds ? { tolerationSeconds: config.tolerationSeconds } : {}),
+    trustsOwnStatus: config.trustsOwnStatus,
     tracksOnlyApplied: config.tracksOnlyApplied,
     prefill: config.prefill,
     bootstrapObjects: [

@@ -45,6 +45,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly skipsPolicies?: boolean
   /** An object has no managedFields until it is applied. */
   readonly tracksOnlyApplied?: boolean
+  /** Only for simulations. See resource/own-status.ts. */
+  readonly trustsOwnStatus?: boolean
   readonly prefill?: Prefill
   /** The size of the history of causes in MiB. 0 records none. Default: 12. */
   readonly whyHistory?: number

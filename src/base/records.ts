@@ -32,3 +32,11 @@ export function cloneJson<T>(value: T): T {
 
 /** The strings in a JSON value, at any depth. */
 export const stringsIn = (value: unknown): string[] => (typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(stringsIn))
+
+export function deepFreeze<T>(value: T): T {
+  if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
+    Object.freeze(value)
+    for (const inner of Object.values(value)) deepFreeze(inner)
+  }
+  return value
+}

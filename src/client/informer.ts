@@ -6,6 +6,7 @@
  */
 
 import { eitherSignal } from '../base/abort.js'
+import { isRecord } from '../base/records.js'
 import type { Context } from '../kernel/context.js'
 import { type Delivery, deliver, noteRead } from './causes.js'
 import type { Client, ListOptions } from './client.js'
@@ -77,7 +78,8 @@ export function createInformer<T extends ApiObject>(
   let listsAsked = 0
   let listSeen = 0
 
-  function put(object: T, list?: Delivery['list'], isTrimmed = false): void {
+  function put(given: T, list?: Delivery['list'], isTrimmed = false): void {
+    const object = options.trim && Object.isFrozen(given) ? trimmableCopy(given) : given
     delete object.metadata.managedFields
     if (!isTrimmed) options.trim?.(object)
     const old = cache.get(keyOf(object))
@@ -167,4 +169,11 @@ export function createInformer<T extends ApiObject>(
 export function hasObserved({ resourceVersion, listSeen }: Progress, written: string, listsAtWrite: number): boolean {
   // A list started after the write always counts, because resourceVersions go backwards when a store is restored.
   return listSeen > listsAtWrite || compareResourceVersions(resourceVersion, written) >= 0
+}
+
+/** Troupe's own `trim` functions change only the object and its direct members, so anything deeper can stay shared. */
+function trimmableCopy<T extends ApiObject>(object: T): T {
+  const copy = { ...object }
+  for (const field in copy) if (isRecord(copy[field])) copy[field] = { ...copy[field] }
+  return copy
 }

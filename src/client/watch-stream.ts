@@ -15,12 +15,18 @@ export interface WatchEvent<T extends ApiObject = ApiObject> {
   readonly object: T
 }
 
+/** In a simulation, an empty chunk can carry events that are decoded already. They are frozen, because all informers share them. */
+export interface DecodedChunk<T extends ApiObject = ApiObject> extends Uint8Array {
+  readonly events?: readonly WatchEvent<T>[]
+}
+
 /** Throws an ApiError for an ERROR event, and a CodedError if the stream is broken or malformed. */
-export async function* decodeWatch<T extends ApiObject>(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<WatchEvent<T>> {
+export async function* decodeWatch<T extends ApiObject>(chunks: AsyncIterable<DecodedChunk<T>>): AsyncGenerator<WatchEvent<T>> {
   const decoder = new TextDecoder()
   let rest = ''
   for await (const chunk of chunks) {
-    rest += decoder.decode(chunk, { stream: true })
+    if (chunk.events) for (const event of chunk.events) yield event
+    else rest += decoder.decode(chunk, { stream: true })
     let from = 0
     for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n', from)) {
       const line = rest.slice(from, end)

@@ -1,13 +1,17 @@
-/** Executes one simulated run in a job thread, for sweeps over seeds or injection points. */
-import { setMaxListeners } from 'node:events'
-import { nextTurn } from '../kernel/thread/platform.js'
+/** Executes one simulated run in a job thread, for sweeps over seeds or injection points, and for checks of manifests. */
+import { fileURLToPath } from 'node:url'
+import { type LoadedBundle, loadBundle } from '../kernel/thread/bundle.js'
 import type { RunResult, RunSpec } from '../sim/run.js'
 import { asJob } from './job.js'
 
+let bundle: LoadedBundle<typeof import('./simulator.js')> | undefined
+
 export const simulate = asJob(async (spec: RunSpec): Promise<RunResult> => {
-  const { executeRun } = await import('../sim/run.js')
   const scenario = spec.scenarioFile === undefined ? undefined : await (await import('./scenario-file.js')).loadScenario(spec.scenarioFile)
-  // An actor's stop signal has many listeners. This thread belongs to the pool, so lifting the limit affects no user code.
-  setMaxListeners(0)
-  return executeRun(spec, { turn: nextTurn, scenario })
+  // A user's scenario and the mutants share modules with the simulator, so they cannot use the bundle's copies.
+  if (scenario || spec.mutants?.length) return (await import('./simulator.js')).runOnJobThread(spec, scenario)
+  bundle ??= loadBundle(fileURLToPath(new URL('./simulator.cjs', import.meta.url)))
+  const result = await bundle.exports.runOnJobThread(spec)
+  bundle.saveCode()
+  return result
 })

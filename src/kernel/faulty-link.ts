@@ -8,6 +8,8 @@
  * 2. A held frame is delivered once every fault that holds it is healed.
  * 3. Nothing is sent on a closed link. A cast that was still delayed or held goes to `late`, and so can reach the peer's next incarnation.
  */
+
+import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
 import type { Random } from '../base/random.js'
 import { decodeEnvelope } from './codec.js'
@@ -108,6 +110,12 @@ export function createFaultyLink(link: Link, { faults, clock, random, late }: Fa
 
   return {
     peer: link.peer,
+    pass:
+      link.pass &&
+      ((envelope) => {
+        assert(faults.of('message').length === 0, 'message faults act only on encoded messages')
+        link.pass?.(envelope)
+      }),
     send(frame) {
       if (closed) return
       const all = faults.of('message')

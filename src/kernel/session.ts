@@ -132,10 +132,10 @@ export class Session {
     this.#outbox = []
   }
 
-  #onFrame(frame: Uint8Array): void {
+  #onFrame(frame: Uint8Array | Envelope): void {
     let envelope: Envelope
     try {
-      envelope = decodeEnvelope(frame)
+      envelope = 'trace' in frame ? frame : decodeEnvelope(frame)
     } catch {
       return this.#host.deadLetter('bad-frame', this)
     }
@@ -317,6 +317,10 @@ export class Session {
 
   #post(envelope: Envelope): void {
     if (this.#state === 'closed') return
+    if (this.#link?.pass) {
+      this.#host.tracer.record('sent', this.peerName, envelope, this)
+      return this.#link.pass(envelope)
+    }
     const frame = encodeEnvelope(envelope)
     this.#host.tracer.record('sent', this.peerName, envelope, this)
     if (this.#link) this.#link.send(frame)

@@ -15,14 +15,18 @@ import { createSimulatedForwarder } from '../node/network/forwarder.js'
 import { proxyActor } from '../node/proxy/actor.js'
 import { createSimulatedMachine, createSimulatedRuntime, powerOffMachine, type SimulatedMachine } from '../node/runtime/simulated.js'
 import type { StorePorts } from '../store/actor.js'
+import type { StoreClient } from '../store/client.js'
+import { createLocalStore } from '../store/local-store.js'
 import { createSimCiphers } from './ciphers.js'
 import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
 import { createSimDisk, type SimDisk } from './disk.js'
 import type { ActorBinding } from './host.js'
 import type { Components } from './mutants/load.js'
 import { createRaftInspector, type RaftInspector } from './raft-probe.js'
+import { withSharedWatches } from './shortcuts/shared-watches.js'
 import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
+import type { TreeOptions } from './tree.js'
 
 export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding
@@ -34,13 +38,18 @@ export interface SimulatedPorts {
   readonly raft: RaftInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
   readonly causes: CauseHistory
+  /** Set if the cluster has no replicas. */
+  readonly store: StoreClient | undefined
 }
 
 export function createSimulatedPorts(
   timeline: Timeline,
   components: Components,
-  isLean = false,
-  surroundings?: Surroundings,
+  {
+    isLean = false,
+    takesShortcuts,
+    surroundings,
+  }: Pick<TreeOptions, 'isLean' | 'takesShortcuts'> & { readonly surroundings?: Surroundings },
 ): SimulatedPorts {
   const { apiServerActor, controllerActor, kubeletActor, schedulerActor, storeActor } = components
   const disks = new Map<string, SimDisk>()
@@ -57,6 +66,7 @@ export function createSimulatedPorts(
     return found
   }
   const raft = createRaftInspector()
+  const store = takesShortcuts ? createLocalStore() : undefined
   const causes = new CauseHistory()
   const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
@@ -75,11 +85,12 @@ export function createSimulatedPorts(
       ended: () => disk(name).detach(),
     }),
     apiserver: () => ({
-      behaviour: apiServerActor,
+      behaviour: takesShortcuts ? withSharedWatches(apiServerActor) : apiServerActor,
       ports: {
         createCrypto: async (keys: Parameters<typeof createSimCrypto>[0]) => createSimCrypto(keys),
         compression: noCompression,
         causes,
+        store,
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
@@ -108,6 +119,7 @@ export function createSimulatedPorts(
     disk,
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,
+    store,
     causes,
     bind(spec) {
       const binding = bindings[spec.entry]

@@ -20,6 +20,7 @@ import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation,
 import type { HostDiagnostics } from '../kernel/host-diagnostics.js'
 import type { Link } from '../kernel/link.js'
 import type { ClockOffset } from '../kernel/offset-clock.js'
+import type { Platform } from '../kernel/platform.js'
 import type { Protocol } from '../kernel/protocol.js'
 import { createRecording, type HostObserver, type HostTraceEvent } from '../kernel/recording.js'
 import type { RunningActor } from '../kernel/running-actor.js'
@@ -48,6 +49,8 @@ export interface SimHostOptions {
   readonly trace?: HostObserver
   /** Default: the timeline's. */
   readonly clockOf?: (actor: string) => Clock
+  /** Overrides parts of every actor's platform. */
+  readonly platform?: Partial<Platform> | undefined
   readonly actorMonitor?: ActorMonitorOptions
 }
 
@@ -220,6 +223,7 @@ class SimActor implements Incarnation {
           finished: () => void this.stop(finishMs),
           supervise: (request) => onRequest?.(request),
           waiting: (waits) => this.#shared.overseer.waiting(this.address, waits),
+          ...this.#shared.platform,
         },
         poison: this.#shared.overseer.poisonStateOf(name),
         faults: this.#shared.faults.of(name),

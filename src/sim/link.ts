@@ -3,6 +3,7 @@
  * the last frame in flight.
  */
 import type { Address } from '../kernel/address.js'
+import type { Envelope } from '../kernel/envelope.js'
 import type { Link } from '../kernel/link.js'
 import type { Timeline } from './timeline.js'
 
@@ -10,6 +11,8 @@ import type { Timeline } from './timeline.js'
 export interface Wire {
   /** Returns the latency of one frame in milliseconds. */
   latencyMs(from: string, to: string): number
+  /** See Link.pass. Such messages are not part of the run's hash. */
+  readonly skipsEncoding?: boolean
 }
 
 export interface WireSettings {
@@ -27,6 +30,7 @@ export function createWire(timeline: Timeline, { slowShare = 0.02, slowMs = 2 }:
 
 class End implements Link {
   readonly peer: Address
+  readonly pass: Link['pass']
   readonly #self: Address
   readonly #timeline: Timeline
   readonly #wire: Wire
@@ -34,7 +38,7 @@ class End implements Link {
   #closed = false
   /** The arrival time of the last frame sent from this end. Later frames arrive after it. */
   #lastArrival = 0
-  #onFrame: ((frame: Uint8Array) => void) | undefined
+  #onFrame: ((frame: Uint8Array | Envelope) => void) | undefined
   #onClose: (() => void) | undefined
   #early: (() => void)[] = []
   /** The link's label in the trace, and the lane that keeps its frames in order. */
@@ -48,14 +52,18 @@ class End implements Link {
     this.#wire = wire
     this.#lane = `${self.name}>${peer.name}`
     this.#frameLabel = `${this.#lane} frame`
+    if (wire.skipsEncoding) this.pass = (envelope) => this.#transmit(envelope, undefined)
   }
 
   send(frame: Uint8Array<ArrayBuffer>): void {
-    if (this.#closed) return
-    this.#travel(this.#frameLabel, frame, (other) => other.#arrive(() => other.#onFrame?.(frame)))
+    this.#transmit(frame, frame)
   }
 
-  listen(onFrame: (frame: Uint8Array) => void, onClose: () => void): void {
+  #transmit(message: Uint8Array | Envelope, frame: Uint8Array | undefined): void {
+    if (!this.#closed) this.#travel(this.#frameLabel, frame, (other) => other.#arrive(() => other.#onFrame?.(message)))
+  }
+
+  listen(onFrame: (frame: Uint8Array | Envelope) => void, onClose: () => void): void {
     this.#onFrame = onFrame
     this.#onClose = onClose
     for (const run of this.#early.splice(0)) run()

@@ -22,6 +22,7 @@ import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
+import { shortcutPlatform } from './shortcuts/platform.js'
 import type { Surroundings } from './surroundings.js'
 import type { RunEnd } from './tally.js'
 import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
@@ -120,7 +121,7 @@ export function simulationHeader(seed: string, presentation?: TracePresentation)
 export async function simulate(options: SimulateOptions, scenario: (sim: ScenarioContext) => Promise<void>): Promise<SimulationResult> {
   const components = await loadComponents(options.mutants)
   const timeline = createTimeline(options)
-  const ports = createSimulatedPorts(timeline, components, options.isLean, options.surroundings)
+  const ports = createSimulatedPorts(timeline, components, options)
   const { onLog, trace, limits = defaultLimits } = options
   const watch = createCrashWatch(options.expectedCrashes)
   const warnings = new Set<string>()
@@ -130,7 +131,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   let refused: ReturnType<typeof refusedStatusOf>
   const host = createSimHost({
     timeline,
-    wire: createWire(timeline, options.wire),
+    wire: { ...createWire(timeline, options.wire), skipsEncoding: options.takesShortcuts ?? false },
+    platform: options.takesShortcuts ? shortcutPlatform : undefined,
     ...(options.isLean && { clockOf: (actor: string) => leanClock(actor, timeline.clockOf(actor)) }),
     manyListeners: options.manyListeners,
     bind(spec) {

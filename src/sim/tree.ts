@@ -10,6 +10,7 @@ import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { leanTree } from './lean.js'
 import { defaultNodes, type SimNode } from './nodes.js'
 import { withSettings } from './settings.js'
+import { shortcutTree } from './shortcuts/tree.js'
 
 export interface TreeOptions {
   /** '1.34' to '1.37'. Default: '1.36'. */
@@ -33,6 +34,8 @@ export interface TreeOptions {
   readonly hasMetrics?: boolean
   /** See lean.ts. */
   readonly isLean?: boolean
+  /** Whether a lean cluster also takes the shortcuts that docs/internals/simulation.md lists. */
+  readonly takesShortcuts?: boolean
 }
 
 export function treeOf(options: TreeOptions): SupervisorSpec {
@@ -53,7 +56,8 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
   const morePorts = Array.from({ length: apiServers - 1 }, (_, i) => 6444 + i)
   const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts, runtimeSocket: '', prefills: isLean })
   const kubelets = new Map(nodes.map(({ name, ...config }) => [`kubelet-${name}`, config]))
-  const configured = withSettings(isLean ? leanTree(whole) : whole, ({ role, name }) =>
+  const pruned = isLean ? leanTree(whole) : whole
+  const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) =>
     role === 'store-replica' ? options.store : role === 'apiserver' ? options.apiServer : kubelets.get(name),
   )
   if (part === 'cluster') return options.hasMetrics ? withMetrics(configured, kubernetesVersion) : configured

@@ -5,8 +5,8 @@ import { builtinRegistry } from '../../src/api/registry.js'
 import { spareTime } from '../../src/apiserver/drivers/spare-time.js'
 import { warmUp } from '../../src/apiserver/resource/warm-up.js'
 import { samples } from '../../src/apiserver/resource/warm-up-samples.js'
-import { deepFreeze } from '../../src/apiserver/resource/wire-form.js'
 import { kubernetesVersions } from '../../src/base/kubernetes-version.js'
+import { deepFreeze } from '../../src/base/records.js'
 
 const kindsOf = (objects) => [...new Set([...objects].map(({ kind }) => kind))]
 

@@ -1,13 +1,13 @@
-/** `troupe sim --manifests` with default flags, each size in a new process. The goals on two cores are 5 s, 30 s, and 5 minutes with 2 GiB. */
-import { availableParallelism } from 'node:os'
+/** A default check of manifests, each in a new process. With `--baseline DIR`, it alternates with the build in that checkout. */
+import { pathToFileURL } from 'node:url'
 import { autoscaler, budget, node, requests, service, workload } from '../sim/manifests/objects.js'
 import { runProgram } from './child.js'
-import { report } from './report.js'
+import { median, report, reportRatio } from './report.js'
 
 const sizes = {
-  'one workload': { workloads: 1, replicas: 3, nodes: 0 },
-  '12 workloads': { workloads: 12, replicas: 2, nodes: 0 },
-  '50 nodes, 500 pods': { workloads: 100, replicas: 5, nodes: 50 },
+  'one workload': { workloads: 1, replicas: 3, nodes: 0, samples: 5 },
+  '12 workloads': { workloads: 12, replicas: 2, nodes: 0, samples: 3 },
+  '50 nodes, 500 pods': { workloads: 100, replicas: 5, nodes: 50, samples: 1 },
 }
 
 /** Each has a Service and a budget. One in four is a StatefulSet, and one in ten has an autoscaler. */
@@ -19,9 +19,9 @@ function application(index: number, replicas: number): object[] {
   return [own, service(name), budget(name), ...(isAutoscaled ? [autoscaler(name, replicas, replicas + 2)] : [])]
 }
 
-async function measure(name: string): Promise<void> {
+async function measure(name: string, entry: string): Promise<void> {
   const { workloads, replicas, nodes } = sizes[name]
-  const { checkManifests } = await import('../../src/entry/sim.js')
+  const { checkManifests } = await import(entry)
   const { outcome, findings, notChecked } = await checkManifests([
     ...Array.from({ length: nodes }, (_, i) => node(`node-${i}`, 'abc'[i % 3])),
     ...Array.from({ length: workloads }, (_, i) => application(i, replicas)).flat(),
@@ -29,11 +29,29 @@ async function measure(name: string): Promise<void> {
   if (outcome !== 'passed')
     throw new Error(`"${name}" did not pass: ${[...findings.map(({ message }) => message), ...notChecked].join('; ')}`)
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage()
-  report({ bench: 'manifests', what: `${name}: time on ${availableParallelism()} cores`, unit: 'ms' }, [performance.now()])
-  report({ bench: 'manifests', what: `${name}: CPU time`, unit: 'ms' }, [(userCPUTime + systemCPUTime) / 1000])
-  report({ bench: 'manifests', what: `${name}: peak memory`, unit: 'MiB' }, [maxRSS / 1024])
+  const sample = { time: performance.now(), 'CPU time': (userCPUTime + systemCPUTime) / 1000, 'peak memory': maxRSS / 1024 }
+  process.stdout.write(`${JSON.stringify(sample)}\n`)
 }
 
-const [size] = process.argv.slice(2)
-if (size) await measure(size)
-else for (const name of Object.keys(sizes)) await runProgram('manifests', [name], (line) => process.stdout.write(`${line}\n`), 1_800_000)
+async function compare(baseline: string | undefined): Promise<void> {
+  const bench = 'manifests'
+  const own = new URL('../../src/entry/sim.js', import.meta.url)
+  const entries = [own, ...(baseline ? [pathToFileURL(`${baseline}/dist/src/entry/sim.js`)] : [])]
+  // This fills the code cache.
+  await runProgram(bench, ['one workload', own.href], () => {}, 60_000)
+  for (const [name, { samples }] of Object.entries(sizes)) {
+    const runs = [[], []]
+    for (let i = 0; i < samples; i++)
+      for (const [side, { href }] of entries.entries())
+        await runProgram(bench, [name, href], (line) => runs[side].push(JSON.parse(line)), 1_800_000)
+    for (const [what, unit] of Object.entries({ time: 'ms', 'CPU time': 'ms', 'peak memory': 'MiB' })) {
+      const [ours, theirs] = runs.map((side) => side.map((run) => run[what]))
+      report({ bench, what: `${name}: ${what}`, unit }, ours)
+      if (baseline) reportRatio(bench, `${name}: ${what} / the baseline's`, median(ours) / median(theirs))
+    }
+  }
+}
+
+const [size, entry] = process.argv.slice(2)
+if (size) await measure(size, entry)
+else await compare(process.env['TROUPE_BENCH_BASELINE'])

@@ -1,6 +1,7 @@
 /** Compresses the files of a package that Troupe reads itself, without Node's loaders. */
 import { readFileSync, rmSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
+import { simulator } from './programs.mjs'
 import { existing, filesIn, outputOf, write } from './project.mjs'
 
 const isAsset = (file) => /\/assets\/.*\.(m?js|css)$/.test(file)
@@ -8,7 +9,7 @@ const isAsset = (file) => /\/assets\/.*\.(m?js|css)$/.test(file)
 const isCodeCache = (file) => file.endsWith('.cjs.code')
 /** Every thread would decompress its bundle again, and these have many threads. */
 const loadedOften = ['controller', 'kubelet', 'proxy', 'store-replica'].map((name) => outputOf(existing(`actors/${name}.ts`), '.cjs'))
-const isLoadedOnce = (file) => /^dist\/actors\/.*\.cjs$/.test(file) && !loadedOften.includes(file)
+const isLoadedOnce = (file) => file === outputOf(simulator, '.cjs') || (/^dist\/actors\/.*\.cjs$/.test(file) && !loadedOften.includes(file))
 
 export function compressFiles() {
   for (const file of filesIn('dist').filter((one) => isAsset(one) || isCodeCache(one) || isLoadedOnce(one))) {

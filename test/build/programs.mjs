@@ -20,10 +20,13 @@ import {
   write,
 } from './project.mjs'
 
+export const simulator = existing('src/jobs/simulator.ts')
+
 // Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
 export const programs = [
   ...sources.filter((file) => dirname(file) === 'actors' && file !== existing('actors/jobs.ts')),
   'src/node/runtime/drivers/process/agnhost/main.ts',
+  simulator,
   'src/kernel/thread/bundle-entry.ts',
   'src/kernel/thread/shared-worker-entry.ts',
 ]
@@ -56,9 +59,10 @@ export async function bundleProgram(source) {
   const { codeFileOf } = await import('../../dist/src/kernel/thread/code-cache.js')
   const target = outputOf(source, '.cjs')
   const isActor = dirname(source) === 'actors'
-  if (isActor && has('--unbundled')) {
-    write(target, `require('./${basename(outputOf(source))}')\n`)
-    writeCode(resolve(target))
+  const runsInVm = isActor || source === simulator
+  if (runsInVm && has('--unbundled')) {
+    write(target, `module.exports = require('./${basename(outputOf(source))}')\n`)
+    if (isActor) writeCode(resolve(target))
     // It looks outdated, so the next ordinary build replaces it.
     return utimesSync(target, 0, 0)
   }
@@ -71,13 +75,16 @@ export async function bundleProgram(source) {
     outfile: target,
     // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
     ...(source === existing('actors/kubelet.ts') ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
-    plugins: isActor ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
+    // Runs with mutants do not use the bundle.
+    ...(source === simulator ? { external: [...bundling.external, './patched.mjs'] } : {}),
+    plugins: runsInVm ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
     format: 'cjs',
     define: { 'import.meta.url': 'bundleUrl' },
     banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href, requireOnUse = require;" },
     sourcemap: forPackage ? false : 'linked',
   })
-  if (!isActor) return
+  if (!runsInVm) return
   write(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
-  writeCode(resolve(target))
+  // The simulator's code would make the package much larger, so its first run writes that.
+  if (isActor) writeCode(resolve(target))
 }

@@ -3,6 +3,7 @@
  * empty map are equal, and key order is ignored.
  */
 import { exactJson } from '../codec/exact-json.js'
+import { equalJson } from '../patch/json-patch.js'
 
 /** Returns JSON with sorted keys and without empty values, so that equal values have equal text. */
 export function canonicalJson(value: unknown): string {
@@ -10,7 +11,7 @@ export function canonicalJson(value: unknown): string {
 }
 
 export function semanticallyEqual(a: unknown, b: unknown): boolean {
-  return a === b || canonicalJson(a) === canonicalJson(b)
+  return equalJson(a, b) || canonicalJson(a) === canonicalJson(b)
 }
 
 function canonical(value: unknown): unknown {

@@ -7,9 +7,8 @@ import { addedMembers } from '../../api/causes/members.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
 import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
-import type { ApiCall } from '../pipeline/request.js'
 import type { Change, Committed, Committer, Write } from '../resource/commit.js'
-import { actsForUser, isInternal, writerOf } from '../resource/writer.js'
+import { actsForUser, isInternal, isOwnStatusWrite, writerOf } from '../resource/writer.js'
 
 const nameLengthMax = 256
 const reasonLengthMax = 200
@@ -100,7 +99,3 @@ function addWriter(record: Mutable<WriteRecord>, { call, old, object }: Change):
     record.owner = { group, kind, name, uid }
   }
 }
-
-/** Such writes are the most frequent, and never count as a fight over a field. */
-const isOwnStatusWrite = ({ sender, target }: ApiCall): boolean =>
-  sender !== undefined && !actsForUser(sender) && target.type === 'resource' && target.subresource?.name === 'status'

@@ -75,6 +75,7 @@ async function collect(chunks: AsyncIterable<string | Uint8Array>): Promise<Uint
 }
 
 async function sendBytes(stream: Stream<unknown, ApiFrame>, bytes: Uint8Array): Promise<void> {
+  if (bytes.length > 0 && bytes.length <= bodyBytesMax) return stream.send({ bytes })
   for (let at = 0; at < bytes.length; at += bodyBytesMax) await stream.send({ bytes: bytes.subarray(at, at + bodyBytesMax) })
 }
 

@@ -10,6 +10,7 @@ import { componentStatuses } from './component-status.js'
 import { create } from './create.js'
 import { remove } from './delete.js'
 import { deleteCollection } from './delete-collection.js'
+import { writeOwnStatus } from './own-status.js'
 import { patch } from './patch.js'
 import { updateRules } from './prepare.js'
 import { present } from './present.js'
@@ -18,6 +19,7 @@ import { resourceOf } from './read.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
 import { watch } from './watch.js'
+import { isOwnStatusWrite } from './writer.js'
 
 export function createHandler(scope: RequestScope): Handler {
   return async (call) => {
@@ -27,6 +29,8 @@ export function createHandler(scope: RequestScope): Handler {
     if (target.kind.deprecation) warnTo(call)(target.kind.deprecation)
     if (target.kind.group === '' && target.kind.plural === 'bindings') return onBinding(scope, call, target)
     if (target.kind.group === '' && target.kind.plural === 'componentstatuses') return componentStatuses(scope, call, target)
+    if (scope.trustsOwnStatus && isOwnStatusWrite(call))
+      return (await writeOwnStatus(scope, call, target)) ?? onResource(scope, call, target)
     return target.subresource && target.subresource.name !== 'status' ? onSubresource(scope, call, target) : onResource(scope, call, target)
   }
 }

@@ -55,6 +55,7 @@ export interface ResourceSettings {
   /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
   readonly garbageCollectionOff?: boolean
   readonly tracksOnlyApplied?: boolean | undefined
+  readonly trustsOwnStatus?: boolean | undefined
   /** The maximum lifetime of a service account token. */
   readonly tokenSecondsMax?: number
   /** Disabled admission plugins. */

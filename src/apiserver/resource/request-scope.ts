@@ -40,4 +40,5 @@ export interface RequestScope {
   /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */
   readonly garbageCollectionOff?: boolean | undefined
   readonly tracksOnlyApplied?: boolean | undefined
+  readonly trustsOwnStatus?: boolean | undefined
 }

@@ -211,6 +211,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
     decide: options.decide,
     freeze,
     watchSecondsMin: settings.watchSecondsMin,
+    trustsOwnStatus: settings.trustsOwnStatus,
     tracksOnlyApplied: settings.tracksOnlyApplied,
     garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,

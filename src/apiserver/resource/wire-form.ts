@@ -8,6 +8,7 @@ import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { type CustomVersions, reviveCustom } from '../../api/custom/versions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema, TypeSchema } from '../../api/schema/types.js'
+import { deepFreeze } from '../../base/records.js'
 import type { DecodedCache } from '../watch-cache/decoded-cache.js'
 
 /** How to decode and encode the objects of one kind. */
@@ -60,12 +61,4 @@ function dropWithin(value: unknown, type: TypeSchema): void {
   if (type.type === 'object') dropNulls(value as Record<string, unknown>, type.object)
   else if (type.type === 'list') for (const item of value as unknown[]) dropWithin(item, type.items)
   else if (type.type === 'map') for (const member of Object.values(value)) dropWithin(member, type.values)
-}
-
-export function deepFreeze<T>(value: T): T {
-  if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
-    Object.freeze(value)
-    for (const inner of Object.values(value)) deepFreeze(inner)
-  }
-  return value
 }

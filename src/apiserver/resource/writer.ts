@@ -18,3 +18,7 @@ export function writerOf(call: ApiCall): string {
   if (sender && (sender.role === 'external' || !actsForUser(sender))) return sender.name
   return /^[^\s/]{1,64}/.exec(call.headers['user-agent'] ?? '')?.[0] ?? 'client'
 }
+
+/** Such writes are the most frequent, and never count as a fight over a field. */
+export const isOwnStatusWrite = ({ sender, target }: ApiCall): boolean =>
+  sender !== undefined && !actsForUser(sender) && target.type === 'resource' && target.subresource?.name === 'status'

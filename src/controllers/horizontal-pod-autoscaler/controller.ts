@@ -66,8 +66,7 @@ export const horizontalPodAutoscalerController: Controller = {
           delete spec.volumes
           delete spec.affinity
           delete spec.tolerations
-          for (const container of spec.containers)
-            for (const field of ['env', 'volumeMounts', 'command', 'args'] as const) delete container[field]
+          spec.containers = spec.containers.map(({ env: _env, volumeMounts: _mounts, command: _command, args: _args, ...kept }) => kept)
         },
       }),
       histories: new Map(),

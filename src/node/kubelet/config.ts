@@ -59,6 +59,8 @@ export interface KubeletConfig extends Versioned {
   readonly standIns?: StandInsConfig
   /** Only Warning events are recorded. */
   readonly skipsNormalEvents?: boolean
+  /** A deleted pod that stops quickly gets no further status, or only the final one if a finalizer keeps it. */
+  readonly skipsLastStatuses?: boolean
   /** The node has no Lease and reports only changes. The node lifecycle controller then needs its port isKubeletRunning. */
   readonly skipsHeartbeats?: boolean
   /** The sim runtime, like the others, sets up only the volumes that a container uses. */

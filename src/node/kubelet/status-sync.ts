@@ -91,7 +91,8 @@ export function createStatusSync(
       sentText = text
       pending = status
       const isCreating = !sent?.startTime && status.containerStatuses?.every(({ state }) => state?.waiting?.reason === 'ContainerCreating')
-      if (isCreating && !running && status.phase === 'Pending')
+      const isStopping = config.skipsLastStatuses && pod().metadata.deletionTimestamp !== undefined
+      if (!running && (isStopping || (isCreating && status.phase === 'Pending')))
         delay ??= context.clock.after(creatingDelayMs, flush, { kind: 'container', what: describe() })
       else flush()
     },
@@ -100,6 +101,8 @@ export function createStatusSync(
       await running
     },
     async deleteObject() {
+      if (config.skipsLastStatuses && !pod().metadata.finalizers?.length) pending = undefined
+      flush()
       await running
       await deletePod(client, pod())
     },

@@ -38,6 +38,8 @@ export interface Release {
 }
 
 export interface RehearsalSpec {
+  /** For the tests that compare a run with one that does all the work. */
+  readonly takesNoShortcuts?: boolean
   readonly kubernetesVersion: string | undefined
   readonly nodes: readonly NodeModel[]
   /** Whether the input had Node objects. */

@@ -1,6 +1,7 @@
 /** The state of one run of the manifests scenario, which its phases and checks share. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.js'
+import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
 import { sleep } from '../../base/clock.js'
 import type { Operation } from '../../chaos/faults/operations.js'
 import { LoadMeter } from '../../chaos/load.js'
@@ -13,7 +14,6 @@ import { createMonitor } from '../../checks/invariants/monitor.js'
 import type { ObjectEvent } from '../../checks/invariants/observed.js'
 import { pods } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
-import { createStoreClient } from '../../store/client.js'
 import { autoscalerPeriodMs, collectorActor, observerActor } from '../lean.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from '../scenarios/observer.js'
@@ -81,7 +81,7 @@ export class Rehearsal {
     this.rest = new Rest({
       sim,
       longestWaitMs: spec.longestWaitMs,
-      isConverged: () => this.workloads().every((workload) => !this.shortfallOf(workload)),
+      isConverged: () => this.workloads().every((workload) => !this.shortfallOf(workload)) && !this.#hasPendingEvictions(),
       reactionMs: () => (this.#awaitsProbe() ? Number.POSITIVE_INFINITY : this.#autoscalingMs()),
     })
   }
@@ -90,7 +90,7 @@ export class Rehearsal {
     return this.sim.join(observerActor, {
       role: 'cluster',
       init: (context) => {
-        const store = createStoreClient(context, this.sim.replicas)
+        const store = this.sim.storeOf(context)
         let compacted = 0
         observeObjects({ ...this.sim, context }, (event) => {
           this.#observe(event)
@@ -198,6 +198,12 @@ export class Rehearsal {
       if (error instanceof Stalled || this.broken.has(workload ?? '')) return false
       throw error
     }
+  }
+
+  /** A budget that missed the deletion of an evicted pod discounts a new pod of that name for two minutes. */
+  #hasPendingEvictions(): boolean {
+    const budgets = this.cluster.all<KubeObject & PodDisruptionBudget>('policy/PodDisruptionBudget')
+    return budgets.some(({ status }) => Object.keys(status?.disruptedPods ?? {}).length > 0)
   }
 
   /** A pod without a readiness probe is ready until its liveness probe ends it. */

@@ -37,6 +37,7 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       kubernetesVersion: spec.kubernetesVersion,
       hasMetrics: true,
       isLean: true,
+      takesShortcuts: !spec.takesNoShortcuts,
       limits,
       surroundings: {
         preferNodes: (pod, feasible) => current?.placement.preferNodes(pod, feasible) ?? feasible,

@@ -134,7 +134,7 @@ export const storeMutants = {
   'compacted-not-told': {
     about: 'a watch from a compacted revision continues instead of failing',
     patches: [
-      { file: 'src/store/mvcc/watch-hub.ts', find: '$refuse(keyspace(), start)', replace: 'undefined' },
+      { file: 'src/store/mvcc/watch-hub.ts', find: '$refuse(keyspace, next)', replace: 'undefined' },
       { file: 'src/store/mvcc/watch-hub.ts', find: '$refuse(keyspace, watcher.next)', replace: 'undefined' },
     ],
   },

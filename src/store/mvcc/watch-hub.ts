@@ -58,18 +58,9 @@ export function createWatchHub(keyspace: () => Keyspace): WatchHub {
       return watchers.size
     },
     async serve(params, stream, owner) {
-      const start = params.startRevision || keyspace().revision + 1
-      throwIfCompacted(keyspace(), start)
-      const watcher: Watcher = {
-        owner,
-        range: orderRange(params),
-        previous: params.previous ?? false,
-        without: params.without ?? [],
-        stream,
-        next: start,
-        lastSent: start - 1,
-        wake: undefined,
-      }
+      const cursor = cursorOf(keyspace(), params)
+      const start = cursor.next
+      const watcher: Watcher = { ...cursor, owner, stream, lastSent: start - 1, wake: undefined }
       let open = true
       void stream.closed.then(() => {
         open = false
@@ -120,7 +111,7 @@ function skipUnmatched(keyspace: Keyspace, watcher: Watcher): boolean {
 }
 
 /** Returns the watcher's next item, or undefined if it is up to date. Throws code 'Compacted'. */
-function collect(keyspace: Keyspace, watcher: Watcher): WatchItem | undefined {
+export function collect(keyspace: Keyspace, watcher: WatchCursor): WatchItem | undefined {
   const { revision, history } = keyspace
   if (watcher.next > revision) return undefined
   throwIfCompacted(keyspace, watcher.next)
@@ -146,11 +137,21 @@ function collect(keyspace: Keyspace, watcher: Watcher): WatchItem | undefined {
   return { revision: watcher.next - 1, events }
 }
 
-function matches({ order, event }: Change, { range, without }: Watcher): boolean {
+function matches({ order, event }: Change, { range, without }: WatchCursor): boolean {
   return inRange(order, range) && (without.length === 0 || !without.includes(event.type))
 }
 
 function throwIfCompacted({ compactRevision }: Keyspace, start: number): void {
   if (start >= compactRevision) return
   throw new CodedError('Compacted', 'mvcc: required revision has been compacted', { details: { compactRevision } })
+}
+
+/** What a watch selects, and how far it has read. */
+type WatchCursor = Pick<Watcher, 'range' | 'previous' | 'without' | 'next'>
+
+/** Throws code 'Compacted'. */
+export function cursorOf(keyspace: Keyspace, params: WatchParams): WatchCursor {
+  const next = params.startRevision || keyspace.revision + 1
+  throwIfCompacted(keyspace, next)
+  return { range: orderRange(params), previous: params.previous ?? false, without: params.without ?? [], next }
 }

@@ -41,7 +41,7 @@ t.test('a node and a zone stop with the pods where they were installed', async (
       workload('beside', { pod: affinity('podAffinity', 'apart') }),
       workload('even', { replicas: 4, pod: spread('even') }),
     ],
-    { steps: ['drain', 'stop-node', 'stop-zone'] },
+    { steps: ['drain', 'stop-node', 'stop-zone'], takesNoShortcuts: true },
   )
   const [{ phases, pods }] = timelines
   const placementAt = (ms) =>

@@ -17,13 +17,13 @@ export const repaired = (text: string): string => text.replace(/.*#-\n/g, '').re
 const read = (input, file) =>
   parseManifestText(typeof input === 'string' ? input : input.map((one) => JSON.stringify(one)).join('\n---\n'), file)
 
-export async function rehearse(input, { upgradeTo = undefined, ...options } = {}) {
+export async function rehearse(input, { upgradeTo = undefined, takesNoShortcuts = false, ...options } = {}) {
   const result = await runManifestCheck({
     manifests: read(input, 'app.yaml'),
     upgradeTo: upgradeTo && read(upgradeTo, 'next.yaml'),
     seeds: 1,
     concurrency: 1,
-    execute: (spec) => executeRun(structuredClone(spec), { turn: nextTurn }),
+    execute: (spec) => executeRun(structuredClone({ ...spec, rehearsal: { ...spec.rehearsal, takesNoShortcuts } }), { turn: nextTurn }),
     ...options,
   })
   const [found, noted] = [result.findings, result.notes].map((all) => all.map(({ rule, object }) => `${rule} ${object.name}`).sort())

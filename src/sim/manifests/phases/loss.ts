@@ -18,6 +18,15 @@ const replacementMs = (nodes: number): number => detectionMs + 310_000 + nodes *
 
 const domainOf = (run: Rehearsal, scope: Scope, node: string): string => (scope === 'node' ? node : (run.pods.nodes.get(node)?.zone ?? ''))
 
+const bothSteps = ['stop-node', 'stop-zone']
+
+/** Whether the loss of a zone would only repeat that of a node. */
+function nodesAreZones(run: Rehearsal): boolean {
+  const { nodes, steps, takesNoShortcuts } = run.spec
+  const zones = new Set(nodes.flatMap(({ name }) => domainOf(run, 'zone', name) || []))
+  return !takesNoShortcuts && zones.size === nodes.length && bothSteps.every((step) => steps.includes(step))
+}
+
 /** By name, the groups that have all their pods on one node or in one zone, with that place. One pod counts only in a `vital` group. */
 export function concentrated(run: Rehearsal, scope: Scope, vital: readonly string[] = []): Map<string, string> {
   const found = groupsOf(run).flatMap(({ object, members }) => {
@@ -48,6 +57,7 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   )
   domains.delete('')
   if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
+  if (scope === 'zone' && nodesAreZones(run)) return ledger.assumed.add('Each zone has one node, so stopping a node also stops a zone')
   await run.stopAutoscaling()
   await restorePlacement(run, `stop-${scope}`)
   const load = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
@@ -76,7 +86,8 @@ async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonl
   ledger.act(scope === 'node' ? `${domain} stops` : `All nodes of ${domain} stop`)
   const injection = await inject(sim.faultTarget, { type: 'node-stop', nodes, mode: 'all' }, { id: step, random: sim.context.random })
   for (const node of injection.actors) pods.setStopped(node, true)
-  ledger.hit(step, pods.present().filter(({ state }) => state === 'down').length)
+  const down = pods.present().filter(({ state }) => state === 'down').length
+  for (const one of nodesAreZones(run) ? bothSteps : [step]) ledger.hit(one, down)
   await run.sleep(isLong ? replacementMs(nodes.length) : detectionMs + 5_000)
   if (isLong) noteWaiting(run, scope)
   await injection.heal()

@@ -1,0 +1,11 @@
+/** The simulator as a job thread uses it. The build also makes this a bundle, simulator.cjs. */
+import { setMaxListeners } from 'node:events'
+import { nextTurn } from '../kernel/thread/platform.js'
+import { executeRun, type RunResult, type RunSpec } from '../sim/run.js'
+import type { Scenario } from '../sim/scenarios/scenario.js'
+
+export function runOnJobThread(spec: RunSpec, scenario?: Scenario): Promise<RunResult> {
+  // An actor's stop signal has many listeners. This thread belongs to the pool, so lifting the limit affects no user code.
+  setMaxListeners(0)
+  return executeRun(spec, { turn: nextTurn, scenario })
+}

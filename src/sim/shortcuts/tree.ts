@@ -1,0 +1,18 @@
+import type { ControllerSettings } from '../../controllers/framework/settings.js'
+import type { StartSpec } from '../../kernel/host.js'
+import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
+import { withSettings } from '../settings.js'
+
+function settingsOf({ entry, config }: StartSpec): object | undefined {
+  if (entry === 'apiserver') return { trustsOwnStatus: true }
+  if (entry === 'kubelet') return { skipsLastStatuses: true }
+  if (entry !== 'controller') return undefined
+  const { gatesOff = [] } = config as ControllerSettings
+  // Nothing reads status.terminatingReplicas, and each pod would change it twice in two objects.
+  return { gatesOff: [...gatesOff, 'DeploymentReplicaSetTerminatingReplicas'] }
+}
+
+export function shortcutTree(tree: SupervisorSpec): SupervisorSpec {
+  const children = tree.children.filter((child) => child.type !== 'supervisor' || child.name !== 'store')
+  return withSettings({ ...tree, children }, settingsOf)
+}
