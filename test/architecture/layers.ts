@@ -51,6 +51,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: {
       service: ['service', 'auth/auth', 'mvcc/key-order', 'mvcc/selection'],
       disk: ['disk'],
+      local: ['local-store'],
       files: ['backup/', 'drivers/disk', 'wal', 'snapshot-file'],
     },
   },
@@ -154,7 +155,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol'],
       ...['store:actors', 'apiserver:actors', 'controllers:actors', 'scheduler:actors', 'node:actors', 'addons:metrics'],
-      ...['store:disk', 'apiserver:ports', 'http:listener', 'node:simulated'],
+      ...['store:disk', 'store:local', 'apiserver:ports', 'http:listener', 'node:simulated'],
     ],
     parts: {
       runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
