@@ -40,3 +40,5 @@ import /etc/coredns/custom/*.server
 
 /** The names by which pods reach the API server. */
 export const apiServerNames = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
+
+export const zoneLabel = 'topology.kubernetes.io/zone'

@@ -1,8 +1,9 @@
 /** Compiles the OpenAPI documents of the served built-in kinds in a job thread, so that the API server is not blocked. */
-import { compileOpenApi } from '../api/openapi/compile.js'
-import { builtinRegistry, type ServedApis } from '../api/registry.js'
+import type { ServedApis } from '../api/registry.js'
 import { asJob } from './job.js'
 
-export const openApi = asJob(({ descriptions, ...apis }: ServedApis & { readonly descriptions: string }) =>
-  compileOpenApi(builtinRegistry(apis), descriptions),
-)
+export const openApi = asJob(async ({ descriptions, ...apis }: ServedApis & { readonly descriptions: string }) => {
+  // A thread that only simulates does not load these.
+  const [{ compileOpenApi }, { builtinRegistry }] = await Promise.all([import('../api/openapi/compile.js'), import('../api/registry.js')])
+  return compileOpenApi(builtinRegistry(apis), descriptions)
+})

@@ -6,12 +6,17 @@ import { asJob } from './job.js'
 
 let bundle: LoadedBundle<typeof import('./simulator.js')> | undefined
 
-export const simulate = asJob(async (spec: RunSpec): Promise<RunResult> => {
+const simulateFromModules = asJob(async (spec: RunSpec): Promise<RunResult> => {
+  const { runOnJobThread } = await import('./simulator.js')
   const scenario = spec.scenarioFile === undefined ? undefined : await (await import('./scenario-file.js')).loadScenario(spec.scenarioFile)
-  // A user's scenario and the mutants share modules with the simulator, so they cannot use the bundle's copies.
-  if (scenario || spec.mutants?.length) return (await import('./simulator.js')).runOnJobThread(spec, scenario)
-  bundle ??= loadBundle(fileURLToPath(new URL('./simulator.cjs', import.meta.url)))
-  const result = await bundle.exports.runOnJobThread(spec)
-  bundle.saveCode()
-  return result
+  return runOnJobThread(spec, scenario)
 })
+
+export const simulate: typeof simulateFromModules = async (spec) => {
+  // A user's scenario and the mutants share modules with the simulator, so they cannot use the bundle's copies.
+  if (spec.scenarioFile !== undefined || spec.mutants?.length) return simulateFromModules(spec)
+  bundle ??= loadBundle(fileURLToPath(new URL('./simulator.cjs', import.meta.url)))
+  const outcome = await bundle.exports.simulate(spec)
+  bundle.saveCode()
+  return outcome
+}

@@ -3,9 +3,13 @@ import { setMaxListeners } from 'node:events'
 import { nextTurn } from '../kernel/thread/platform.js'
 import { executeRun, type RunResult, type RunSpec } from '../sim/run.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
+import { asJob } from './job.js'
 
 export function runOnJobThread(spec: RunSpec, scenario?: Scenario): Promise<RunResult> {
   // An actor's stop signal has many listeners. This thread belongs to the pool, so lifting the limit affects no user code.
   setMaxListeners(0)
   return executeRun(spec, { turn: nextTurn, scenario })
 }
+
+/** The bundle has its own CodedError class, so its errors must leave it as data. */
+export const simulate = asJob(runOnJobThread)

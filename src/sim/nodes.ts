@@ -1,7 +1,7 @@
 /** The nodes of a simulated cluster: their zones, and stopping them. */
 import type { Taint } from '../api/types/core-v1.js'
+import { zoneLabel } from '../base/cluster-names.js'
 import type { FaultTarget } from '../chaos/fault-target.js'
-import { zoneLabel } from '../chaos/nodes/select.js'
 import type { Supervisor } from '../kernel/supervision/supervisor.js'
 
 /** Settings of one node's kubelet. */

@@ -1,4 +1,6 @@
 /** Selects nodes by name and zone. */
+
+import { zoneLabel } from '../../base/cluster-names.js'
 import type { Random } from '../../base/random.js'
 import { show } from '../../checks/report/parts.js'
 import { nodes } from '../../client/resources.js'
@@ -8,8 +10,6 @@ import type { NodeTarget } from '../faults/nodes.js'
 import { refusePlan } from '../plan/plan-reader.js'
 import { nodeNames } from '../pods/inject.js'
 import { sample } from '../pods/selector.js'
-
-export const zoneLabel = 'topology.kubernetes.io/zone'
 
 const isNamed = (target: NodeTarget, name: string): boolean => target.nodes.some((glob) => matchesGlob(glob, name))
 

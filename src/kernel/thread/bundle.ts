@@ -34,9 +34,8 @@ function requireOf(file: string): (name: string) => unknown {
   return (name) => process.getBuiltinModule(name) ?? process.getBuiltinModule('node:module').createRequire(file)(name)
 }
 
-function evaluate(file: string, source: Buffer, cachedData?: Buffer): Script {
+function evaluate(file: string, source: Buffer, cachedData?: Buffer, module = { exports: {} }): Script {
   const script = new Script(wrapped(source), { filename: file, ...(cachedData ? { cachedData } : {}) })
-  const module = { exports: {} }
   const importModule = (specifier: string) => import(specifier)
   script.runInThisContext()(module.exports, requireOf(file), module, file, dirname(file), importModule)
   return script
@@ -49,10 +48,8 @@ function evaluate(file: string, source: Buffer, cachedData?: Buffer): Script {
 export function runBundle(file: string, cacheName?: string, { isSpare = false } = {}): Script {
   const source = readBuiltFile(file)
   const sourceCrc = crc32(source)
-  // An actor in its own process has other V8 flags than the threads. Cached functions have no coverage counters.
-  const learns = !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']
   const cacheOf = (name = basename(file, '.cjs')): UserCodeCache | undefined =>
-    learns ? new UserCodeCache(file, name, sourceCrc) : undefined
+    learnsCode() ? new UserCodeCache(file, name, sourceCrc) : undefined
   const userCache = cacheOf(cacheName)
   const own = userCache?.read()
   const cache = own ?? readCodeCache(codeFileOf(file), sourceCrc) ?? cacheOf()?.read()
@@ -93,3 +90,29 @@ export function writeCode(file: string): void {
   const script = evaluate(file, source)
   writeCodeCache(codeFileOf(file), crc32(source), () => ({ code: script.createCachedData(), runs: 0 }))
 }
+
+export interface LoadedBundle<Exports> {
+  readonly exports: Exports
+  /** Caches the functions that have run so far. Only the first call has an effect. */
+  saveCode(): void
+}
+
+/** Loads a bundle in a job thread. Such a thread is terminated, so it cannot save its code when it exits. */
+export function loadBundle<Exports>(file: string): LoadedBundle<Exports> {
+  const source = readBuiltFile(file)
+  let userCache = learnsCode() ? new UserCodeCache(file, basename(file, '.cjs'), crc32(source)) : undefined
+  const cache = userCache?.read()
+  const module = { exports: {} }
+  const script = evaluate(file, source, cache?.code, module)
+  const runs = cache && !script.cachedDataRejected ? cache.runs : 0
+  return {
+    exports: module.exports as Exports,
+    saveCode() {
+      if (runs < cachedRunsMax) userCache?.write(() => ({ code: script.createCachedData(), runs: runs + 1 }))
+      userCache = undefined
+    },
+  }
+}
+
+/** An actor in its own process has other V8 flags than the threads. Cached functions have no coverage counters. */
+const learnsCode = (): boolean => !isMainThread && !process.env['NODE_DISABLE_COMPILE_CACHE'] && !process.env['NODE_V8_COVERAGE']

@@ -32,6 +32,8 @@ export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
 
 /** Above this many pods, a check has fewer runs by default. */
 const smallPodsMax = 100
+/** Up to this many pods, a new thread spends much of its run on compiling, which keeps a second core busy. */
+const tinyPodsMax = 5
 const seedsMax = 1_000
 
 /** Rejects with code 'InvalidOption' or 'InvalidManifest'. */
@@ -92,8 +94,8 @@ function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, ste
   if (steps?.length === 0) refuse('steps', steps, 'a list with at least one step')
 }
 
-function cachedAttempts({ execute, concurrency }: ManifestCheck, { spec }: Prepared): Attempt {
-  const limited = createLimiter(concurrency)
+function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { spec, pods }: Prepared): Attempt {
+  const limited = createLimiter(pods <= tinyPodsMax && seeds <= 2 ? Math.ceil(concurrency / 2) : concurrency)
   const trials = new Map<string, Promise<Trial>>()
   let rejected: Promise<RunResult> | undefined
   const run: Attempt = async (seed, steps) => {

@@ -1,7 +1,8 @@
 /** Builds the result of a check of manifests from its runs, and decides its outcome. */
+
+import { zoneLabel } from '../../base/cluster-names.js'
 import { decide, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatPath } from '../../base/schema.js'
-import { zoneLabel } from '../../chaos/nodes/select.js'
 import { hiddenLine, highestCounts } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { count, some } from '../../checks/report/parts.js'

@@ -1,7 +1,7 @@
 /** Selects the code that a simulation runs: the production modules, or their patched copy if the run has mutants. */
 import { assert } from '../../base/assert.js'
 import { mutantOf } from './catalog.js'
-import * as production from './components.js'
+import type * as production from './components.js'
 
 export type Components = typeof production
 
@@ -20,7 +20,7 @@ export function loadComponents(mutants: readonly string[] = []): Promise<Compone
 }
 
 async function load(mutants: readonly string[]): Promise<Components> {
-  const components = mutants.length === 0 ? production : await loadPatched(mutants)
+  const components = mutants.length === 0 ? await import('./components.js') : await loadPatched(mutants)
   await components.preload()
   return components
 }
