@@ -72,3 +72,15 @@ t.test('pods in one zone are a finding only if the manifests hold them there', a
   t.ok(free.noted.includes('zone-outage web'), 'some seed gives the other zone to the large pod')
   t.same((await beside({ nodeSelector: { [zone]: 'b' } }, 1)).found, ['zone-outage web'])
 })
+
+t.test('a StatefulSet that minReadySeconds slows down loses all its pods under every seed', async (t) => {
+  const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 5 } }
+  const { found, findings } = await rehearse(
+    [
+      ...[workload('db', { kind: 'StatefulSet', replicas: 2, container, minReadySeconds: 5 }), service('db')],
+      ...[workload('web', { replicas: 2, container }), service('web')],
+    ],
+    { steps: ['drain'], seeds: 6 },
+  )
+  t.same([found, findings[0]?.seeds.length], [['drain-outage db'], 6])
+})

@@ -11,7 +11,7 @@ import { AvailabilityWatch, remedies } from '../checks/availability.js'
 import { budgetKind, type Group, groupsOf, selectorOf, workloadsOf } from '../checks/groups.js'
 import { diagnose, tooLarge } from '../checks/stuck.js'
 import type { Problem } from '../ledger.js'
-import { isKind } from '../objects.js'
+import { isKind, numberAt } from '../objects.js'
 import { nodeOf, type TrackedPod } from '../pod-tracker.js'
 import { type Rehearsal, Stalled } from '../rehearsal.js'
 import type { PodState } from '../types.js'
@@ -60,9 +60,11 @@ function unprotected(groups: readonly Group[]): Group[] {
   )
 }
 
-function startMsOf({ states }: TrackedPod): number {
+/** A StatefulSet creates a pod only when the ones before it have been ready for minReadySeconds. */
+function startMsOf({ states, owner }: TrackedPod): number {
   const timeOf = (wanted: PodState): number => states.find(({ state }) => state === wanted)?.atMs ?? 0
-  return timeOf('ready') - timeOf('starting')
+  const minReadySeconds = owner.kind === 'StatefulSet' ? (numberAt(owner, 'spec', 'minReadySeconds') ?? 0) : 0
+  return timeOf('ready') - timeOf('starting') + minReadySeconds * 1_000
 }
 
 /**
@@ -75,12 +77,21 @@ async function drainAlone(run: Rehearsal, groups: readonly Group[], selected: re
   await restorePlacement(run, 'drain')
   const watch = new AvailabilityWatch(run, 'drain')
   await runPhase(run, { ...phase, title: 'drain again' }, async () => {
-    for (const workload of workloads) {
-      const own = run.pods.present(workload).map(nodeOf)
-      for (const node of selected.filter((name) => own.includes(name))) await evictFrom(run, node, workload)
-    }
+    for (const workload of workloads) await drainOwnNodes(run, workload, selected)
   })
   await watch.finish()
+}
+
+/** Follows the order of the pods, and then drains one node that has received a replacement. */
+async function drainOwnNodes(run: Rehearsal, workload: string, selected: readonly string[]): Promise<void> {
+  const ownNodes = (): string[] => {
+    const pods = run.pods.present(workload).toSorted((a, b) => (a.pod.metadata.name < b.pod.metadata.name ? -1 : 1))
+    return pods.map(nodeOf).filter((node) => selected.includes(node))
+  }
+  const first = new Set(ownNodes())
+  for (const node of first) await evictFrom(run, node, workload)
+  const further = ownNodes().find((node) => !first.has(node))
+  if (further) await evictFrom(run, further, workload)
 }
 
 async function evictFrom(run: Rehearsal, node: string, workload: string): Promise<void> {
