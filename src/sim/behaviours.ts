@@ -15,8 +15,6 @@ import { createSimulatedForwarder } from '../node/network/forwarder.js'
 import { proxyActor } from '../node/proxy/actor.js'
 import { createSimulatedMachine, createSimulatedRuntime, powerOffMachine, type SimulatedMachine } from '../node/runtime/simulated.js'
 import type { StorePorts } from '../store/actor.js'
-import type { StoreClient } from '../store/client.js'
-import { createLocalStore } from '../store/local-store.js'
 import { createSimCiphers } from './ciphers.js'
 import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
 import { createSimDisk, type SimDisk } from './disk.js'
@@ -38,8 +36,6 @@ export interface SimulatedPorts {
   readonly raft: RaftInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
   readonly causes: CauseHistory
-  /** Set if the cluster has no replicas. */
-  readonly store: StoreClient | undefined
 }
 
 export function createSimulatedPorts(
@@ -66,7 +62,6 @@ export function createSimulatedPorts(
     return found
   }
   const raft = createRaftInspector()
-  const store = takesShortcuts ? createLocalStore() : undefined
   const causes = new CauseHistory()
   const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
@@ -90,7 +85,7 @@ export function createSimulatedPorts(
         createCrypto: async (keys: Parameters<typeof createSimCrypto>[0]) => createSimCrypto(keys),
         compression: noCompression,
         causes,
-        store,
+        store: surroundings?.store,
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
@@ -119,7 +114,6 @@ export function createSimulatedPorts(
     disk,
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,
-    store,
     causes,
     bind(spec) {
       const binding = bindings[spec.entry]

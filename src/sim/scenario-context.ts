@@ -23,7 +23,6 @@ import type { Context } from '../kernel/context.js'
 import type { HostDiagnostics } from '../kernel/host-diagnostics.js'
 import type { NoProtocol, Protocol } from '../kernel/protocol.js'
 import type { Supervisor } from '../kernel/supervision/supervisor.js'
-import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { StoreProtocol } from '../store/protocol.js'
 import type { SimulatedPorts } from './behaviours.js'
 import { createSimFaultTarget, type SimFaultTargetOptions } from './fault-target.js'
@@ -40,8 +39,6 @@ export interface ScenarioContext {
   readonly supervisor: Supervisor
   /** The names of the store's replicas. */
   readonly replicas: readonly string[]
-  /** @internal Returns a client of the store for an actor. */
-  storeOf(actor: Context): StoreClient
   /** The target for chaos plans and individual faults. */
   readonly faultTarget: FaultTarget
   /** @deprecated Use `faultTarget`. */
@@ -145,7 +142,6 @@ export async function createScenarioContext(
   return {
     context,
     replicas,
-    storeOf: (actor) => ports.store ?? createStoreClient(actor, replicas),
     faultTarget,
     stage: faultTarget,
     client,

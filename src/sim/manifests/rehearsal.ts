@@ -14,6 +14,7 @@ import { createMonitor } from '../../checks/invariants/monitor.js'
 import type { ObjectEvent } from '../../checks/invariants/observed.js'
 import { pods } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
+import { createStoreClient, type StoreClient } from '../../store/client.js'
 import { autoscalerPeriodMs, collectorActor, observerActor } from '../lean.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { observeObjects } from '../scenarios/observer.js'
@@ -86,19 +87,20 @@ export class Rehearsal {
     })
   }
 
-  startObserving(): Promise<void> {
+  startObserving(localStore: StoreClient | undefined): Promise<void> {
     return this.sim.join(observerActor, {
       role: 'cluster',
       init: (context) => {
-        const store = this.sim.storeOf(context)
+        const store = localStore ?? createStoreClient(context, this.sim.replicas)
         let compacted = 0
-        observeObjects({ ...this.sim, context }, (event) => {
+        const observe = (event: ObjectEvent): void => {
           this.#observe(event)
           // A lean API server does not compact the store.
           if (Number(event.object.metadata.resourceVersion) < compacted + 2 * keptRevisions) return
           compacted += keptRevisions
           context.spawn('compaction', async () => void (await store.compact(compacted)))
-        })
+        }
+        observeObjects({ ...this.sim, context }, observe, store)
         return {}
       },
     })

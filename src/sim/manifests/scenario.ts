@@ -4,6 +4,7 @@ import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { nodes } from '../../client/resources.js'
 import { kubeletLabelsOf } from '../../cluster/config/node-config.js'
+import { createLocalStore } from '../../store/local-store.js'
 import type { SimNode } from '../nodes.js'
 import type { Scenario } from '../scenarios/scenario.js'
 import { watchClaims } from './checks/claims.js'
@@ -25,6 +26,7 @@ const limits = { virtualMs: 96 * 3_600_000, events: 30_000_000 }
 
 export function manifestsScenario(spec: RehearsalSpec): Scenario {
   let current: Rehearsal | undefined
+  const store = spec.takesNoShortcuts ? undefined : createLocalStore()
   return {
     name: 'manifests',
     description: 'installs manifests, and rehearses rollouts, scaling, drains and the loss of nodes',
@@ -40,6 +42,7 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       takesShortcuts: !spec.takesNoShortcuts,
       limits,
       surroundings: {
+        store,
         preferNodes: (pod, feasible) => current?.placement.preferNodes(pod, feasible) ?? feasible,
         attach: (pod, volume) => current?.disks.attach(pod, volume),
         failureOf: probeFailureOf,
@@ -50,7 +53,7 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       current = run
       onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
       run.watchers.add(new LoopWatch(run)).add(watchClaims(run))
-      await run.startObserving()
+      await run.startObserving(store)
       await prepareNodes(run)
       await install(run)
       await upgrade(run)

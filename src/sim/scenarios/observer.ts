@@ -4,11 +4,15 @@
  */
 import type { ObjectEvent } from '../../checks/invariants/observed.js'
 import { registryEvents, registryWatch } from '../../checks/invariants/registry-events.js'
+import { createStoreClient, type StoreClient } from '../../store/client.js'
 import type { ScenarioContext } from '../scenario-context.js'
 
 /** Calls `observe` with every change, from the first revision until the simulation ends. */
-export function observeObjects({ context, storeOf }: ScenarioContext, observe: (event: ObjectEvent) => void): void {
-  const store = storeOf(context)
+export function observeObjects(
+  { context, replicas }: ScenarioContext,
+  observe: (event: ObjectEvent) => void,
+  store: StoreClient = createStoreClient(context, replicas),
+): void {
   context.spawn('observer', async () => {
     for await (const item of store.watch({ ...registryWatch, startRevision: 1 }, { signal: context.signal }))
       for (const event of registryEvents(item, context.clock.monotonic())) observe(event)

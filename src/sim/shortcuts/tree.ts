@@ -1,4 +1,4 @@
-import type { ControllerSettings } from '../../controllers/framework/settings.js'
+import type { Gates } from '../../api/gates/history.js'
 import type { StartSpec } from '../../kernel/host.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import { withSettings } from '../settings.js'
@@ -7,7 +7,7 @@ function settingsOf({ entry, config }: StartSpec): object | undefined {
   if (entry === 'apiserver') return { trustsOwnStatus: true }
   if (entry === 'kubelet') return { skipsLastStatuses: true }
   if (entry !== 'controller') return undefined
-  const { gatesOff = [] } = config as ControllerSettings
+  const { gatesOff = [] } = config as Gates
   // Nothing reads status.terminatingReplicas, and each pod would change it twice in two objects.
   return { gatesOff: [...gatesOff, 'DeploymentReplicaSetTerminatingReplicas'] }
 }
