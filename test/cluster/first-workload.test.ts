@@ -37,7 +37,6 @@ t.test('a start that fails before its actors leaves no thread', async (t) => {
 const chains = {
   'StatefulSet with a claim': ['statefulset', 'persistentvolume-binder'],
   'Deployment with an ephemeral volume': ['deployment', 'ephemeral-volume', 'persistentvolume-binder'],
-  CronJob: ['cronjob', 'job'],
 }
 
 for (const [kind, chain] of Object.entries(chains))

@@ -1,5 +1,5 @@
 import { limits } from '../../base/limits.js'
-import { cronJobs, jobs, pods } from '../../client/resources.js'
+import { jobs, pods } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const jobDefinition = {
@@ -9,5 +9,4 @@ export const jobDefinition = {
     { resource: pods, has: 'metadata.finalizers', equals: 'batch.kubernetes.io/job-tracking' },
     { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true },
   ],
-  hints: [{ resource: cronJobs }],
 } as const satisfies ControllerDefinition
