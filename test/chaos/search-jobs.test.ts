@@ -5,6 +5,7 @@ import { sleep } from '../../src/base/clock.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { search } from '../../src/chaos/search/search.js'
 import { reasonForOneJob } from '../../src/chaos/search/sharing.js'
+import { JobCost } from '../../src/checks/search/load.js'
 import { scriptedStage } from './scripted-stage.js'
 
 const planWith = (client, more = {}) =>
@@ -134,4 +135,18 @@ t.test('what tries would share', async (t) => {
     reasonForOneJob(planWith({}, { probes: [{ name: 'web', check: { type: 'http', url: 'http://localhost' } }] }), 'oci', []),
     /"url"/,
   )
+})
+
+t.test('a quiet moment does not hide what a job costs', async (t) => {
+  let [now, idle] = [5_000, 0]
+  const cost = new JobCost({ idleShare: () => idle }, { monotonic: () => now })
+  const after = (ms, jobs, idleShare) => {
+    now += ms
+    idle = idleShare
+    return cost.sample(jobs)
+  }
+  t.equal(after(0, 1, 0), 1, 'nothing is known yet')
+  t.equal(after(10_000, 1, 0.75), 0.25)
+  t.equal(after(10_000, 2, 0.5), 0.25)
+  t.equal(after(10_000, 2, 1), 0.15)
 })

@@ -35,3 +35,28 @@ export class Load {
     return Math.min(share, this.#average) >= idleShareNeeded && ageMs < 3 * windowMs
   }
 }
+
+/** What a job has cost so far, with the starts of its clusters. The present load can hide that, because a fault makes clients wait. */
+export class JobCost {
+  readonly #machine: Machine
+  readonly #clock: Clock
+  #sampledAt: number | undefined
+  #busyMs = 0
+  #jobMs = 0
+
+  constructor(machine: Machine, clock: Clock) {
+    this.#machine = machine
+    this.#clock = clock
+  }
+
+  /** Takes the number of jobs since the last call. Returns one job's average share of the cores since the first call. */
+  sample(jobs: number): number {
+    const now = this.#clock.monotonic()
+    const elapsedMs = now - (this.#sampledAt ?? now)
+    this.#sampledAt = now
+    const idleShare = this.#machine.idleShare()
+    if (elapsedMs > 0) this.#busyMs += elapsedMs * (1 - idleShare)
+    this.#jobMs += elapsedMs * jobs
+    return this.#jobMs > 0 ? this.#busyMs / this.#jobMs : 1
+  }
+}

@@ -20,6 +20,7 @@ import { send } from '../socket/client.js'
 import { deploy, enablePowerLoss, separateClients } from './chaos-deploy.js'
 import { note } from './chaos-progress.js'
 import { rolloutMsDefault } from './chaos-rollout.js'
+import { startInTurn } from './chaos-starts.js'
 
 interface PlanRunOptions {
   readonly mayIdle: boolean
@@ -62,12 +63,9 @@ interface EphemeralCluster extends PlanCluster {
   hasMissedNetwork(): boolean
 }
 
-/** A start keeps the cores busy, and chooses ports before it listens on them. So clusters start one after another. */
-let lastStart: Promise<unknown> = Promise.resolve()
-
 function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<Cluster> {
   const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', startTimeout, sharesThreads, isSide } = options
-  const starting = lastStart.then(() => {
+  return startInTurn(isSide === true, signal, () => {
     // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
     const [cancelStart, started] = [new AbortController(), new AbortController()]
     signal.throwIfAborted()
@@ -79,8 +77,6 @@ function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<C
       ...(sharesThreads && { sharedThreads: ['controller', 'scheduler'], spares: 0 }),
     } as ClusterOptions).finally(() => started.abort())
   })
-  lastStart = starting.catch(() => {})
-  return starting
 }
 
 /** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */

@@ -2,7 +2,7 @@
 import { freemem } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import type { SideJobs } from '../../chaos/search/job-pool.js'
-import { Load } from '../../checks/search/load.js'
+import { JobCost, Load } from '../../checks/search/load.js'
 import { measureRunQueue, readMachine } from '../../hunt/drivers/machine.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
 import { note } from './chaos-progress.js'
@@ -24,10 +24,13 @@ function onLimit(jobsMax: number, reason: string): void {
 export function sideJobs(jobs: number | undefined, open: SideJobs['open']): (obstacle: string | undefined) => SideJobs | undefined {
   const [machine, clock, freeBefore] = [readMachine(), createSystemClock(), freemem()]
   const load = new Load(machine, clock)
+  const cost = new JobCost(readMachine(), clock)
   function hasRoom(opened: number): boolean {
     const jobBytes = Math.max(jobBytesMin, (freeBefore - freemem()) / opened)
     // The next job will cost as much as each of the others. The memory of one more stays free.
-    return (opened + 2) * jobBytes <= machine.freeBytes && load.takeRoom(1 - (busyShareMax * opened) / (opened + 1))
+    const fitsOnAverage = (opened + 1) * cost.sample(opened) <= busyShareMax
+    const fitsNow = load.takeRoom(1 - (busyShareMax * opened) / (opened + 1))
+    return (opened + 2) * jobBytes <= machine.freeBytes && fitsOnAverage && fitsNow
   }
   return (obstacle) => {
     if (jobs === 1) return undefined
