@@ -11,5 +11,8 @@ export function runOnJobThread(spec: RunSpec, scenario?: Scenario): Promise<RunR
   return executeRun(spec, { turn: nextTurn, scenario })
 }
 
-/** The bundle has its own CodedError class, so its errors must leave it as data. */
+/**
+ * The bundle has its own CodedError class, so its errors must leave it as data.
+ * @public simulate.ts calls it in the bundle, where knip cannot follow it.
+ */
 export const simulate = asJob(runOnJobThread)
