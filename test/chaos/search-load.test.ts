@@ -28,7 +28,8 @@ async function overload(t, jobs) {
   const flags = `--random --budget 8m --ephemeral --runtime sim --nodes 1 --manifests web.json --faults pod-kill --jobs ${jobs} --json`
   const search = start(process.execPath, main, 'chaos', 'run', 'plan.json', ...flags.split(' '))
   const ended = Promise.all([json(search.stdout), once(search, 'close')])
-  const verdict = jobs === 1 ? /\] (passed|failed|inconclusive)/ : /\] \(try 2\) (passed|failed|inconclusive)/
+  // Beside another try, the overload cancels the run. The search then says that it does not count.
+  const verdict = jobs === 1 ? /\] (passed|failed|inconclusive)/ : /\(try 2\) (passed|failed|does not count)/
   let hogs = []
   for await (const line of createInterface(search.stderr)) {
     t.comment(line)
