@@ -4,10 +4,10 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../base/errors.js'
 import type { ConfigFile } from '../cluster/config/config-file.js'
@@ -66,10 +66,18 @@ export async function commandSocket(name: string): Promise<string> {
   // All users share the namespace of pipes, so the name must be unpredictable.
   if (process.platform === 'win32') return `\\\\.\\pipe\\troupe-${name}-${randomUUID()}`
   // Containers that share the directory can have the same pid.
-  const file = join(`troupe-${process.getuid?.()}`, `${name}-${randomBytes(3).toString('hex')}.sock`)
-  const path = join(Buffer.byteLength(join(tmpdir(), file)) <= 103 ? tmpdir() : '/tmp', file)
-  makeDirectory(dirname(path), 0o700)
-  return path
+  const file = `${name}-${randomBytes(3).toString('hex')}.sock`
+  const folder = `troupe-${process.getuid?.()}`
+  const parent = Buffer.byteLength(join(tmpdir(), `${folder}-XXXXXX`, file)) <= 103 ? tmpdir() : '/tmp'
+  return join(privateFolder(join(parent, folder)), file)
+}
+
+/** Creates the folder. Another user may have taken its name, and then the result is a new folder beside it. */
+function privateFolder(path: string): string {
+  if (!lstatSync(path, { throwIfNoEntry: false })) makeDirectory(path, 0o700)
+  const stats = lstatSync(path)
+  const isPrivate = stats.isDirectory() && stats.uid === process.getuid?.() && (stats.mode & 0o077) === 0
+  return isPrivate ? path : mkdtempSync(`${path}-`)
 }
 
 /** The file with only this cluster's credentials. `kubeconfig` may be a user's file, whose current context is another cluster. */
