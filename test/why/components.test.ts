@@ -1,7 +1,6 @@
 /** `why` names the component whose turn it is, and the fault that stops it, and no other. */
 
 import t from 'tap'
-import type { Injection } from '../../src/chaos/injection.js'
 import * as api from '../../src/client/resources.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { simulate } from '../../src/sim/simulation.js'
@@ -10,6 +9,7 @@ import { playTests, podOf, tools } from '../support/simulated-cluster.js'
 import {
   claimOf,
   classOf,
+  creating,
   has,
   hasReady,
   inNamespace,
@@ -20,6 +20,7 @@ import {
   mounting,
   serviceOf,
   testStall,
+  under,
   volumeOf,
 } from './stalls.js'
 import { workloadOf } from './support.js'
@@ -27,26 +28,6 @@ import { workloadOf } from './support.js'
 t.setTimeout(300_000)
 const seed = process.env.TROUPE_SEED ?? '1'
 
-/** `before` runs without the fault, and `act` with it. */
-function under(fault, says, { before, act, ...rest }) {
-  let injection: Injection
-  return {
-    ...rest,
-    says,
-    async cause(s) {
-      if (before) await before(s).then(() => s.wait(1.5))
-      injection = await s.inject(fault)
-      await act(s)
-    },
-    cure: () => injection.heal(),
-  }
-}
-
-const creating = (type, object, hasProgressed) => ({
-  ask: [type, object.metadata?.name],
-  act: (s) => s.create(type, object),
-  hasProgressed,
-})
 const deleting = (type, object, options?) => ({
   ask: [type, object.metadata?.name],
   before: (s) => s.create(type, object),

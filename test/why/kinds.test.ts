@@ -6,11 +6,15 @@ import {
   apiServices,
   claimOf,
   classOf,
+  clusterRoleBindings,
   has,
   hasReady,
   inNamespace,
   jobOf,
+  label,
   mounting,
+  roleBindings,
+  roles,
   serviceOf,
   templateWith,
   together,
@@ -20,13 +24,8 @@ import { workloadOf } from './support.js'
 
 t.setTimeout(300_000)
 const widgets = api.resourceType('example.com/v1', 'widgets', 'Widget', true)
-const [roles, roleBindings] = ['Role', 'RoleBinding'].map((kind) =>
-  api.resourceType('rbac.authorization.k8s.io/v1', `${kind.toLowerCase()}s`, kind, true),
-)
-const clusterRoleBindings = api.resourceType('rbac.authorization.k8s.io/v1', 'clusterrolebindings', 'ClusterRoleBinding', false)
 const cronJobOf = (spec = {}, podSpec = {}) => ({ spec: { schedule: '* * * * *', jobTemplate: jobOf({}, {}, podSpec), ...spec } })
 const ingressOf = (number) => ({ spec: { defaultBackend: { service: { name: 'x', port: { number } } } } })
-const label = (key) => (s) => s.patch(api.nodes, 'node-1', { metadata: { labels: { [key]: 'yes' } } })
 const serve = (s) => s.create(api.services, serviceOf()).then(() => s.create(api.deployments, workloadOf('x')))
 const hasRun = ({ status }) => status?.lastSuccessfulTime
 
@@ -194,6 +193,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     const conditions = [
       { ...ready, status: 'True', lastTransitionTime },
       { type: 'Degraded', status: 'False' },
+      ...['Notified', 'Unsealed', 'UnitsReady', 'NoError', 'NotDegraded'].map((type) => ({ type, status: 'True' })),
     ]
     t.match(await withStatus({ conditions }), /created Widget x\n\n.*no rule applies/)
   },
@@ -250,5 +250,31 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await s.wait(1)
     t.strictSame(await Promise.all(rules[1].resources.map(ask)), before)
     t.match(await s.why(api.deployments, 'x'), 'api-error fault', 'an administrator does')
+  },
+
+  async 'all rights in a namespace show nothing outside it'(t, given) {
+    const [s, other] = [await inNamespace(given), await inNamespace(given)]
+    const [metadata, subjects] = [{ name: 'tenant' }, [{ kind: 'User', name: 'tenant' }]]
+    await s.create(api.clusterRoles, { metadata, rules: [{ verbs: ['get'], nonResourceURLs: ['/debug/troupe/why'] }] })
+    await s.create(clusterRoleBindings, { metadata, roleRef: { kind: 'ClusterRole', name: 'tenant' }, subjects })
+    await s.create(roleBindings, { roleRef: { kind: 'ClusterRole', name: 'cluster-admin' }, subjects })
+    const ask = (type) =>
+      given.client.raw({
+        method: 'GET',
+        path: `/debug/troupe/why?object=${type}/x&namespace=${s.namespace}`,
+        headers: { 'impersonate-user': 'tenant' },
+      })
+    const container = { ports: [{ containerPort: 80, hostPort: 80 }] }
+    await other.create(api.pods, podOf('private', container))
+    await s.wait(1)
+    await s.create(api.pods, podOf('x', container))
+    const scaleTargetRef = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', name: 'private' }
+    await s.create(api.horizontalPodAutoscalers, { spec: { maxReplicas: 2, scaleTargetRef } })
+    await s.wait(2)
+    t.match(await s.why(api.pods, 'x'), 'private holds hostPort')
+    t.notMatch(JSON.stringify(await ask('pod')), /private|node-1/)
+    const before = await ask('hpa')
+    await s.create(api.storageClasses, classOf('private'))
+    t.strictSame(await ask('hpa'), before, 'not even whether a cluster-scoped object exists')
   },
 })

@@ -1,5 +1,6 @@
 /** `why` on threads: outside clients, authorization, two API servers and their restarts, a chaos run and the command. */
 
+import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -176,6 +177,24 @@ t.test('add-ons and faults on threads', { timeout: 300_000 }, async (t) => {
   const { id } = await cluster.chaos.inject(pause('store-1'))
   await t.rejects(cluster.why('deploy/x'), { code: 'DeadlineExceeded', message: /store-1 is paused/ })
   await cluster.chaos.heal(id)
+})
+
+t.test('a paused DNS server', { timeout: 300_000, skip: process.platform !== 'linux' && 'needs Linux' }, async (t) => {
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'process', replicas: 1 })
+  const { endpoints, ports } = await until('DNS has an address', async () =>
+    (await cluster.client.list('endpointslices', { namespace: 'kube-system' })).find(({ metadata }) => metadata.name === 'kube-dns'),
+  )
+  const resolver = new Resolver({ timeout: 1000, tries: 1 })
+  resolver.setServers([`${endpoints[0].addresses[0]}:${ports[0].port}`])
+  const resolves = () => resolver.resolveCname('x.default.svc.cluster.local').then(Boolean, () => false)
+  const { id } = await cluster.chaos.inject({ type: 'pause', actors: ['dns'] })
+  const spec = { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' }
+  await cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'x' }, spec })
+  t.match(formatExplanation(await cluster.why('svc/x')), /out-of-date DNS records\n.*dns is paused/)
+  t.notOk(await resolves())
+  await cluster.chaos.heal(id)
+  await until('the name resolves', resolves)
+  t.equal((await cluster.why('svc/x')).blockers, undefined)
 })
 
 t.test('troupe why', { timeout: 300_000 }, async (t) => {

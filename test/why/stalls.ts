@@ -1,8 +1,8 @@
 /** Tests a stated cause by removing it. Progress is read from the objects, never from `why`. */
 import { formatExplanation } from '../../src/api/causes/format.js'
-import { inject } from '../../src/chaos/injection.js'
+import { type Injection, inject } from '../../src/chaos/injection.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
-import { namespaces, type ResourceType, resourceType } from '../../src/client/resources.js'
+import { namespaces, nodes, type ResourceType, resourceType } from '../../src/client/resources.js'
 import { isNotFound } from '../../src/client/status-error.js'
 import type { Loose } from '../support/resource-harness.js'
 import { podOf, type Tools } from '../support/simulated-cluster.js'
@@ -118,3 +118,30 @@ export const webhookOf = (namespace, operation) => ({
     },
   ],
 })
+
+/** `before` runs without the fault, and `act` with it. */
+export function under(fault, says, { before, act, ...rest }) {
+  let injection: Injection
+  return {
+    ...rest,
+    says,
+    async cause(s) {
+      if (before) await before(s).then(() => s.wait(1.5))
+      injection = await s.inject(fault)
+      await act(s)
+    },
+    cure: () => injection.heal(),
+  }
+}
+
+export const creating = (type, object, hasProgressed) => ({
+  ask: [type, object.metadata?.name],
+  act: (s) => s.create(type, object),
+  hasProgressed,
+})
+
+export const [roles, roleBindings] = ['Role', 'RoleBinding'].map((kind) =>
+  resourceType('rbac.authorization.k8s.io/v1', `${kind.toLowerCase()}s`, kind, true),
+)
+export const clusterRoleBindings = resourceType('rbac.authorization.k8s.io/v1', 'clusterrolebindings', 'ClusterRoleBinding', false)
+export const label = (key) => (s) => s.patch(nodes, 'node-1', { metadata: { labels: { [key]: 'yes' } } })

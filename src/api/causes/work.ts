@@ -11,8 +11,8 @@ export interface Work {
   readonly kinds: readonly string[]
   /** Set if the work is due after an interval, or at a time of day. */
   readonly due?: 'interval' | 'time'
-  /** The API faults that have hit such requests of the component, or of the activator that has to wake it. */
-  readonly hits?: readonly { readonly actor: string; readonly id: string }[]
+  /** The API faults that have hit such requests of the component or of the activator, or the elector's requests for a `lease`. */
+  readonly hits?: readonly { readonly actor: string; readonly id: string; readonly lease?: string }[]
 }
 
 export interface AwaitingBlocker extends Blocker {
@@ -25,6 +25,9 @@ export interface AwaitingBlocker extends Blocker {
 export interface AwaitingExplanation extends Explanation {
   readonly blockers?: readonly AwaitingBlocker[]
 }
+
+/** Stands for every kind in `kinds`. */
+export const anyKind = '*'
 
 export const workOf = (component: string, ...kinds: string[]): Work[] => [{ component, kinds }]
 

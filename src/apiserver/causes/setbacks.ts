@@ -1,10 +1,11 @@
 /** The requests of Troupe's components that were refused, or hit by an API fault. Most leave no trace in any object. */
 import type { Refusal } from '../../api/causes/blockers/inquiry.js'
 import type { ObjectName } from '../../api/causes/explanation.js'
-import { activatorName, type Work } from '../../api/causes/work.js'
+import { activatorName, anyKind, type Work } from '../../api/causes/work.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { Clock } from '../../base/clock.js'
+import { electorName } from '../../client/leadership.js'
 import type { FaultRequest } from '../faults/selector.js'
 
 type Request = Pick<FaultRequest, 'incoming' | 'info'>
@@ -50,9 +51,13 @@ export class Setbacks {
   hitsOn({ component, kinds }: Work, object: ObjectName): NonNullable<Work['hits']> {
     const concerns = ({ kind, namespace, name }: Hit): boolean =>
       (!namespace || !object.namespace || namespace === object.namespace) &&
-      (kind === object.kind ? !name || name === object.name : kinds.includes(kind))
-    const hits = [...this.#hits.values()].filter((hit) => (hit.actor.startsWith(component) || hit.actor === activatorName) && concerns(hit))
-    return [...new Map(hits.map(({ actor, id }) => [`${actor} ${id}`, { actor, id }])).values()]
+      (kind === object.kind ? !name || name === object.name : kinds.includes(kind) || kinds.includes(anyKind))
+    const hits = [...this.#hits.values()].flatMap((hit) => {
+      const { actor, id, name } = hit
+      if (actor === electorName) return { actor, id, lease: name }
+      return (actor.startsWith(component) || actor === activatorName) && concerns(hit) ? { actor, id } : []
+    })
+    return [...new Map(hits.map((hit) => [JSON.stringify(hit), hit])).values()]
   }
 
   #objectOf(info: Request['info']): ObjectName {

@@ -12,14 +12,27 @@ import type { ApiCall } from '../pipeline/request.js'
 import type { RequestScope } from '../resource/request-scope.js'
 import type { Setbacks } from './setbacks.js'
 
+const kindOf = ({ registry }: RequestScope, { group, kind }: Type): Kind | undefined =>
+  [...registry.kinds()].find((one) => one.group === group && one.kind === kind)
+
 /** A kind that is no longer served can be read only by a user who may read every resource of its group. */
-function resourceOfType({ registry }: RequestScope, { group, kind }: Type): GroupResource {
-  return { group, resource: [...registry.kinds()].find((one) => one.group === group && one.kind === kind)?.plural ?? '*' }
+const resourceOfType = (scope: RequestScope, type: Type): GroupResource => ({
+  group: type.group,
+  resource: kindOf(scope, type)?.plural ?? '*',
+})
+
+/**
+ * The namespace in which a request for the object would be authorized. A reference to a cluster-scoped object can come with its
+ * referrer's namespace, whose roles must not count.
+ */
+function namespaceOf(scope: RequestScope, object: ObjectName): string {
+  if (object.group === '' && object.kind === 'Namespace') return object.name
+  return kindOf(scope, object)?.namespaced === false ? '' : object.namespace
 }
 
 export async function may(scope: RequestScope, { user }: ApiCall, verb: 'get' | 'list', object: ObjectName): Promise<boolean> {
-  const { namespace, name } = object
-  return retryWhenResolved(() => scope.authorize({ user, verb, ...resourceOfType(scope, object), namespace, name }))
+  const request = { user, verb, ...resourceOfType(scope, object), namespace: namespaceOf(scope, object), name: object.name }
+  return retryWhenResolved(() => scope.authorize(request))
 }
 
 /** `historiesOf` resolves with undefined if the user may not get the object. `skip` is told of each other read that was forbidden. */

@@ -1,5 +1,6 @@
 /** The state of Troupe's components and the faults in force, for `troupe why`. Reading it sends no message, so a paused actor is no obstacle. */
 import type { Clock } from '../../base/clock.js'
+import type { Election } from '../../client/leadership.js'
 import type { FaultSpec } from '../../kernel/faults.js'
 import type { FaultHost } from '../../kernel/host.js'
 import type { Supervisor, TreeNode } from '../../kernel/supervision/supervisor.js'
@@ -16,8 +17,8 @@ export interface Component extends Pick<TreeNode, 'name' | 'state' | 'dormant' |
   readonly role: string
   readonly specs: readonly FaultSpec[]
   readonly hang: NamedFault | undefined
-  /** It works only while its host holds a Lease. */
-  readonly isElected: boolean
+  /** The name of the Lease that its host must hold for it to work. */
+  readonly lease: string | undefined
 }
 
 export interface ComponentStates {
@@ -53,13 +54,13 @@ export function createComponents(supervisor: () => Supervisor | undefined, host:
     },
     states() {
       const starts = (supervisor()?.workers() ?? []).map(({ spec }) => spec.start)
-      const elected = new Set(starts.flatMap(({ name, config }) => ((config as { election?: unknown } | undefined)?.election ? name : [])))
+      const leases = new Map(starts.map(({ name, config }) => [name, (config as { election?: Election } | undefined)?.election?.name]))
       const components = workersIn(supervisor()?.tree()).map((node) => ({
         ...node,
         role: node.role ?? '',
         specs: host.faultsOf?.(node.name) ?? [],
         hang: hangOf(node),
-        isElected: elected.has(node.name),
+        lease: leases.get(node.name),
       }))
       return { components, faults: [...faults] }
     },

@@ -6,7 +6,7 @@ import type { AwaitingBlocker, AwaitingExplanation, Work } from '../../api/cause
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import type { ComponentStates, Components } from './components.js'
-import { impairment, impairmentsOf, outageOf } from './impairments.js'
+import { asNote, impairment, impairmentsOf, outageOf } from './impairments.js'
 
 /** The default time limit during an outage, in which an answer is unlikely. */
 const outageTimeoutMs = 3000
@@ -63,8 +63,6 @@ function resolve({ awaits = [], isRoutine, ...blocker }: AwaitingBlocker, states
   const more = (blocker.more ?? 0) + causes.length - shown.length
   return [{ ...blocker, stuck: blocker.stuck || blockers.some(({ stuck }) => stuck), blockers, ...(more > 0 && { more }) }]
 }
-
-const asNote = (blocker: Blocker): Blocker => ({ ...blocker, stuck: false, blockers: blocker.blockers.map(asNote) })
 
 function absence({ component }: Work, skipped: Set<string>): Blocker[] {
   if (component.startsWith('kubelet-')) {

@@ -21,29 +21,38 @@ export function impairment(name: string, reason: string, text: string, fault?: P
   }
 }
 
+export const asNote = (blocker: Blocker): Blocker => ({ ...blocker, stuck: false, blockers: blocker.blockers.map(asNote) })
+
 export function impairmentsOf(states: ComponentStates, component: Component, work: Work): Blocker[] {
   const server = apiServerOf(states)
-  const found = [
+  return [
     ...ownImpairments(states, component),
     ...clockFaults(states, component, work),
     ...(server ? [...linkFaults(states, component, server), ...apiFaults(states, component, server, work)] : []),
+    ...activatorImpairments(states, component, work),
+    ...electorImpairments(states, component, work),
   ]
-  const needs = (other: Component | undefined, text: string): void => {
-    const blockers = other ? impairmentsOf(states, other, { ...work, component: other.name }) : []
-    if (blockers.length > 0)
-      found.push({ ...impairment(component.name, 'ComponentWaiting', text), stuck: blockers.some(({ stuck }) => stuck), blockers })
-  }
-  if (component.dormant && ['controller', 'addon'].includes(component.role))
-    needs(
-      states.components.find(({ name }) => name === activatorName),
-      'is dormant until the activator wakes it',
-    )
-  if (component.isElected)
-    needs(
-      states.components.find(({ role }) => role === 'elector'),
-      "works only while its host holds the leader's Lease",
-    )
-  return found
+}
+
+const waiting = ({ name }: Component, text: string, blockers: readonly Blocker[]): Blocker[] =>
+  blockers.length > 0 ? [{ ...impairment(name, 'ComponentWaiting', text), stuck: blockers.some(({ stuck }) => stuck), blockers }] : []
+
+function activatorImpairments(states: ComponentStates, component: Component, work: Work): Blocker[] {
+  const activator = states.components.find(({ name }) => name === activatorName)
+  if (!activator || !component.dormant || !['controller', 'addon'].includes(component.role)) return []
+  return waiting(component, 'is dormant until the activator wakes it', impairmentsOf(states, activator, work))
+}
+
+function electorImpairments(states: ComponentStates, component: Component, work: Work): Blocker[] {
+  const elector = states.components.find(({ role }) => role === 'elector')
+  if (!elector || !component.lease) return []
+  // The request that creates a Lease has no name in its path.
+  const hits = work.hits?.filter(({ lease }) => lease === component.lease || lease === '') ?? []
+  const blockers = impairmentsOf(states, elector, { component: elector.name, kinds: [], hits })
+  // A paused elector grants no term, but it ends none either.
+  if (!component.dormant && blockers.every(({ reason }) => reason === 'ComponentPaused'))
+    return waiting(component, 'cannot become the leader, but works on if it already is', blockers.map(asNote))
+  return waiting(component, "works only while its host holds the leader's Lease", blockers)
 }
 
 /** What keeps every request from being served. */

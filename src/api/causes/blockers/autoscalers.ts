@@ -31,6 +31,15 @@ const autoscalerWork: Work[] = [
   { component: 'horizontal-pod-autoscaler-controller', kinds: ['Deployment', 'StatefulSet'], due: 'interval' },
 ]
 
+/** The API group that failed, by the reason of the autoscaler's condition. */
+const metricsGroups: ReadonlyMap<string, string> = new Map([
+  ['FailedGetResourceMetric', 'metrics.k8s.io'],
+  ['FailedGetContainerResourceMetric', 'metrics.k8s.io'],
+  ['FailedGetPodsMetric', 'custom.metrics.k8s.io'],
+  ['FailedGetObjectMetric', 'custom.metrics.k8s.io'],
+  ['FailedGetExternalMetric', 'external.metrics.k8s.io'],
+])
+
 export const autoscalerRule: Rule<HorizontalPodAutoscaler> = async (inquiry, autoscaler, object) => {
   const name = targetOf(autoscaler)
   const isStored = inquiry.types().some(({ group, kind }) => group === name.group && kind === name.kind)
@@ -44,7 +53,10 @@ export const autoscalerRule: Rule<HorizontalPodAutoscaler> = async (inquiry, aut
     .flatMap((metric) => pods.flatMap((pod) => missingRequest(metric, pod)).slice(0, 1))
     .map((message): Finding => ({ object, reason: 'MissingRequest', message, stuck: true }))
   const found = [...requests, ...(await scaledRule(inquiry, target, name))]
-  return found.some(({ stuck }) => stuck) ? found : [...(await failures(inquiry, autoscaler, object)), ...found]
+  const reported = await failures(inquiry, autoscaler, object)
+  // Its conditions repeat what is stuck, but a lack of metrics can have a second cause.
+  if (found.some(({ stuck }) => stuck)) return [...found, ...reported.filter(({ reason }) => metricsGroups.has(reason))]
+  return [...reported, ...found]
 }
 
 /** For a workload that autoscalers may target. */
@@ -90,15 +102,13 @@ const failures: Rule<HorizontalPodAutoscaler> = async (inquiry, autoscaler, obje
 
 /** The add-on serves resource metrics, unless an APIService points to another server. */
 async function metricsSource(inquiry: Inquiry, reason: string): Promise<Pick<Finding, 'awaits' | 'blockers'>> {
-  if (!reason.endsWith('Metric')) return {}
-  const prefix = reason.includes('Resource') ? '' : reason.includes('External') ? 'external.' : 'custom.'
-  const servers =
-    (await inquiry.list<APIService>(apiServiceType, ''))?.filter(({ spec }) => spec?.service && spec.group === `${prefix}metrics.k8s.io`) ??
-    []
+  const group = metricsGroups.get(reason)
+  if (!group) return {}
+  const servers = (await inquiry.list<APIService>(apiServiceType, ''))?.filter(({ spec }) => spec?.service && spec.group === group) ?? []
   const blockers = await followAll(inquiry, apiServiceType, servers)
-  return blockers.length > 0
-    ? { blockers }
-    : { awaits: [...autoscalerWork, ...(servers.length === 0 && !prefix ? workOf('metrics-addon') : [])] }
+  if (blockers.length > 0) return { blockers }
+  const needsAddon = servers.length === 0 && group === 'metrics.k8s.io'
+  return { awaits: needsAddon ? [...autoscalerWork, ...workOf('metrics-addon')] : autoscalerWork }
 }
 
 function missingRequest({ resource, containerResource }: MetricSpec, { metadata, spec }: Pod): string[] {

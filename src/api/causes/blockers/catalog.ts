@@ -1,10 +1,12 @@
 /** The rules for each kind. */
+import { anyKind, workOf } from '../work.js'
 import { bindingRule, certificateRequestRule, clusterRoleRule, namespaceRule, podCertificateRule, quotaRule, secretRule } from './access.js'
 import { autoscalerRule, scaledRule } from './autoscalers.js'
-import { claimRule, expansionRule } from './claims.js'
+import { attributesRule, expansionRule } from './claim-changes.js'
+import { claimRule } from './claims.js'
 import { reportedBy } from './conditions.js'
 import { daemonSetRule, excludedNodesRule } from './daemon-sets.js'
-import { resourceClaimRule } from './devices.js'
+import { deviceTaintRule, resourceClaimRule } from './devices.js'
 import { budgetRule, drainRule, evictionRule } from './drains.js'
 import { endpointSliceRule, endpointsRule, serviceEndpointsRule } from './endpoints.js'
 import { apiServiceRule, definitionRule, policyBindingRule, policyRule, webhooksRule } from './extensions.js'
@@ -44,7 +46,7 @@ export const ownRules: Rules = {
   '/Namespace': [namespaceRule],
   '/Node': [drainRule, nodeUpkeepRule],
   '/PersistentVolume': [volumeRule],
-  '/PersistentVolumeClaim': [expansionRule],
+  '/PersistentVolumeClaim': [expansionRule, attributesRule],
   '/Pod': [failureRule, evictionRule, runningPodRule],
   '/ReplicationController': [scaledRule],
   '/Secret': [secretRule],
@@ -66,11 +68,13 @@ export const ownRules: Rules = {
   'certificates.k8s.io/PodCertificateRequest': [podCertificateRule],
   'discovery.k8s.io/EndpointSlice': [endpointSliceRule],
   'networking.k8s.io/Ingress': [ingressRule],
-  'networking.k8s.io/ServiceCIDR': [reportedBy('service-cidr-controller', 'Ready')],
+  'networking.k8s.io/ServiceCIDR': [reportedBy(workOf('service-cidr-controller'), 'Ready')],
   'policy/PodDisruptionBudget': [budgetRule],
   'rbac.authorization.k8s.io/ClusterRole': [clusterRoleRule],
   'rbac.authorization.k8s.io/ClusterRoleBinding': [bindingRule],
   'rbac.authorization.k8s.io/RoleBinding': [bindingRule],
-  'resource.k8s.io/DeviceTaintRule': [reportedBy('device-taint-eviction-controller', 'EvictionInProgress')],
-  'storagemigration.k8s.io/StorageVersionMigration': [reportedBy('storage-version-migrator-controller', 'Succeeded', 'Failed')],
+  'resource.k8s.io/DeviceTaintRule': [deviceTaintRule],
+  'storagemigration.k8s.io/StorageVersionMigration': [
+    reportedBy(workOf('storage-version-migrator-controller', anyKind), 'Succeeded', 'Failed'),
+  ],
 }

@@ -1,7 +1,7 @@
 /** What an object reports about itself, for kinds without a rule. A custom resource's status can have any shape. */
 import type { ApiObject } from '../../meta/object.js'
 import type { ObjectName } from '../explanation.js'
-import { workOf } from '../work.js'
+import type { Work } from '../work.js'
 import {
   apps,
   core,
@@ -10,6 +10,7 @@ import {
   followAll,
   type Inquiry,
   isOverdue,
+  lastSeenMs,
   owned,
   type Rule,
   unobserved,
@@ -20,7 +21,8 @@ type Fields = Readonly<Record<string, unknown>>
 type Condition = Readonly<Record<'type' | 'status' | 'reason' | 'message' | 'lastTransitionTime', string>>
 
 /** Kubernetes leaves the polarity of a condition to its author, so these follow common usage. */
-const badIfTrue = /^(Not|Un)[A-Za-z]|(Failed|Failure|Error|Degraded|Stalled|Dangling|Denied|Invalid|Conflicted)$/
+const troubles =
+  /(Failed|Failure|Error|Degraded|Stalled|Dangling|Denied|Invalid|Conflicted|Un(available|healthy|reachable|ready|schedulable))$/
 const badIfFalse = /(Ready|Available|Healthy|Synced|Succeeded|Accepted|Established|Programmed|ResolvedRefs|Scheduled|Reconciled)$/
 /** With the status False, these say that nothing is going on. */
 const activities = /(ing|InProgress|Paused|Suspended)$/
@@ -31,6 +33,9 @@ const dependentTypes = [
   { group: 'batch', kind: 'Job' },
   ...['Pod', 'PersistentVolumeClaim'].map(core),
 ]
+
+/** Degraded and NotReady are, but NoError is not. */
+const isBadIfTrue = (type: string): boolean => (/^Not?[A-Z]/.test(type) ? badIfFalse.test(type) : troubles.test(type))
 
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {})
 const itemsOf = (value: unknown): Fields[] => (Array.isArray(value) ? value.map(fieldsOf) : [])
@@ -62,7 +67,7 @@ export const conditionsRule: Rule<ApiObject> = async (inquiry, target, object) =
       reason: 'Condition',
       message: withDetail(`has the condition ${type}=${status}${reason && ` (${reason})`}`, message),
     }
-    if (badIfTrue.test(type)) return status === 'True' ? { ...finding, stuck: true } : []
+    if (isBadIfTrue(type)) return status === 'True' ? { ...finding, stuck: true } : []
     if (status === 'True' || !type || activities.test(type)) return []
     if (badIfFalse.test(type)) return { ...finding, stuck: isOverdue(inquiry, lastTransitionTime || target.metadata.creationTimestamp) }
     return isReady ? [] : { ...finding, reason: 'OtherCondition' }
@@ -71,17 +76,11 @@ export const conditionsRule: Rule<ApiObject> = async (inquiry, target, object) =
 
 /** For a kind whose controller has finished when it has set a condition of one of these types. */
 export const reportedBy =
-  (controller: string, ...types: string[]): Rule<ApiObject> =>
+  (awaits: readonly Work[], ...types: string[]): Rule<ApiObject> =>
   async (inquiry, target, object) => {
     if (conditionsOf(target).some(({ type }) => types.includes(type))) return conditionsRule(inquiry, target, object)
-    return [
-      {
-        object,
-        reason: 'Incomplete',
-        message: `waits for ${controller} to set its condition ${types.join(' or ')}`,
-        awaits: workOf(controller),
-      },
-    ]
+    const message = `waits for ${awaits[0]?.component} to set its condition ${types.join(' or ')}`
+    return [{ object, reason: 'Incomplete', message, awaits }]
   }
 
 export const fallbackRule: Rule<ApiObject> = async (inquiry, target, object) => {
@@ -108,10 +107,7 @@ const statusRule: Rule<ApiObject> = async (inquiry, target, object) => {
 /** The last recent Warning of each reason, unless the object has become ready since. */
 export async function warningsOf(inquiry: Inquiry, target: ApiObject, object: ObjectName): Promise<Finding[]> {
   const sinceMs = Math.max(inquiry.nowMs - recentMs, Date.parse(readinessOf(target)?.lastTransitionTime ?? '') || 0)
-  const warnings = (await eventsOf(inquiry, target)).filter(
-    ({ type, series, lastTimestamp, metadata }) =>
-      type === 'Warning' && Date.parse(series?.lastObservedTime ?? lastTimestamp ?? metadata.creationTimestamp ?? '') > sinceMs,
-  )
+  const warnings = (await eventsOf(inquiry, target)).filter((event) => event.type === 'Warning' && lastSeenMs(event) > sinceMs)
   return [...new Map(warnings.map(({ reason, message }) => [reason, message]))]
     .slice(-warningsMax)
     .map(([reason, message]) => ({ object, reason: 'Warning', message: withDetail(`had the Warning event ${reason}`, message) }))

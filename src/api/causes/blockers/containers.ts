@@ -1,5 +1,5 @@
 /** Why a container does not start, or does not keep running. */
-import type { ContainerStatus, Pod } from '../../types/core-v1.js'
+import type { ContainerStatus, Event, Pod } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
 import { core, eventsOf, type Finding, type Inquiry, isOverdue, listed, missing, type Rule, withDetail } from './inquiry.js'
 
@@ -21,13 +21,14 @@ export async function failingContainer(inquiry: Inquiry, pod: Pod, status: Conta
     return [{ object, reason: 'CrashLoopBackOff', message: text, stuck: true }]
   }
   if (!/Err|BackOff|Invalid/.test(reason)) return []
-  const blockers = await missingSource(inquiry, message, object)
-  const text = `cannot start container ${name}${reason.includes('Image') ? ` from image ${image}${await missingPullSecrets(inquiry, pod)}` : ''} (${reason})`
+  const blockers = await sourceInError(inquiry, message, object)
+  const origin = reason.includes('Image') ? ` from image ${image}${await missingPullSecrets(inquiry, pod)}` : ''
+  const text = `cannot start container ${name}${origin} (${reason})`
   return blockers ? [{ object, reason, message: withDetail(text, message), stuck: true, blockers }] : []
 }
 
 /** The ConfigMap or Secret that a kubelet's error says is missing. Undefined if it exists by now, so that the error is outdated. */
-export async function missingSource(
+export async function sourceInError(
   inquiry: Inquiry,
   error: string | undefined,
   { namespace }: ObjectName,
@@ -44,10 +45,13 @@ export function exitText({ state, lastState }: ContainerStatus): string {
   return exit ? withDetail(`exited with code ${exit.exitCode} (${exit.reason})`, exit.message) : 'exited'
 }
 
+export const containerEvents = async (inquiry: Inquiry, pod: Pod, { name }: ContainerStatus): Promise<Event[]> =>
+  (await eventsOf(inquiry, pod)).filter(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${name}}`))
+
 /** An exit code does not show that the kubelet killed the container, but the Events of its last run do. */
 async function lastExit(inquiry: Inquiry, pod: Pod, status: ContainerStatus): Promise<string> {
   const exit = status.state?.terminated ?? status.lastState?.terminated
-  const events = (await eventsOf(inquiry, pod)).filter(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${status.name}}`))
+  const events = await containerEvents(inquiry, pod, status)
   const kill = events.findLast(({ reason }) => reason === 'Killing')
   if (kill && !isOverdue(inquiry, kill.lastTimestamp, backoffResetMs) && exit?.reason !== 'OOMKilled') {
     const failure = events.findLast(

@@ -1,9 +1,23 @@
 /** Why a ResourceClaim has no devices. */
+
+import { findCondition } from '../../meta/conditions.js'
 import type { Pod } from '../../types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../types/resource-v1.js'
+import type { DeviceTaintRule } from '../../types/resource-v1alpha3.js'
 import type { ObjectName } from '../explanation.js'
 import { workOf } from '../work.js'
-import { core, type Finding, followAll, followName, type Inquiry, ifMissing, isActive, type Rule } from './inquiry.js'
+import {
+  core,
+  type Finding,
+  followAll,
+  followName,
+  type Inquiry,
+  ifMissing,
+  isActive,
+  type Rule,
+  unobserved,
+  withDetail,
+} from './inquiry.js'
 
 const nameOf = (kind: string, namespace: string, name: string): ObjectName => ({ group: 'resource.k8s.io', kind, namespace, name })
 
@@ -48,4 +62,12 @@ export const podDevicesRule: Rule<Pod> = async (inquiry, pod, object) => {
     }
   }
   return found.filter(({ reason }) => reason !== 'WaitForFirstConsumer')
+}
+
+export const deviceTaintRule: Rule<DeviceTaintRule> = async (inquiry, { metadata, status }, object) => {
+  const awaits = workOf('device-taint-eviction-controller', 'Pod', 'ResourceClaim')
+  const eviction = findCondition(status?.conditions, 'EvictionInProgress')
+  if ((eviction?.observedGeneration ?? 0) < (metadata.generation ?? 1)) return [await unobserved(inquiry, object, awaits)]
+  if (eviction?.status !== 'True') return []
+  return [{ object, reason: 'Incomplete', message: withDetail('has not finished its evictions', eviction.message), awaits }]
 }

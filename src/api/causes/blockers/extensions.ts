@@ -34,18 +34,23 @@ export const webhooksRule: Rule<ValidatingWebhookConfiguration> = async (inquiry
   return found
 }
 
-/** The configurations of the webhook that an error names. */
-export async function webhooksIn(inquiry: Inquiry, error: string): Promise<Finding[]> {
+/** The configurations of the webhook that an error names, or 'outdated' if there is none any more. */
+export async function webhooksIn(inquiry: Inquiry, error: string): Promise<Finding[] | 'outdated'> {
   const [, name] = /webhook "([^"]+)"/.exec(error) ?? []
+  if (!name) return []
   const found: Finding[] = []
-  for (const type of name ? webhookTypes : [])
-    for (const configuration of (await inquiry.list<ValidatingWebhookConfiguration>(type, '')) ?? []) {
+  let seesAll = true
+  for (const type of webhookTypes) {
+    const configurations = await inquiry.list<ValidatingWebhookConfiguration>(type, '')
+    if (!configurations) seesAll = false
+    for (const configuration of configurations ?? []) {
       const webhook = configuration.webhooks?.find((one) => one.name === name)
       if (!webhook) continue
       const blockers = await followService(inquiry, webhook.clientConfig.service)
       found.push({ object: named(type, configuration), reason: 'Webhook', message: `has the webhook ${name}`, blockers })
     }
-  return found
+  }
+  return found.length === 0 && seesAll ? 'outdated' : found
 }
 
 export const apiServiceRule: Rule<APIService> = async (inquiry, apiService, object) => {

@@ -9,8 +9,9 @@ import { ownRules, rules } from './catalog.js'
 import { fallbackRule } from './conditions.js'
 import { fightsOver } from './fights.js'
 import { type ClusterView, type Finding, type Inquiry, named, type Rule } from './inquiry.js'
+import { leftoverRule } from './leftovers.js'
 import { withRefusedWrites } from './refusals.js'
-import { orphanRule, terminationRule } from './termination.js'
+import { terminationRule } from './termination.js'
 
 const examinedMax = 200
 /** The blockers listed for the object in question, and below each blocker. */
@@ -40,7 +41,7 @@ export async function findBlockers(
     const found: Finding[] = []
     for (const rule of target.metadata.deletionTimestamp ? [terminationRule] : rulesFor(name, path.length === 0))
       found.push(...(await rule(inquiry, target as never, name)))
-    return withRefusedWrites(inquiry, found)
+    return path.length === 0 ? withRefusedWrites(inquiry, found) : found
   }
   const writes = await view.writes(object)
   const fights = writes ? fightsOver(writes, stored.metadata.uid, view.nowMs, field) : []
@@ -56,7 +57,7 @@ export async function findBlockers(
 function rulesFor({ group, kind }: ObjectName, isAsked: boolean): readonly Rule<never>[] {
   const [shared = [], own = []] = [rules[`${group}/${kind}`], ownRules[`${group}/${kind}`]]
   if (!isAsked) return shared
-  return [orphanRule, ...(shared.length + own.length > 0 ? [...shared, ...own] : [fallbackRule])]
+  return [leftoverRule, ...(shared.length + own.length > 0 ? [...shared, ...own] : [fallbackRule])]
 }
 
 const awaitsComponent = ({ awaits = [], blockers = [] }: Finding): boolean => awaits.length > 0 || blockers.some(awaitsComponent)

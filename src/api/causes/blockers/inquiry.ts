@@ -106,6 +106,9 @@ export const ifMissing = async (view: ClusterView, name: ObjectName): Promise<Fi
 export const waitingFor = (finding: Finding, blockers: readonly Finding[]): Finding[] =>
   blockers.length > 0 ? [{ ...finding, blockers }] : []
 
+/** The findings and all that they wait for. */
+export const flatten = (findings: readonly Finding[]): Finding[] => findings.flatMap((one) => [one, ...flatten(one.blockers ?? [])])
+
 /** Work that never ends. It is reported only for the object in question, if that waits for nothing else and the component is impaired. */
 export const routine = (object: ObjectName, message: string, awaits: readonly Work[]): Finding => ({
   object,
@@ -121,13 +124,21 @@ export async function followName(inquiry: Inquiry, name: ObjectName): Promise<Fi
   return found === 'forbidden' ? [] : found === 'absent' ? [missing(name)] : inquiry.follow(name, found)
 }
 
-/** In the order in which they were last written. Some clients leave out the object's uid. */
-export async function eventsOf(view: ClusterView, { kind, metadata }: ApiObject): Promise<Event[]> {
-  const events = (await view.list<Event>(core('Event'), metadata.namespace ?? '')) ?? []
+export const lastSeenMs = ({ series, lastTimestamp, metadata }: Event): number =>
+  Date.parse(series?.lastObservedTime ?? lastTimestamp ?? metadata.creationTimestamp ?? '')
+
+/** Some clients leave out the object's uid. Their Event may then be about an earlier object of that name. */
+function isAbout(event: Event, { kind, metadata }: ApiObject): boolean {
+  const about = event.involvedObject
+  if (about?.uid) return about.uid === metadata.uid
+  return about?.kind === kind && about?.name === metadata.name && lastSeenMs(event) >= Date.parse(metadata.creationTimestamp ?? '')
+}
+
+/** In the order in which they were last written. */
+export async function eventsOf(view: ClusterView, target: ApiObject): Promise<Event[]> {
+  const events = (await view.list<Event>(core('Event'), target.metadata.namespace ?? '')) ?? []
   return events
-    .filter(({ involvedObject: about }) =>
-      about?.uid ? about.uid === metadata.uid : about?.kind === kind && about?.name === metadata.name,
-    )
+    .filter((event) => isAbout(event, target))
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
 }
 

@@ -54,6 +54,8 @@ export const heldBy = ({ pod }: PodInfo, reason: string, message: string, closed
   closed,
 })
 
+export const isExtended = (resource: string): boolean => resource.includes('/')
+
 /** `mayLack` names the resources that a node need not advertise. */
 export function capacityObstacles(pod: PodInfo, node: NodeView, mayLack: (resource: string) => boolean): Obstacle[] {
   const ports = pod.hostPorts.flatMap((wanted) =>

@@ -10,7 +10,7 @@ import { claimNames } from '../../volumes/claim-users.js'
 import { affinityObstacles } from './affinity.js'
 import { core, type Finding, type Inquiry, listed, named } from './inquiry.js'
 import { closeAll, layoutOf, type Obstacle } from './layout.js'
-import { capacityObstacles, closure, heldBy, nodeSelectorText, selectionText } from './node-fit.js'
+import { capacityObstacles, closure, heldBy, isExtended, nodeSelectorText, selectionText } from './node-fit.js'
 import { nodeRule } from './nodes.js'
 import { spreadObstacles } from './spread.js'
 
@@ -26,13 +26,13 @@ export async function placementOf(inquiry: Inquiry, pending: Pod): Promise<Place
   if (!layout) return { blockers: selection(pending), outlook: 'unknown' }
   const selected = layout.nodes.filter(({ node }) => matchesRequiredNodeAffinity(pending, node))
   const open = selected.filter(({ node }) => closure(pending, node).length === 0)
-  const fromDevices = await deviceResources(inquiry, pod)
+  const isFromDevices = await deviceResources(inquiry, pod)
   const openSet = new Set(open)
   const obstacles = [
     ...(await volumeObstacles(inquiry, pod, layout.nodes)),
     ...(await affinityObstacles(inquiry, pod, layout)),
     ...spreadObstacles(pod, layout, open),
-    ...open.flatMap((node) => capacityObstacles(pod, node, (resource) => fromDevices.includes(resource))),
+    ...open.flatMap((node) => capacityObstacles(pod, node, isFromDevices)),
   ].filter(({ closed }) => closed.some((node) => openSet.has(node)))
   const found: Finding[] = []
   for (const { finding, holder } of obstacles)
@@ -48,11 +48,12 @@ export async function placementOf(inquiry: Inquiry, pending: Pod): Promise<Place
   }
 }
 
-/** The extended resources that a DeviceClass supplies. */
-async function deviceResources(inquiry: Inquiry, { requests }: PodInfo): Promise<string[]> {
-  if (![...requests.keys()].some((resource) => resource.includes('/'))) return []
-  const classes = (await inquiry.list<DeviceClass>({ group: 'resource.k8s.io', kind: 'DeviceClass' }, '')) ?? []
-  return classes.flatMap(({ metadata, spec }) => [`deviceclass.resource.kubernetes.io/${metadata.name}`, spec.extendedResourceName ?? ''])
+/** Tests whether a DeviceClass may supply a resource. For a user who may not list the classes, any extended resource passes. */
+async function deviceResources(inquiry: Inquiry, { requests }: PodInfo): Promise<(resource: string) => boolean> {
+  if (![...requests.keys()].some(isExtended)) return () => false
+  const classes = await inquiry.list<DeviceClass>({ group: 'resource.k8s.io', kind: 'DeviceClass' }, '')
+  const names = classes?.flatMap(({ metadata, spec }) => [`deviceclass.resource.kubernetes.io/${metadata.name}`, spec.extendedResourceName])
+  return names ? (resource) => names.includes(resource) : isExtended
 }
 
 /** Only a few blockers are shown, and many of one kind must not hide another kind. */

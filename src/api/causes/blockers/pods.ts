@@ -1,16 +1,14 @@
-/** Why a pod is not scheduled, not started or not ready. */
+/** Why a pod is not started or not ready. */
 
 import { conditionIs, findCondition } from '../../meta/conditions.js'
 import type { Pod, Probe } from '../../types/core-v1.js'
-import { claimNames } from '../../volumes/claim-users.js'
 import type { ObjectName } from '../explanation.js'
+import { historyKey } from '../history.js'
 import { workOf } from '../work.js'
-import { exitText, failingContainer, missingSource, recentRestarts, statusesOf } from './containers.js'
-import { podDevicesRule } from './devices.js'
+import { containerEvents, exitText, failingContainer, recentRestarts, sourceInError, statusesOf } from './containers.js'
 import {
-  core,
   type Finding,
-  followName,
+  flatten,
   hasEnded,
   type Inquiry,
   isOverdue,
@@ -24,13 +22,20 @@ import {
   withDetail,
 } from './inquiry.js'
 import { kubeletWork, nodeOf } from './nodes.js'
-import { placementOf } from './placement.js'
 import { evictingTaints, rejectionRule } from './replacements.js'
+import { missingSources } from './sources.js'
+import { claimsOf, unscheduledRule } from './unscheduled.js'
 import { podVolumesRule } from './volumes.js'
 
 export const podRule: Rule<Pod> = async (inquiry, pod, object) => {
   if (hasEnded(pod) || isReady(pod)) return []
-  if (!pod.spec?.nodeName) return [await unscheduled(inquiry, pod, object)]
+  const waits = await (pod.spec?.nodeName ? scheduledRule : unscheduledRule)(inquiry, pod, object)
+  const known = new Set(flatten(waits).map((one) => historyKey(one.object)))
+  const sources = (await missingSources(inquiry, pod, object)).filter((one) => !known.has(historyKey(one.object)))
+  return [...waits, ...waitingFor({ object, reason: 'MissingSource', message: 'lacks data for its volumes or environment' }, sources)]
+}
+
+const scheduledRule: Rule<Pod> = async (inquiry, pod, object) => {
   const node = await nodeOf(inquiry, pod)
   if (node.length > 0) return [{ object, reason: 'NodeUnavailable', message: 'is not ready, and waits for its node', blockers: node }]
   if (isAheadOfKubelet(pod) && statusesOf(pod).length > 0) return [await unobserved(inquiry, object, kubeletWork(pod))]
@@ -81,54 +86,6 @@ export const runningPodRule: Rule<Pod> = async (inquiry, pod, object) => {
 const isAheadOfKubelet = ({ metadata, status }: Pod): boolean =>
   (status?.observedGeneration ?? Number.POSITIVE_INFINITY) < (metadata.generation ?? 0)
 
-async function unscheduled(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise<Finding> {
-  const isLate = isOverdue(inquiry, pod.metadata.creationTimestamp)
-  const gates = pod.spec?.schedulingGates?.map(({ name }) => name).join(', ')
-  if (gates)
-    return { object, reason: 'SchedulingGated', message: `is Pending until its scheduling gates are removed: ${gates}`, stuck: isLate }
-  const claims = [...(await claimsOf(inquiry, pod, object)), ...(await podDevicesRule(inquiry, pod, object))]
-  const isDefault = pod.spec?.schedulerName === 'default-scheduler'
-  if (!isDefault) inquiry.skip(`whether a scheduler named ${pod.spec?.schedulerName} runs`)
-  const awaits = isDefault && claims.length === 0 ? workOf('scheduler', 'Node') : []
-  const { status, reason, message = '' } = findCondition(pod.status?.conditions, 'PodScheduled') ?? {}
-  if (status !== 'False' || reason === 'SchedulingGated') {
-    const stuck = isLate && !reason && claims.length === 0
-    return {
-      object,
-      reason: 'NotScheduled',
-      message: `is Pending: ${pod.spec?.schedulerName} has not placed it`,
-      stuck,
-      blockers: claims,
-      awaits,
-    }
-  }
-  const { blockers, outlook } = await placementOf(inquiry, pod)
-  // A pod is also unschedulable while its volume is being provisioned, and while the pods in its way stop.
-  const mayPass = outlook === 'clearing' || (outlook === 'unknown' && claimNames(pod).length > 0) || Boolean(pod.status?.nominatedNodeName)
-  return {
-    object,
-    reason: 'Unschedulable',
-    message: withDetail('is Pending', message.split(/ (?:no new claims to deallocate, )?preemption: /)[0]),
-    stuck: isLate || !mayPass,
-    blockers: [...claims, ...blockers],
-    awaits: outlook === 'unknown' ? awaits : [],
-  }
-}
-
-async function claimsOf(inquiry: Inquiry, pod: Pod, { namespace }: ObjectName): Promise<Finding[]> {
-  const found: Finding[] = []
-  for (const name of new Set(claimNames(pod))) {
-    // The claim of an ephemeral volume is created after its pod.
-    const isReferenced = pod.spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name)
-    const ofClaim = await followName(inquiry, { ...core('PersistentVolumeClaim'), namespace, name })
-    for (const one of ofClaim.filter(({ reason }) => reason !== 'WaitForFirstConsumer'))
-      found.push(
-        isReferenced || one.reason !== 'NotFound' ? one : { ...one, stuck: false, awaits: workOf('ephemeral-volume-controller', 'Pod') },
-      )
-  }
-  return found
-}
-
 async function starting(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise<Finding> {
   const init = pod.status?.initContainerStatuses?.findLast(({ state }) => state?.running)
   if (init && !conditionIs(pod.status?.conditions, 'Initialized', 'True'))
@@ -140,7 +97,7 @@ async function starting(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise
   const waiting: Finding = { object, reason: 'Starting', message: `is starting on ${pod.spec?.nodeName}` }
   if (conditionIs(pod.status?.conditions, 'PodReadyToStartContainers', 'True')) return waiting
   const event = await lastEvent(inquiry, pod, /^Failed(Mount|MapVolume|AttachVolume|CreatePodSandBox|PrepareDynamicResources)$/)
-  const sources = event && (await missingSource(inquiry, event.message, object))
+  const sources = event && (await sourceInError(inquiry, event.message, object))
   const volumes = await podVolumesRule(inquiry, pod, object)
   if (!event?.reason || !sources) return { ...waiting, blockers: volumes }
   const stuck = isOverdue(inquiry, event.metadata.creationTimestamp)
@@ -176,7 +133,7 @@ async function unready(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise<
   }
   const spec = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].find(({ name }) => name === probed.name)
   const stuck = isOverdue(inquiry, probed.state?.running?.startedAt, allowanceMs(spec?.startupProbe) + allowanceMs(spec?.readinessProbe))
-  const event = await lastEvent(inquiry, pod, /^Unhealthy$/)
+  const event = (await containerEvents(inquiry, pod, probed)).findLast(({ reason }) => reason === 'Unhealthy')
   return { object, reason: 'NotReady', message: withDetail(`waits for container ${probed.name} to be ready`, event?.message), stuck }
 }
 

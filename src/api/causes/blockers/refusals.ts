@@ -1,10 +1,11 @@
 /** Why the API server refuses a controller's request. The causes are read from Kubernetes' standard error messages. */
 import type { ApiObject } from '../../meta/object.js'
+import { Quantity } from '../../meta/quantity.js'
 import type { Pod, ResourceQuota } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
 import type { Work } from '../work.js'
 import { webhooksIn } from './extensions.js'
-import { core, type Finding, followName, type Inquiry, lastEvent, owned, withDetail } from './inquiry.js'
+import { core, type Finding, type Inquiry, ifMissing, lastEvent, owned, type StoredType, withDetail } from './inquiry.js'
 
 /** These kinds report a refused request only in an Event. Events are rate limited, so a success is recognized by a newer pod. */
 export async function lastRefusal(inquiry: Inquiry, owner: ApiObject, object: ObjectName, awaits: readonly Work[]): Promise<Finding[]> {
@@ -32,33 +33,75 @@ export async function refused(
   return { object, reason: 'Refused', message, stuck, blockers, awaits: blockers.length > 0 ? [] : awaits }
 }
 
-async function causesOf(inquiry: Inquiry, namespace: string, error: string): Promise<Finding[] | 'outdated'> {
+/** `outdated`: the error's cause has changed since. */
+type Causes = Finding[] | 'outdated'
+
+/** The errors that name a missing object, and its type. */
+const absences: readonly (readonly [RegExp, StoredType])[] = [
+  [/serviceaccount "([^"/]+)" not found/, { ...core('ServiceAccount'), namespaced: true }],
+  [/no PriorityClass with name (\S+) was found/, { group: 'scheduling.k8s.io', kind: 'PriorityClass', namespaced: false }],
+  [/RuntimeClass "([^"/]+)" not found/, { group: 'node.k8s.io', kind: 'RuntimeClass', namespaced: false }],
+]
+
+async function causesOf(inquiry: Inquiry, namespace: string, error: string): Promise<Causes> {
+  const webhooks = await webhooksIn(inquiry, error)
+  if (webhooks === 'outdated' || webhooks.some(({ blockers }) => blockers?.length)) return webhooks
+  if (webhooks.length > 0) return unverified(inquiry, webhooks)
   const [, quota] = /(?:exceeded|failed|status unknown for) quota: ([a-z0-9.-]+)/.exec(error) ?? []
   if (quota) return quotaIn(inquiry, { ...core('ResourceQuota'), namespace, name: quota }, error)
-  const [, name] = /serviceaccount "([^"/]+)" not found/.exec(error) ?? []
-  if (!name) return webhooksIn(inquiry, error)
-  const account = { ...core('ServiceAccount'), namespace, name }
-  return typeof (await inquiry.get(account)) === 'object' ? 'outdated' : followName(inquiry, account)
+  const [, level] = /violates PodSecurity "(\w+):/.exec(error) ?? []
+  if (level) return podSecurityOf(inquiry, namespace, level)
+  for (const [pattern, { namespaced, ...type }] of absences) {
+    const [, name] = pattern.exec(error) ?? []
+    if (!name) continue
+    const object = { ...type, namespace: namespaced ? namespace : '', name }
+    return typeof (await inquiry.get(object)) === 'object' ? 'outdated' : ifMissing(inquiry, object)
+  }
+  return unverified(inquiry)
 }
 
-async function quotaIn(inquiry: Inquiry, object: ObjectName, error: string): Promise<Finding[] | 'outdated'> {
+/** A controller can wait for minutes between attempts, so its last error can outlive the cause. */
+function unverified(inquiry: Inquiry, suspects: Finding[] = []): Causes {
+  inquiry.skip('whether the request would still be refused')
+  return suspects
+}
+
+/** Without the label, the API server's default applies. */
+async function podSecurityOf(inquiry: Inquiry, name: string, level: string): Promise<Causes> {
+  const namespace = await inquiry.get({ ...core('Namespace'), namespace: '', name })
+  const enforced = typeof namespace === 'object' && namespace.metadata.labels?.['pod-security.kubernetes.io/enforce']
+  if (!enforced) return unverified(inquiry)
+  return enforced === level ? [] : 'outdated'
+}
+
+async function quotaIn(inquiry: Inquiry, object: ObjectName, error: string): Promise<Causes> {
   const quota = await inquiry.get<ResourceQuota>(object)
   if (typeof quota !== 'object') return quota === 'absent' ? 'outdated' : []
   const stale = await inquiry.follow(object, quota)
   if (stale.length > 0) return stale
-  const limits = /limited: (\S+)/.exec(error)?.[1]?.split(',') ?? []
-  const hard = Object.entries(quota.spec?.hard ?? {})
-  if (limits.some((limit) => !hard.some((pair) => pair.join('=') === limit))) return 'outdated'
-  const usage = hard.map(([key, limit]) => `${quota.status?.used?.[key] ?? 0} of ${limit} ${key}`)
+  const requests = /requested: (\S+), used/.exec(error)?.[1]?.split(',')
+  if (requests?.every((request) => hasRoom(quota, request))) return 'outdated'
+  const usage = Object.entries(quota.spec?.hard ?? {}).map(([key, limit]) => `${quota.status?.used?.[key] ?? 0} of ${limit} ${key}`)
   const message = error.includes('must specify')
     ? 'requires each container to state the resources that it limits'
     : `has ${usage.join(', ')} in use`
   return [{ object, reason: 'Quota', message, setIn: 'spec.hard' }]
 }
 
+/** `request` is as in pods=1. */
+function hasRoom({ spec, status }: ResourceQuota, request: string): boolean {
+  const [key = '', amount] = request.split('=')
+  const [wanted, used, limit] = [amount, status?.used?.[key] ?? '0', spec?.hard?.[key]].map((text) => Quantity.tryParse(text))
+  return !limit || Boolean(wanted && used && wanted.add(used).cmp(limit) <= 0)
+}
+
+/** Adds the refused writes below each finding, at every depth. */
 export async function withRefusedWrites(inquiry: Inquiry, findings: readonly Finding[]): Promise<Finding[]> {
   const found: Finding[] = []
-  for (const one of findings) found.push({ ...one, blockers: [...(await refusedWrites(inquiry, one)), ...(one.blockers ?? [])] })
+  for (const one of findings) {
+    const blockers = [...(await refusedWrites(inquiry, one)), ...(await withRefusedWrites(inquiry, one.blockers ?? []))]
+    found.push({ ...one, blockers })
+  }
   return found
 }
 
@@ -71,7 +114,8 @@ async function refusedWrites(inquiry: Inquiry, { object, awaits = [] }: Finding)
     const later = (await inquiry.writes(object))?.records.filter(({ timeMs }) => timeMs >= refusal.timeMs)
     if (!later || later.some(({ actor, verb }) => actor === component || verb === 'created')) continue
     const message = `could not be written by ${component} at its last attempt: ${refusal.message}`
-    found.push({ object, reason: 'Refused', message, stuck: true, blockers: await webhooksIn(inquiry, refusal.message) })
+    const blockers = await webhooksIn(inquiry, refusal.message)
+    if (blockers !== 'outdated') found.push({ object, reason: 'Refused', message, stuck: true, blockers })
   }
   return found
 }

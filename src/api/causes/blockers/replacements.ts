@@ -5,11 +5,11 @@ import { NodeInfo } from '../../scheduling/node-info.js'
 import { podInfoOf } from '../../scheduling/pod-info.js'
 import { tolerates } from '../../scheduling/taints.js'
 import type { DaemonSet, ReplicaSet } from '../../types/apps-v1.js'
-import type { Event, Node, Pod } from '../../types/core-v1.js'
+import type { Event, Node, Pod, PodSpec } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
 import { core, type Finding, type Inquiry, isActive, missing, named, nodeNamed, owned, type Rule, withDetail } from './inquiry.js'
 import { layoutOf } from './layout.js'
-import { capacityObstacles, tainted, unselected } from './node-fit.js'
+import { capacityObstacles, isExtended, tainted, unselected } from './node-fit.js'
 import { outageTaints } from './nodes.js'
 
 const rejectionReasons = /^(OutOf.+|NodeAffinity|NodePorts|TaintToleration|SysctlForbidden|\w+(NotS|Uns)upported|UnexpectedAdmissionError)$/
@@ -38,27 +38,23 @@ export const replacementRule: Rule<ReplicaSet | DaemonSet> = async (inquiry, set
   const settled = pods.filter((pod) => isActive(pod) && (isAdmitted(pod) || conditionIs(pod.status?.conditions, 'PodScheduled', 'False')))
   const loop = { object, reason: 'ReplacedEndlessly', stuck: true }
   if (spec.nodeName && !isDaemon) {
-    // A real pod has the tolerations and requests that admission adds.
-    const sample = pods.find((pod) => pod.spec?.nodeName === spec.nodeName) ?? {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: set.metadata,
-      spec,
-    }
+    const sample = samplePod(set, spec, pods)
     const blockers = [...(await evictingTaints(inquiry, sample)), ...(settled.length < wanted ? await misfits(inquiry, sample) : [])]
     const message = `replaces its pods without end: nodeName ${spec.nodeName} in its template bypasses the scheduler, and they cannot stay there`
     if (blockers.length > 0) return [{ ...loop, message, blockers }]
   }
   const rejections = settled.length < wanted ? await rejectionsOf(inquiry, object, pods, settled) : []
-  if (rejections.length >= rejectionsMin)
-    return [
-      {
-        ...loop,
-        message: `replaces its pods without end: kubelets have rejected ${rejections.length} of them`,
-        blockers: rejections.slice(-1),
-      },
-    ]
-  if (!spec.tolerations?.some(({ tolerationSeconds }) => tolerationSeconds !== undefined)) return []
+  const message = `replaces its pods without end: kubelets have rejected ${rejections.length} of them`
+  if (rejections.length >= rejectionsMin) return [{ ...loop, message, blockers: rejections.slice(-1) }]
+  const hasTimeLimit = spec.tolerations?.some(({ tolerationSeconds }) => tolerationSeconds !== undefined)
+  return hasTimeLimit ? expiringTolerations(inquiry, pods, object) : []
+}
+
+/** A real pod is preferred to the template, because it has the tolerations and requests that admission adds. */
+const samplePod = ({ metadata }: ReplicaSet | DaemonSet, spec: PodSpec, pods: readonly Pod[]): Pod =>
+  pods.find((pod) => pod.spec?.nodeName === spec.nodeName) ?? { apiVersion: 'v1', kind: 'Pod', metadata, spec }
+
+const expiringTolerations: Rule<readonly Pod[]> = async (inquiry, pods, object) => {
   const blockers: Finding[] = []
   for (const pod of new Map(pods.map((one) => [one.spec?.nodeName, one])).values()) blockers.push(...(await evictingTaints(inquiry, pod)))
   const message = 'loses pods to a NoExecute taint, and a toleration with a time limit lets their replacements return'
@@ -110,7 +106,6 @@ async function misfits(inquiry: Inquiry, pod: Pod): Promise<Finding[]> {
   if (!view) return layout ? [missing(nodeNamed(name))] : []
   const admitted = [...view.pods.values()].filter((one) => isAdmitted(one.pod) && isActive(one.pod))
   // A kubelet ignores an extended resource that its node does not advertise.
-  const isExtended = (resource: string): boolean => resource.includes('/')
   return [
     ...unselected(pod, view.node),
     ...capacityObstacles(info, new NodeInfo(view.node, admitted), isExtended).map(({ finding }) => finding),

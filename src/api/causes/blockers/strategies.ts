@@ -4,18 +4,23 @@ import { resolveFenceposts } from '../../meta/rolling-update.js'
 import type { DaemonSet, Deployment, StatefulSet } from '../../types/apps-v1.js'
 import type { Pod } from '../../types/core-v1.js'
 import { historyKey } from '../history.js'
-import { apps, core, type Finding, isActive, isReady, listed, named } from './inquiry.js'
+import { apps, core, type Finding, flatten, isActive, isReady, listed, named } from './inquiry.js'
 
 /** `waits` is what the new ReplicaSet waits for. */
 export function deploymentStrategy(deployment: Deployment, old: readonly Pod[], waits: readonly Finding[]): Finding[] {
   const { replicas = 1, strategy } = deployment.spec ?? {}
+  const finding = { object: named(apps('Deployment'), deployment), reason: 'UpdateStrategy', setIn: 'spec.strategy' }
+  if (strategy?.type === 'Recreate') {
+    const isHeld = !deployment.status?.updatedReplicas && waits.some(({ object }) => object.kind === 'Pod')
+    return isHeld ? [{ ...finding, message: 'starts no new pod until the old ones have stopped, because its strategy is Recreate' }] : []
+  }
   const kept = inTheWay(old, waits)
-  if (!kept || strategy?.type === 'Recreate') return []
+  if (!kept) return []
   const { unavailable } = resolveFenceposts(deployment)
   if ((deployment.status?.availableReplicas ?? 0) > replicas - unavailable) return []
   const given = strategy?.rollingUpdate?.maxUnavailable
   const message = `${keeps(kept, unavailable)}${typeof given === 'string' ? ` (${given} of ${replicas})` : ''}`
-  return [{ object: named(apps('Deployment'), deployment), reason: 'UpdateStrategy', message, setIn: 'spec.strategy' }]
+  return [{ ...finding, message }]
 }
 
 export function daemonSetStrategy(set: DaemonSet, pods: readonly Pod[], waits: readonly Finding[]): Finding[] {
@@ -39,8 +44,6 @@ export function statefulSetStrategy(set: StatefulSet, pods: readonly Pod[], wait
 
 const keeps = (names: string, unavailable: number): string =>
   `keeps the old Pod ${names} until a new pod is available, because its strategy has maxUnavailable ${unavailable}`
-
-const flatten = (findings: readonly Finding[]): Finding[] => findings.flatMap((one) => [one, ...flatten(one.blockers ?? [])])
 
 /** Spread constraints and quotas count pods without naming one. */
 function inTheWay(old: readonly Pod[], waits: readonly Finding[]): string {

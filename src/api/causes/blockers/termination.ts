@@ -1,7 +1,7 @@
 /** Why an object is still Terminating: its finalizers, and what the built-in ones wait for. */
 
 import { serviceCidrFinalizer } from '../../meta/controller-defaults.js'
-import { type ApiObject, parseApiVersion } from '../../meta/object.js'
+import type { ApiObject } from '../../meta/object.js'
 import type { Namespace, PersistentVolume, PersistentVolumeClaim, Pod } from '../../types/core-v1.js'
 import { usesClaim } from '../../volumes/claim-users.js'
 import type { ObjectName } from '../explanation.js'
@@ -10,15 +10,25 @@ import { type Work, workOf } from '../work.js'
 import { warningsOf } from './conditions.js'
 import { resourceClaimUsers } from './devices.js'
 import { apiServiceType } from './extensions.js'
-import { core, type Finding, followAll, hasEnded, type Inquiry, isOverdue, named, type Rule, type Type, withDetail } from './inquiry.js'
+import {
+  core,
+  type Finding,
+  followAll,
+  hasEnded,
+  type Inquiry,
+  isOverdue,
+  listed,
+  named,
+  type Rule,
+  type Type,
+  withDetail,
+} from './inquiry.js'
+import { collector } from './leftovers.js'
 import { kubeletWork, nodeOf } from './nodes.js'
-import { withRefusedWrites } from './refusals.js'
 
 interface Definition extends ApiObject {
   readonly spec: { readonly group: string; readonly names: { readonly kind: string } }
 }
-
-const collector = 'garbage-collector-controller'
 
 /** The component that removes each built-in finalizer. */
 const removers: ReadonlyMap<string, string> = new Map([
@@ -35,55 +45,45 @@ const removers: ReadonlyMap<string, string> = new Map([
   [serviceCidrFinalizer, 'service-cidr-controller'],
 ])
 
-/** An object whose owners are all gone is due for deletion. */
-export const orphanRule: Rule<ApiObject> = async (inquiry, { metadata: { ownerReferences = [] } }, object) => {
-  for (const { apiVersion, kind, name, uid } of ownerReferences) {
-    const type = inquiry.types().find((one) => one.kind === kind && one.group === parseApiVersion(apiVersion)?.group)
-    if (!type || (type.namespaced && !object.namespace)) return []
-    const owner = await inquiry.get({ group: type.group, kind, namespace: type.namespaced ? object.namespace : '', name })
-    if (owner === 'forbidden' || (owner !== 'absent' && owner.metadata.uid === uid)) return []
-  }
-  const awaits = workOf(collector, ...ownerReferences.map(({ kind }) => kind))
-  return ownerReferences.length > 0
-    ? [{ object, reason: 'NotDeleted', message: 'has lost its owners, and has not been deleted yet', awaits }]
-    : []
-}
-
 export const terminationRule: Rule<ApiObject> = async (inquiry, target, object) => {
-  const { finalizers = [], deletionTimestamp, deletionGracePeriodSeconds } = target.metadata
-  const isLate = isOverdue(inquiry, deletionTimestamp)
+  const { finalizers = [], deletionGracePeriodSeconds } = target.metadata
   const found: Finding[] = []
   if (isCore(object, 'Namespace')) found.push(...(await namespaceContent(inquiry, target as Namespace, object)))
-  if (isCore(object, 'Pod') && deletionGracePeriodSeconds) {
-    const message = `is Terminating until its kubelet has stopped it, which is due by ${deletionTimestamp}`
-    const blockers = await nodeOf(inquiry, target as Pod)
-    found.push({
-      object,
-      reason: 'Stopping',
-      message,
-      stuck: isLate,
-      blockers,
-      awaits: blockers.length > 0 ? [] : kubeletWork(target as Pod),
-    })
-  }
-  for (const name of finalizers) {
-    const finding = { object, reason: 'Finalizer', message: `is Terminating, held by the finalizer ${name}` }
-    const blockers = await awaitedBy(inquiry, name, target, object)
-    const manager = managerOf(target, name)
-    const remover = removers.get(name)
-    const awaits = remover && !blockers?.length ? workOf(remover, 'Pod') : []
-    if (blockers) found.push({ ...finding, blockers, awaits })
-    else
-      found.push({
-        ...finding,
-        message: `${finding.message}${manager ? ` of field manager ${manager}` : ''}`,
-        stuck: isLate,
-        setIn: finalizerField(name),
-        awaits,
-        blockers: remover || isCore(object, 'Pod') ? [] : await warningsOf(inquiry, target, object),
-      })
-  }
+  if (isCore(object, 'Pod') && deletionGracePeriodSeconds) found.push(await stopping(inquiry, target as Pod, object))
+  for (const name of finalizers) found.push(await heldByFinalizer(inquiry, name, target, object))
   return found
+}
+
+async function stopping(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise<Finding> {
+  const { deletionTimestamp } = pod.metadata
+  const stuck = isOverdue(inquiry, deletionTimestamp)
+  const message = `is Terminating until its kubelet has stopped it, which is due by ${deletionTimestamp}`
+  const blockers = await nodeOf(inquiry, pod)
+  if (blockers.length > 0) return { object, reason: 'Stopping', message, stuck, blockers }
+  return { object, reason: 'Stopping', message: stuck ? message : `${message}. ${graceText(pod)}`, stuck, awaits: kubeletWork(pod) }
+}
+
+function graceText({ metadata, spec }: Pod): string {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+  const hooked = listed(containers.flatMap(({ name, lifecycle }) => (lifecycle?.preStop ? name : [])))
+  const text = `Its grace period is ${metadata.deletionGracePeriodSeconds} s`
+  return hooked ? `${text}, and begins with the preStop hook of container ${hooked}` : text
+}
+
+async function heldByFinalizer(inquiry: Inquiry, name: string, target: ApiObject, object: ObjectName): Promise<Finding> {
+  const blockers = await awaitedBy(inquiry, name, target, object)
+  const remover = removers.get(name)
+  const awaits = remover && !blockers?.length ? workOf(remover, 'Pod') : []
+  const finding = { object, reason: 'Finalizer', message: `is Terminating, held by the finalizer ${name}`, awaits }
+  if (blockers) return { ...finding, blockers }
+  const manager = managerOf(target, name)
+  return {
+    ...finding,
+    message: manager ? `${finding.message} of field manager ${manager}` : finding.message,
+    stuck: isOverdue(inquiry, target.metadata.deletionTimestamp),
+    setIn: finalizerField(name),
+    blockers: remover || isCore(object, 'Pod') ? [] : await warningsOf(inquiry, target, object),
+  }
 }
 
 const isCore = (type: Type, kind: string): boolean => type.group === '' && type.kind === kind
@@ -150,12 +150,7 @@ async function remaining(
   for (const type of types)
     for (const one of (await inquiry.list(type, namespace))?.filter(matters) ?? [])
       if (one.metadata.deletionTimestamp) found.push(...(await inquiry.follow(type, one)))
-      else
-        found.push(
-          ...(await withRefusedWrites(inquiry, [
-            { object: named(type, one), reason: 'NotDeleted', message: 'has not been deleted yet', awaits },
-          ])),
-        )
+      else found.push({ object: named(type, one), reason: 'NotDeleted', message: 'has not been deleted yet', awaits })
   return found
 }
 

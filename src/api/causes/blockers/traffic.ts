@@ -65,17 +65,18 @@ function undeclaredPorts({ spec }: Service, pods: readonly Pod[], object: Object
 
 async function isolation(inquiry: Inquiry, pods: readonly Pod[], { namespace }: ObjectName): Promise<Finding[]> {
   if (pods.length === 0) return []
-  const policies = ((await inquiry.list<NetworkPolicy>(networking('NetworkPolicy'), namespace)) ?? []).filter(
-    ({ spec }) =>
-      spec?.policyTypes?.includes('Ingress') &&
-      pods.some(({ metadata }) => matchesLabels(queryOf(spec.podSelector ?? {}), metadata.labels)),
-  )
-  if (policies.some(({ spec }) => spec?.ingress?.length)) {
-    inquiry.skip(`whether NetworkPolicy ${listed(policies.map(({ metadata }) => metadata.name))} admits your client`)
-    return []
-  }
-  const message = "selects the Service's pods, and no policy admits traffic to them"
-  return policies.map((policy) => ({ object: named(networking('NetworkPolicy'), policy), reason: 'Isolated', message }))
+  const selects = ({ spec }: NetworkPolicy, { metadata }: Pod): boolean =>
+    Boolean(spec?.policyTypes?.includes('Ingress')) && matchesLabels(queryOf(spec?.podSelector ?? {}), metadata.labels)
+  const policies = (await inquiry.list<NetworkPolicy>(networking('NetworkPolicy'), namespace)) ?? []
+  const admitting = policies.filter((policy) => policy.spec?.ingress?.length && pods.some((pod) => selects(policy, pod)))
+  if (admitting.length > 0)
+    inquiry.skip(`whether NetworkPolicy ${listed(admitting.map(({ metadata }) => metadata.name))} admits your client`)
+  const others = pods.filter((pod) => !admitting.some((policy) => selects(policy, pod)))
+  return policies.flatMap((policy) => {
+    const names = listed(others.filter((pod) => selects(policy, pod)).map(({ metadata }) => metadata.name))
+    const message = `selects the Service's Pod ${names}, to which no policy admits traffic`
+    return names ? { object: named(networking('NetworkPolicy'), policy), reason: 'Isolated', message } : []
+  })
 }
 
 export const ingressRule: Rule<Ingress> = async (inquiry, ingress, object) => {
@@ -126,7 +127,7 @@ const addressRule: Rule<Ingress> = async (inquiry, ingress, object) => {
     return [
       {
         ...finding,
-        message: `has no address until its controller ${controller ?? ''} assigns one`,
+        message: `has no address until its controller${controller ? ` ${controller}` : ''} assigns one`,
         blockers: await warningsOf(inquiry, ingress, object),
       },
     ]

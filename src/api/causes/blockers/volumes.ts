@@ -8,7 +8,7 @@ import { type Work, workOf } from '../work.js'
 import { core, type Finding, hasEnded, type Inquiry, isOverdue, named, type Rule, withDetail } from './inquiry.js'
 
 const attachmentType = { group: 'storage.k8s.io', kind: 'VolumeAttachment' }
-const hostPath = 'kubernetes.io/host-path'
+export const hostPath = 'kubernetes.io/host-path'
 
 export const binderWork = workOf('persistentvolume-binder-controller', 'PersistentVolume', 'PersistentVolumeClaim', 'StorageClass')
 
@@ -20,6 +20,9 @@ export const provisionerOf = ({ metadata, spec }: PersistentVolume): string =>
 /** Empty for a driver that is not Troupe's. */
 export const provisionerWork = (driver: string): Work[] =>
   driver === hostPath ? binderWork : driver === cloudDiskDriver ? workOf('cloud-addon', 'PersistentVolume') : []
+
+export const claimUsers = async (inquiry: Inquiry, { namespace, name }: ObjectName): Promise<Pod[]> =>
+  (await inquiry.list<Pod>(core('Pod'), namespace))?.filter((pod) => claimNames(pod).includes(name)) ?? []
 
 export const volumeRule: Rule<PersistentVolume> = async (inquiry, volume, object) => {
   const { claimRef, persistentVolumeReclaimPolicy: policy } = volume.spec ?? {}

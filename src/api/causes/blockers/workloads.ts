@@ -34,7 +34,8 @@ export const deploymentRule: Rule<Deployment> = async (inquiry, deployment, obje
   const progress = findCondition(status?.conditions, 'Progressing')
   if (progress?.reason === 'ReplicaSetCreateError')
     return [await refused(inquiry, object, 'create its ReplicaSet', progress.message, awaits)]
-  if (!isObserved(deployment)) return [await unobserved(inquiry, object, awaits)]
+  const paused = { object, reason: 'Paused', message: 'is paused, so it rolls out no new template', setIn: 'spec.paused' }
+  if (!isObserved(deployment)) return [await unobserved(inquiry, object, awaits), ...(spec?.paused ? [paused] : [])]
   const wanted = spec?.replicas ?? 1
   const sets = await owned<ReplicaSet>(inquiry, apps('ReplicaSet'), deployment)
   const current = sets.find((set) => revisionOf(set) === revisionOf(deployment))
@@ -45,20 +46,30 @@ export const deploymentRule: Rule<Deployment> = async (inquiry, deployment, obje
   }
   const message = `${counts(wanted, available, updated)}${replicas > updated ? `, ${replicas - updated} old` : ''}`
   if (spec?.paused && (replicas > updated || !revisionOf(deployment)))
-    return [{ object, reason: 'Paused', message: `${message}, and is paused`, stuck: true, setIn: 'spec.paused' }]
+    return [{ ...paused, message: `${message}, and is paused`, stuck: true }]
+  const blockers = await replicaSetWaits(inquiry, deployment, sets, current)
+  const finding = { object, reason: 'Incomplete', message, blockers, awaits: blockers.length > 0 ? [] : awaits }
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return [finding]
+  return [{ ...finding, reason: progress.reason, message: `is past its progress deadline, and ${message}`, stuck: true }]
+}
+
+async function replicaSetWaits(
+  inquiry: Inquiry,
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+  current?: ReplicaSet,
+): Promise<Finding[]> {
+  const { spec, status } = deployment
   const blockers: Finding[] = []
   // The broken pods of an old revision do not hold up a rollout, unless they cannot be removed.
   for (const set of sets)
     if (set === current || !isObserved(set) || (set.status?.replicas ?? 0) > (set.spec?.replicas ?? 1))
       blockers.push(...(await inquiry.follow(apps('ReplicaSet'), set)))
-  if (spec?.strategy?.type === 'Recreate' && updated === 0)
+  if (spec?.strategy?.type === 'Recreate' && !status?.updatedReplicas)
     for (const set of sets) blockers.push(...(await podsOf(inquiry, set, (pod) => isTerminating(pod) && !hasEnded(pod))))
   const old: Pod[] = []
   for (const set of sets) if (set !== current) old.push(...(await owned<Pod>(inquiry, core('Pod'), set)))
-  blockers.push(...deploymentStrategy(deployment, old, blockers))
-  const finding = { object, reason: 'Incomplete', message, blockers, awaits: blockers.length > 0 ? [] : awaits }
-  if (progress?.reason !== 'ProgressDeadlineExceeded') return [finding]
-  return [{ ...finding, reason: progress.reason, message: `is past its progress deadline, and ${message}`, stuck: true }]
+  return [...blockers, ...deploymentStrategy(deployment, old, blockers)]
 }
 
 /** Also for a ReplicationController. */
@@ -121,7 +132,8 @@ export async function rollout(inquiry: Inquiry, set: StatefulSet | DaemonSet, ob
 }
 
 function controllerWork({ kind }: ObjectName, { spec }: ReplicaSet | StatefulSet | DaemonSet): Work[] {
-  const work = { component: `${kind.toLowerCase()}-controller`, kinds: ['Pod', 'ControllerRevision', 'PersistentVolumeClaim'] }
+  const kinds = ['Pod', 'ControllerRevision', 'PersistentVolumeClaim', 'Node']
+  const work = { component: `${kind.toLowerCase()}-controller`, kinds }
   return [spec?.minReadySeconds ? { ...work, due: 'time' } : work]
 }
 

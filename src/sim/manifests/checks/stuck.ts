@@ -149,8 +149,8 @@ export function remedyOf({ remedy }: Cause, surges: boolean): string {
   return surges ? `${noSurge} Or ${remedy.replace(/^./, (first) => first.toLowerCase())}` : remedy
 }
 
-/** What is below these reasons is not about the workload's own pods. */
-const asides = ['NodesExcluded', 'Webhook']
+/** What is below these reasons is not what the workload's own pods wait for first. */
+const asides = ['NodesExcluded', 'Webhook', 'MissingSource', 'NoNodeFits']
 
 const reasonsIn = (blockers: readonly Blocker[] = []): string[] =>
   blockers.flatMap((one) => (asides.includes(one.reason) ? [] : [one.reason, ...reasonsIn(one.blockers)]))
