@@ -57,7 +57,7 @@ export async function findBlockers(
 function rulesFor({ group, kind }: ObjectName, isAsked: boolean): readonly Rule<never>[] {
   const [shared = [], own = []] = [rules[`${group}/${kind}`], ownRules[`${group}/${kind}`]]
   if (!isAsked) return shared
-  return [leftoverRule, ...(shared.length + own.length > 0 ? [...shared, ...own] : [fallbackRule])]
+  return [...(shared.length + own.length > 0 ? [...shared, ...own] : [fallbackRule]), leftoverRule]
 }
 
 const awaitsComponent = ({ awaits = [], blockers = [] }: Finding): boolean => awaits.length > 0 || blockers.some(awaitsComponent)
