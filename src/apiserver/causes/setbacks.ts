@@ -5,13 +5,13 @@ import { activatorName, anyKind, type Work } from '../../api/causes/work.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { Clock } from '../../base/clock.js'
-import { electorName } from '../../client/leadership.js'
 import type { FaultRequest } from '../faults/selector.js'
 
 type Request = Pick<FaultRequest, 'incoming' | 'info'>
 
 interface Hit extends ObjectName {
   readonly actor: string
+  readonly role: string
   readonly id: string
 }
 
@@ -40,7 +40,7 @@ export class Setbacks {
   recordHit(id: string, { incoming: { actor }, info }: Request): void {
     if (!actor) return
     const object = this.#objectOf(info)
-    keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, id })
+    keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, role: actor.role, id })
   }
 
   refusalOf(actor: string, object: ObjectName): Refusal | undefined {
@@ -54,7 +54,7 @@ export class Setbacks {
       (kind === object.kind ? !name || name === object.name : kinds.includes(kind) || kinds.includes(anyKind))
     const hits = [...this.#hits.values()].flatMap((hit) => {
       const { actor, id, name } = hit
-      if (actor === electorName) return { actor, id, lease: name }
+      if (hit.role === 'elector') return { actor, id, lease: name }
       return (actor.startsWith(component) || actor === activatorName) && concerns(hit) ? { actor, id } : []
     })
     return [...new Map(hits.map((hit) => [JSON.stringify(hit), hit])).values()]

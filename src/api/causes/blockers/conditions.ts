@@ -18,14 +18,17 @@ import {
 } from './inquiry.js'
 
 type Fields = Readonly<Record<string, unknown>>
-type Condition = Readonly<Record<'type' | 'status' | 'reason' | 'message' | 'lastTransitionTime', string>>
+type Condition = Readonly<Record<'type' | 'status' | 'reason' | 'message' | 'lastTransitionTime', string>> & {
+  /** Whether it is about an earlier generation of the object. */
+  readonly isOutdated: boolean
+}
 
 /** Kubernetes leaves the polarity of a condition to its author, so these follow common usage. */
 const troubles =
   /(Failed|Failure|Error|Degraded|Stalled|Dangling|Denied|Invalid|Conflicted|Un(available|healthy|reachable|ready|schedulable))$/
-const badIfFalse = /(Ready|Available|Healthy|Synced|Succeeded|Accepted|Established|Programmed|ResolvedRefs|Scheduled|Reconciled)$/
-/** With the status False, these say that nothing is going on. */
-const activities = /(ing|InProgress|Paused|Suspended)$/
+const badIfFalse = /(Ready|Available|Healthy|Synced|Succeeded|Accepted|Established|Programmed|ResolvedRefs|Scheduled|Reconciled|Serving)$/
+/** With the status False, these say that nothing is going on. Running and Serving are states, not activities. */
+const activities = /((?<!Runn|Serv)ing|InProgress|Paused|Suspended)$/
 const recentMs = 10 * 60_000
 const warningsMax = 3
 const dependentTypes = [
@@ -42,12 +45,16 @@ const itemsOf = (value: unknown): Fields[] => (Array.isArray(value) ? value.map(
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 const statusOf = (target: ApiObject): Fields => fieldsOf(fieldsOf(target)['status'])
 
+const isBehind = (observed: unknown, { metadata }: ApiObject): boolean =>
+  typeof observed === 'number' && observed < (metadata.generation ?? 0)
+
 /** Includes those of the items of a list in the status, as in the Gateway API. */
 function conditionsOf(target: ApiObject): Condition[] {
   const status = statusOf(target)
   return [status, ...Object.values(status).flatMap(itemsOf)]
     .flatMap((holder) => itemsOf(holder['conditions']))
-    .map(({ type, status, reason, message, lastTransitionTime }) => ({
+    .map(({ type, status, reason, message, lastTransitionTime, observedGeneration }) => ({
+      isOutdated: isBehind(observedGeneration, target),
       type: textOf(type),
       status: textOf(status),
       reason: textOf(reason),
@@ -57,19 +64,21 @@ function conditionsOf(target: ApiObject): Condition[] {
 }
 
 const readinessOf = (target: ApiObject): Condition | undefined =>
-  conditionsOf(target).find(({ type, status }) => type === 'Ready' && status === 'True')
+  conditionsOf(target).find(({ type, status }) => ['Ready', 'Succeeded', 'Complete'].includes(type) && status === 'True')
 
 export const conditionsRule: Rule<ApiObject> = async (inquiry, target, object) => {
   const isReady = readinessOf(target) !== undefined
-  return conditionsOf(target).flatMap(({ type, status, reason, message, lastTransitionTime }) => {
+  return conditionsOf(target).flatMap(({ type, status, reason, message, lastTransitionTime, isOutdated }) => {
+    const text = `${isOutdated ? 'had, for an earlier spec,' : 'has'} the condition ${type}=${status}`
     const finding = {
       object,
       reason: 'Condition',
-      message: withDetail(`has the condition ${type}=${status}${reason && ` (${reason})`}`, message),
+      message: withDetail(reason ? `${text} (${reason})` : text, message),
     }
-    if (isBadIfTrue(type)) return status === 'True' ? { ...finding, stuck: true } : []
+    if (isBadIfTrue(type)) return status === 'True' ? { ...finding, stuck: !isOutdated } : []
     if (status === 'True' || !type || activities.test(type)) return []
-    if (badIfFalse.test(type)) return { ...finding, stuck: isOverdue(inquiry, lastTransitionTime || target.metadata.creationTimestamp) }
+    if (badIfFalse.test(type))
+      return { ...finding, stuck: !isOutdated && isOverdue(inquiry, lastTransitionTime || target.metadata.creationTimestamp) }
     return isReady ? [] : { ...finding, reason: 'OtherCondition' }
   })
 }
@@ -95,7 +104,8 @@ export const fallbackRule: Rule<ApiObject> = async (inquiry, target, object) => 
 const statusRule: Rule<ApiObject> = async (inquiry, target, object) => {
   const status = statusOf(target)
   const { observedGeneration, phase, message } = status
-  if (typeof observedGeneration === 'number' && observedGeneration < (target.metadata.generation ?? 0))
+  const conditions = conditionsOf(target)
+  if (isBehind(observedGeneration, target) || (conditions.length > 0 && conditions.every(({ isOutdated }) => isOutdated)))
     return [await unobserved(inquiry, object)]
   if (/^(Pending|Failed|Error)$/.test(textOf(phase)))
     return [{ object, reason: 'Condition', message: withDetail(`has the phase ${phase}`, textOf(message)), stuck: phase !== 'Pending' }]

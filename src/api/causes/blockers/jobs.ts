@@ -53,7 +53,9 @@ export const jobRule: Rule<Job> = async (inquiry, job, object) => {
     return [...(lacksPods(job) ? found : []), { object, reason: 'Incomplete', message: 'waits for its pods', blockers, awaits }]
   if (found.length > 0) return found
   const message = `has ${job.status?.active ?? 0} active, ${job.status?.succeeded ?? 0} succeeded and ${job.status?.failed ?? 0} failed pods on record`
-  return [{ object, reason: 'Incomplete', message, blockers: await lastFailure(inquiry, pods), awaits: jobWork }]
+  const failures = await lastFailure(inquiry, pods)
+  const backoff = failures.length > 0 ? '. It waits longer after each failure before it starts another pod' : ''
+  return [{ object, reason: 'Incomplete', message: message + backoff, blockers: failures, awaits: jobWork }]
 }
 
 const lacksPods = ({ spec, status }: Job): boolean =>

@@ -94,7 +94,7 @@ function managerOf({ metadata }: ApiObject, finalizer: string): string | undefin
     ?.manager
 }
 
-/** The objects that a built-in finalizer waits for. Undefined for any other finalizer. */
+/** The objects that a built-in finalizer waits for. Undefined for any other finalizer, and if a volume's users may not be read. */
 async function awaitedBy(inquiry: Inquiry, finalizer: string, target: ApiObject, object: ObjectName): Promise<Finding[] | undefined> {
   if (finalizer === 'foregroundDeletion')
     return remaining(inquiry, typesIn(inquiry, object.namespace), object.namespace, workOf(collector), ({ metadata }) =>
@@ -112,7 +112,8 @@ async function awaitedBy(inquiry: Inquiry, finalizer: string, target: ApiObject,
       'uses the claim',
     )
   if (finalizer === 'kubernetes.io/pvc-protection' && isCore(object, 'PersistentVolumeClaim')) {
-    const pods = (await inquiry.list<Pod>(core('Pod'), object.namespace)) ?? []
+    const pods = await inquiry.list<Pod>(core('Pod'), object.namespace)
+    if (!pods) return undefined
     return users(
       inquiry,
       core('Pod'),
@@ -124,6 +125,7 @@ async function awaitedBy(inquiry: Inquiry, finalizer: string, target: ApiObject,
   const { namespace = '', name, uid } = (target as PersistentVolume).spec?.claimRef ?? {}
   const type = core('PersistentVolumeClaim')
   const claim = name && (await inquiry.get({ ...type, namespace, name }))
+  if (claim === 'forbidden') return undefined
   return users(inquiry, type, typeof claim === 'object' && claim.metadata.uid === uid ? [claim] : [], 'is bound to the volume')
 }
 
