@@ -15,6 +15,8 @@ import { advance } from './runs.js'
 
 /** The chance that a step ignores the priorities, so that a loop of messages cannot starve the others. */
 const fairness = 0.02
+/** With more messages in flight, the oldest goes before a timer that takes no time. Such timers could send without end, and slow each step. */
+const floodSize = 100
 
 /** The rates of faults suit a run of this many steps. In a longer one they would spend the budget at its start. */
 const stepsTypical = 40
@@ -46,7 +48,9 @@ export async function runAtRandom(model: Model, from: Position, seed: string): P
   }
   return advance(model, from, (position) => {
     if (position.verdict) return undefined
-    const choice = choose(position)
+    const { world, choices } = position
+    const drawn = choose(position)
+    const choice = drawn.type === 'timer' && drawn.at === world.now && world.network.length > floodSize ? (choices[0] as Choice) : drawn
     return andThen(model.take(position, chain?.insteadOf(choice, position) ?? choice), interfere)
   })
 }
