@@ -120,6 +120,7 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
       longestMs: atLeast(1),
     }),
     completeState: boolean,
+    hiddenMethods: strings,
   })
   check(
     'defineSystem(): root',

@@ -198,6 +198,8 @@ export interface SystemOptions {
   readonly faults?: FaultBudget
   /** Promises that the actors remember nothing but what they store or expose. Exhaustive search then merges equal states. */
   readonly completeState?: boolean
+  /** Handlers through which the scenario only inspects or sets up actors. The model checker's counterexamples and traces leave them out. */
+  readonly hiddenMethods?: readonly string[]
 }
 
 export interface SystemDefinition extends SystemOptions {

@@ -1,5 +1,6 @@
 /** Grades some of a lab's solutions, and prints the CPU time of each test: `node dist/test/bench/labs.js LAB [REGEX] [--test REGEX] [--steps]`. */
 import { parseArgs } from 'node:util'
+import { explanationLines } from '../../src/user-actors/model/explain/lines.js'
 import { type Candidate, candidatesOf, runTestOn } from '../support/labs.js'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { test: { type: 'string' }, steps: { type: 'boolean' } } })
@@ -15,7 +16,7 @@ async function grade({ code, tests, failures }: Candidate): Promise<boolean> {
     console.log(`  ${test.name}: ${outcome}, ${((user + system) / 1e6).toFixed(1)} CPU-s, ${messages?.mean} messages a run. ${detail}`)
     if (outcome === 'passed') continue
     const message = counterexample?.verdict.message ?? ''
-    const lines = values.steps ? [message, ...(counterexample?.steps.map(({ text }) => text) ?? [])] : message.split('\n', 1)
+    const lines = values.steps ? [message, ...(counterexample ? explanationLines(counterexample.explanation) : [])] : message.split('\n', 1)
     for (const line of lines) console.log(`    ${line}`)
     return failures?.test(message) === true
   }

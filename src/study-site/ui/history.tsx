@@ -68,8 +68,8 @@ function Steps({ run, session }: Props) {
   useLayoutEffect(() => void list.current?.children[count]?.scrollIntoView({ block: 'nearest' }), [run])
   return (
     <ol ref={list} class="steps scroll" aria-label="Steps">
-      {[{ text: 'Start', cost: undefined }, ...session.state.value.path].map(({ text, cost }, index) => (
-        <li key={index}>
+      {[{ text: 'Start', cost: undefined, isHidden: false }, ...session.state.value.path].map(({ text, cost, isHidden }, index) => (
+        <li key={index} hidden={isHidden && index !== count}>
           <button type="button" class={index > count ? 'undone' : ''} aria-current={index === count} onClick={() => session.jump(index)}>
             <span class="muted number">{index}</span>
             <span class={cost ? 'bad toned' : ''}>{text}</span>

@@ -38,10 +38,10 @@ export function checkerOf(definition: SystemDefinition, { name, rejectionScope, 
       withModel(definition, optionsOf(spec, environment), async (model) => {
         if (spec.strategy === 'exhaustive') refuse('strategy', '"exhaustive" produces several runs')
         const { position, leftTimers } = await runOf(model, spec)
-        if (environment.trace) pathTo(position).forEach(createPathRecorder(environment.trace))
+        if (environment.trace) pathTo(position).forEach(createPathRecorder(definition, environment.trace))
         if (environment.onLog) logOf(position).forEach((record) => void environment.onLog?.(record))
         if (position.verdict?.outcome !== 'failed') onValue?.(position.world.returned?.value)
-        const result = { ...resultOf(position, spec, name), ...assess(model, position, spec, leftTimers) }
+        const result = { ...resultOf(definition, position, spec, name), ...assess(model, position, spec, leftTimers) }
         if (!result.steps) return result
         return { ...result, explanation: explanationLines(await explain(model, position, { findsTurningPoint: true })) }
       }),
@@ -71,7 +71,12 @@ function checkSpec({ strategy = 'random', mutants = [], coverage }: RunSpec): vo
   if (coverage) refuse('coverage', 'use --strategy exhaustive, which reports what it covered')
 }
 
-function resultOf(position: Position, { seed, schedule }: RunSpec, scenario: string): Omit<RunResult, keyof RunAssessment> {
+function resultOf(
+  definition: SystemDefinition,
+  position: Position,
+  { seed, schedule }: RunSpec,
+  scenario: string,
+): Omit<RunResult, keyof RunAssessment> {
   const { world, steps, verdict } = position
   const ok = verdict?.outcome !== 'failed'
   const message = verdict?.message ?? ''
@@ -89,7 +94,7 @@ function resultOf(position: Position, { seed, schedule }: RunSpec, scenario: str
     ...(world.warnings.length > 0 && { warnings: world.warnings }),
     ...(world.asked.length > 0 && { injected: world.asked }),
     // The steps of a random run are too many to be worth reading.
-    ...(!ok && schedule !== undefined && { steps: stepViews(position).map(({ text }) => text) }),
+    ...(!ok && schedule !== undefined && { steps: stepViews(definition, position).map(({ text }) => text) }),
   }
 }
 

@@ -57,12 +57,12 @@ function runView(model: Model, position: Position): ModelRun {
   const { world, previous, verdict } = position
   const { seed } = model.options
   const trace = keepTrace()
-  pathTo(position).forEach(createPathRecorder(trace))
+  pathTo(position).forEach(createPathRecorder(model.definition, trace))
   return {
     seed,
     schedule: idsTo(position).join(','),
     hash: hashOf(position),
-    steps: stepViews(position),
+    steps: stepViews(model.definition, position),
     at: world.now,
     actors: actorViews(position),
     inFlight: world.network.map(({ message }) => messageView(message)),

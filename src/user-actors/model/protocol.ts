@@ -22,6 +22,8 @@ export interface ChoiceView {
   readonly message?: number
   /** The part of the budget that it uses. */
   readonly cost?: FaultKind
+  /** Set for a step of the system's `hiddenMethods`. */
+  readonly isHidden?: true
 }
 
 export interface MessageView {

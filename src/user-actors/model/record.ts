@@ -4,6 +4,8 @@ import { createTraceHash, epochMs } from '../../sim/timeline.js'
 import type { TraceRecorder } from '../../trace/recorder.js'
 import { encodeValue, stateCharsMax } from '../../trace/value.js'
 import { role, scenarioName } from '../definition.js'
+import type { SystemDefinition } from '../types.js'
+import { isHiddenMessage, isHiddenStep } from './hidden.js'
 import type { Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { ModelEvent } from './transition.js'
@@ -36,7 +38,7 @@ interface Lane {
 }
 
 /** Returns a function that records the positions of one run, which it must get in order. */
-export function createPathRecorder(recorder: TraceRecorder): (position: Position) => void {
+export function createPathRecorder(definition: SystemDefinition, recorder: TraceRecorder): (position: Position) => void {
   const lanes = new Map<string, Lane>()
   const sends = new Map<number, { readonly clock: readonly number[]; readonly count: number }>()
   // Steps take no time. A microsecond for each event keeps their order in viewers that sort by time.
@@ -45,6 +47,7 @@ export function createPathRecorder(recorder: TraceRecorder): (position: Position
   const placeOf = (name: string) => ({ address: { role, name, incarnation: laneOf(name).incarnation }, slot: laneOf(name).slot })
 
   function recordMessage(direction: 'sent' | 'received', message: Message, serial: number): void {
+    if (isHiddenMessage(definition, message)) return
     const [name, peer] = direction === 'sent' ? [message.from, message.to] : [message.to, message.from]
     const lane = laneOf(name)
     const send = direction === 'received' ? sends.get(serial) : undefined
@@ -68,11 +71,12 @@ export function createPathRecorder(recorder: TraceRecorder): (position: Position
     recorder.stage({ type: 'started', ...placeOf(event.actor), at })
   }
 
-  return ({ world, events, choice, verdict }) => {
+  return (position) => {
+    const { world, events, choice, verdict } = position
     for (const [slot, { name }] of world.slots.entries())
       if (!lanes.has(name)) lanes.set(name, { slot, incarnation: 1, clock: world.slots.map(() => 0), state: '' })
     at = Math.max(world.now, at + 0.001)
-    events.forEach(record)
+    for (const event of events) if (event.type !== 'note' || !isHiddenStep(definition, position)) record(event)
     for (const { name, snapshot } of world.slots.slice(0, -1)) {
       if (laneOf(name).state !== snapshot.text) recorder.state(at, name, encodeValue(snapshot.values, stateCharsMax))
       laneOf(name).state = snapshot.text

@@ -64,12 +64,7 @@ class ModelSession implements Session {
   readonly recordedAt: number[] = []
   readonly #model: Model
   readonly #script: ReadonlyMap<number, number>
-  readonly #record = createPathRecorder(
-    createTraceRecorder((record) => {
-      this.records.push(record)
-      this.recordedAt.push(this.events)
-    }),
-  )
+  readonly #record: (position: Position) => void
   #position!: Position
   #offers: readonly Offer[] = []
   /** The length of the last replay. */
@@ -77,6 +72,13 @@ class ModelSession implements Session {
 
   constructor(model: Model, script: ReadonlyMap<number, number>) {
     this.#model = model
+    this.#record = createPathRecorder(
+      model.definition,
+      createTraceRecorder((record) => {
+        this.records.push(record)
+        this.recordedAt.push(this.events)
+      }),
+    )
     this.#script = script
   }
 

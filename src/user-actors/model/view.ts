@@ -3,8 +3,10 @@
 import { unreachable } from '../../base/assert.js'
 import { encodeValue, inlineValue, shorten, stateCharsMax } from '../../trace/value.js'
 import { unpack } from '../packing.js'
+import type { SystemDefinition } from '../types.js'
 import { canonical } from '../values.js'
 import type { Choice } from './choices.js'
+import { isHiddenStep } from './hidden.js'
 import { isOption, type Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { Effect } from './process.js'
@@ -81,10 +83,13 @@ export function choiceView(choice: Choice, world: World, visible: readonly Effec
   }
 }
 
-export const stepViews = (position: Position): ChoiceView[] =>
-  pathTo(position).flatMap(({ previous, choice, step }) =>
-    previous && choice ? [choiceView(choice, previous.world, visibleOf(step))] : [],
-  )
+export const stepViews = (definition: SystemDefinition, end: Position): ChoiceView[] =>
+  pathTo(end).flatMap((position): ChoiceView[] => {
+    const { previous, choice, step, world } = position
+    if (!previous || !choice) return []
+    const view = choiceView(choice, previous.world, visibleOf(step))
+    return [isHiddenStep(definition, position) ? { ...view, text: `The scenario goes on at ${world.now} ms`, isHidden: true } : view]
+  })
 
 export function actorViews({ world, previous }: Position): ActorView[] {
   return world.slots.slice(0, -1).map(({ name, local, snapshot: { values } }, index) => {

@@ -63,6 +63,7 @@ export function raftSystem(setting: Setting, server: Actor<never> | undefined, c
     root: supervisor(Object.fromEntries(workers), { maxRestarts: plenty }),
     faults: hasAdversary ? { ...adversaryFaults, crashable: servers } : {},
     expectedCrashes: [],
+    hiddenMethods: ['grader-status', 'grader-count', 'grader-start-clock', 'grader-stop'],
     invariants: safetyOf(servers),
     async scenario(system) {
       const cluster = new Cluster(system, servers, clients)

@@ -33,16 +33,17 @@ export async function explain(model: Model, failed: Position, { allSteps, findsT
   const property = liveness ?? invariants?.[name] ?? sometimes?.[name]
   const states = statesOf(failed.world)
   const reads = property ? readsOf(property, states) : []
-  const { steps, focus } = stepsOf(failed, reads)
+  const { steps, focus } = stepsOf(model.definition, failed, reads)
   const cycle = liveness && !allSteps ? cycleOf(steps) : undefined
   const turningPoint = findsTurningPoint ? await findTurningPoint(model, failed) : undefined
-  const isWhole = allSteps || (!cycle && steps.length <= wholeStepsMax)
+  // Remarks are attached to these steps.
+  const anchors = [turningPoint?.step, cycle?.steps.at(-1)?.number, (cycle?.steps[0]?.number ?? 0) - 1]
+  const shown = steps.slice(0, cycle?.steps.at(-1)?.number).filter(({ isHidden, number }) => !isHidden || anchors.includes(number))
+  const isWhole = allSteps || (!cycle && shown.length <= wholeStepsMax)
   const { asked } = steps[0]?.before ?? failed.world
   return {
     ...(asked.length > 0 && { start: `Faults at the start: ${listText(asked)}` }),
-    steps: isWhole
-      ? steps.map(entryOf)
-      : fold(steps.slice(0, cycle?.steps.at(-1)?.number), weightsOf(steps, focus, cycle, turningPoint?.step), focus),
+    steps: isWhole ? shown.map(entryOf) : fold(shown, weightsOf(steps, focus, cycle, turningPoint?.step), focus),
     ...(turningPoint && { turningPoint }),
     ...(cycle && { cycle: describeCycle(cycle, steps, focus) }),
     valuesTitle: reads.length > 0 ? `The values that "${name}" read at the end` : 'The values at the end',

@@ -1,5 +1,6 @@
 /** What each step of a run did, and how much that tells a reader. */
 import { scenarioName } from '../../definition.js'
+import type { SystemDefinition } from '../../types.js'
 import { type Choice, faultsIn } from '../choices.js'
 import { type Position, pathTo } from '../model.js'
 import type { ModelEvent } from '../transition.js'
@@ -18,6 +19,8 @@ export interface Step {
   readonly kind: string
   /** Whether a fault began or ended. */
   readonly isFault: boolean
+  /** Whether it belongs to the system's `hiddenMethods`, and neither changed a value nor began or ended a fault. */
+  readonly isHidden: boolean
   /** Those of the values that the property read come first. */
   readonly changes: readonly ValueChange[]
   /** The changes without the ticks. */
@@ -38,12 +41,18 @@ function sideEffects(choice: Choice, events: readonly ModelEvent[], before: Worl
   ]
 }
 
-export function stepsOf(end: Position, reads: readonly Read[]): { readonly steps: Step[]; readonly focus: Focus } {
+const kindOf = ({ type, flight }: Choice): string => (flight ? `${type === 'drop' ? 'dropped ' : ''}${flight.message.method}` : type)
+
+export function stepsOf(
+  definition: SystemDefinition,
+  end: Position,
+  reads: readonly Read[],
+): { readonly steps: Step[]; readonly focus: Focus } {
   const path = pathTo(end)
   const changed = path.slice(1).map(({ world }, index) => changesBetween((path[index] as Position).world, world))
   const actors = end.world.slots.map(({ name }) => name)
   const focus = new Focus(reads, changed.flat(), actors)
-  const steps = stepViews(end).map(({ text }, index): Step => {
+  const steps = stepViews(definition, end).map(({ text, isHidden }, index): Step => {
     const changes = focus.sorted(changed[index] ?? [])
     const { world: before } = path[index] as Position
     const { world: after, events, choice } = path[index + 1] as Position & { readonly choice: Choice }
@@ -51,8 +60,9 @@ export function stepsOf(end: Position, reads: readonly Read[]): { readonly steps
     return {
       number: index + 1,
       text: [text, ...effects].join('; '),
-      kind: choice.flight?.message.method ?? choice.type,
+      kind: isHidden ? scenarioName : kindOf(choice),
       isFault: faultsIn(choice) > 0 || effects.length > 0 || choice.type === 'heal' || choice.type === 'restart',
+      isHidden: isHidden === true && effects.length + changes.length === 0,
       news: changes.filter((change) => !focus.isTick(change)),
       ...{ choice, changes, events, before, after },
     }
@@ -79,8 +89,15 @@ export function weigh(steps: readonly Step[], focus: Focus): number[] {
     if (flight.message.from === scenarioName || flight.message.to === scenarioName) return byRarity(weights.scenario, choices.get(id))
     return byRarity(weights.message, choices.get(id), routineMessages)
   }
+  // Many drops act as a partition. They would crowd out the steps that changed something.
+  const drops = steps.filter(({ choice }) => choice.type === 'drop').length
+  const ofFault = ({ type }: Choice): number => (type === 'drop' && drops >= routineMessages ? weights.change / drops : weights.fault)
   const ofStep = (step: Step): number =>
-    step.isFault ? weights.fault : lastWrites.has(step) ? weights.lastWrite : Math.max(ofChoice(step.choice), ...step.news.map(ofChange))
+    step.isFault
+      ? ofFault(step.choice)
+      : lastWrites.has(step)
+        ? weights.lastWrite
+        : Math.max(ofChoice(step.choice), ...step.news.map(ofChange))
   const ofMessages = new Map<number, number>()
   const weighed = steps.toReversed().map((step) => {
     const caused = step.events.map((event) => (event.type === 'sent' ? causeShare * (ofMessages.get(event.serial) ?? 0) : 0))
