@@ -5,7 +5,18 @@ import type { Runner } from '../study/labs/types.js'
 
 export { withDeadline } from '../study/labs/deadline.js'
 export { appendOnlyText, ask, castOnly, chosenRequests, defineLab, outage, requests } from '../study/labs/lab.js'
-export type { Lab, LabTest, Runner, Solution, SystematicBounds } from '../study/labs/types.js'
+export { steer } from '../study/labs/steer.js'
+export type {
+  ActorStatus,
+  Adversary,
+  Lab,
+  LabTest,
+  MessageInFlight,
+  Runner,
+  Solution,
+  SteeredRun,
+  SystematicBounds,
+} from '../study/labs/types.js'
 
 /** Delivers copies of old messages in bursts. Give the test about 12 `duplicates`. */
 export const runWithEchoes: Runner = echoes

@@ -21,6 +21,15 @@ t.test('the guide defines, tries, publishes and grades a lab', { timeout }, asyn
   t.match((await sh(block('Grade the submissions', 'sh'), 1)).stdout, excerpt(block('Grade the submissions', 'text')))
 })
 
+t.test("the guide's adversary fails the skeleton, and passes a solution", { timeout }, async (t) => {
+  const test = "{ name: 'an old request', points: 2, seeds: 10, runner: oldRequest, system: under({ duplicates: 1 }) },"
+  write('steered-lab.mjs', `${block('Steer a run', 'js')}\n${block('Define a lab', 'js').replace('tests: [', `$&${test}`)}`)
+  write('solved.mjs', solution)
+  const flags = "--lab steered-lab.mjs --test 'an old request'"
+  t.match((await sh(`troupe study grade work/tickets.mjs ${flags}`, 1)).stdout, /not linearizable[\s\S]*Duplicate run/)
+  t.match((await sh(`troupe study grade solved.mjs ${flags}`)).stdout, /^passed/)
+})
+
 t.test('faulty submissions get no marks, and do not affect the others', { timeout }, async (t) => {
   const inServer = (code) => solution.replace('let last = 0', `${code}; $&`)
   const faulty = {

@@ -3,24 +3,20 @@
  * almost never do that. So the proposers take turns here, and each is cut off soon after a majority has answered. At that point the
  * run also forks: the proposer finishes, and another asks a different majority for the chosen value.
  *
- * It reads only who sends to whom and which requests look alike, and takes only steps that the model offers. Any failure is therefore a real run, whatever the design.
+ * It reads only who sends to whom and which requests look alike, so it works with any design.
  */
 
-import { createRandom, type Random } from '../../base/random.js'
-import { scenarioName } from '../../user-actors/definition.js'
-import type { Choice } from '../../user-actors/model/choices.js'
-import type { Model, Position } from '../../user-actors/model/model.js'
-import { complete } from '../../user-actors/model/runs.js'
-import { visibleOf } from '../../user-actors/model/transition.js'
-import type { Flight } from '../../user-actors/model/world.js'
+import type { Random } from '../../base/random.js'
 import { canonical } from '../../user-actors/values.js'
+import { steer } from './steer.js'
+import type { MessageInFlight, Runner, SteeredRun } from './types.js'
 
 export const proposers = ['p1', 'p2', 'p3']
 export const acceptors = ['a1', 'a2', 'a3']
 /** No message is kept back beyond this time. */
 export const hostileMs = 20_000
 
-/** The trials of one seed share a model, which remembers the actors' steps. */
+/** The trials of one seed are forks of one run, which remembers the actors' steps. */
 const trials = 8
 const trialsByPhase = 3
 const sendsMax = 30
@@ -42,44 +38,42 @@ interface Habits {
   readonly crash: number
 }
 
-const isBad = ({ verdict }: Position): boolean => verdict !== undefined && verdict.outcome !== 'passed'
+const isBad = ({ outcome }: SteeredRun): boolean => outcome !== undefined && outcome !== 'passed'
 
 /** A request without its numbers, so that it is the same in every ballot. */
-const shapeOf = ({ message }: Flight): string => `${message.method} ${canonical(message.payload).replace(/[\d.]+/g, '')}`
+const shapeOf = ({ method, value }: MessageInFlight): string => `${method} ${canonical(value).replace(/[\d.]+/g, '')}`
 
-export async function runAgainstPaxos(model: Model, start: Position, seed: string): Promise<Position> {
-  const random = createRandom(`adversary/${seed}`)
-  const { waits, broadcasts } = await new Trial(model, start, random.fork('probe'), { waits: false, copy: 0, crash: 0 }).probe('p1')
+export const runAgainstPaxos: Runner = steer(async (start) => {
+  const { random } = start
+  const { waits, broadcasts } = await new Trial(start.fork(), random.fork('probe'), { waits: false, copy: 0, crash: 0 }).probe('p1')
   let end = start
   for (let i = 0; i < (broadcasts ? trials : trialsByPhase) && !isBad(end); i++) {
-    const trial = new Trial(model, start, random, { waits, copy: random.pick([0, 0, 0, 1]), crash: random.pick([0, 0, 0, 0, 0.3, 1]) })
+    const trial = new Trial(start.fork(), random, { waits, copy: random.pick([0, 0, 0, 1]), crash: random.pick([0, 0, 0, 0, 0.3, 1]) })
     end = await (broadcasts ? trial.run() : trial.runByPhase())
   }
-  return complete(model, end)
-}
+  return end
+})
 
 class Trial {
-  readonly #model: Model
   readonly #random: Random
   readonly #habits: Habits
-  #position: Position
-  /** For each actor, the serial number of the first message of its last step that sent any. */
+  #run: SteeredRun
+  /** For each actor, the id of the first message of its last step that sent any. */
   #latest = new Map<string, number>()
   /** For each proposer, the shape of the request with which it opens a ballot. */
   #openings = new Map<string, string>()
   #returned: readonly string[] = []
 
-  constructor(model: Model, position: Position, random: Random, habits: Habits) {
-    this.#model = model
-    this.#position = position
+  constructor(run: SteeredRun, random: Random, habits: Habits) {
+    this.#run = run
     this.#random = random
     this.#habits = habits
   }
 
-  async run(): Promise<Position> {
+  async run(): Promise<SteeredRun> {
     const random = this.#random
     const rivals = random.shuffle(proposers).slice(0, random.pick([2, 2, 2, 2, 3]))
-    const keptBack: Flight[] = []
+    const keptBack: MessageInFlight[] = []
     let reached: string | undefined
     let next = 0
     for (const [turn, forks] of forksByTurn.entries()) {
@@ -94,26 +88,26 @@ class Trial {
         if (isBad(end)) return end
       }
       for (const acceptor of turn === outbidTurn ? acceptors : []) {
-        const fork = this.#fork(createRandom(`outbid/${this.#model.options.seed}/${this.#position.steps}/${acceptor}`))
+        const fork = this.#fork(random.fork(`outbid/${this.#run.steps}/${acceptor}`))
         const end = await fork.#finishOutbid(proposer, rivals, acceptor)
         if (isBad(end)) return end
       }
       const requests = random.shuffle(this.#newest(proposer))
       for (const request of requests.splice(0, random.chance(0.85) ? 1 : 0)) {
         await (random.chance(0.5) ? this.#deliver(request) : this.#exchange(request))
-        reached = request.message.to
+        reached = request.to
       }
       keptBack.push(...requests)
     }
-    return this.#position
+    return this.#run
   }
 
   /** The same plan for proposers that ask only some acceptors, or one at a time. It chooses which acceptors each phase reaches. */
-  async runByPhase(): Promise<Position> {
+  async runByPhase(): Promise<SteeredRun> {
     const random = this.#random
     const rivals = random.shuffle(proposers).slice(1)
     const some = (count: number): string[] => random.shuffle(acceptors).slice(0, count)
-    const keptBack: Flight[] = []
+    const keptBack: MessageInFlight[] = []
     let reached: string[] = []
     for (let turn = 0; turn < 3; turn++) {
       const [proposer, other] = (turn % 2 ? rivals : rivals.toReversed()) as [string, string]
@@ -128,34 +122,34 @@ class Trial {
           acceptors.filter((name) => name !== absent),
           acceptors,
         )
-        if (isBad(fork.#position)) return fork.#position
+        if (isBad(fork.#run)) return fork.#run
       }
       reached = some(random.pick([0, 1, 1]))
       keptBack.push(...(await this.#ballot(proposer, promisers, reached, true)))
     }
-    return this.#position
+    return this.#run
   }
 
   /** Runs a proposer until it returns or gives up a second phase. Returns the requests of that phase that were kept back. */
-  async #ballot(proposer: string, promisers: readonly string[], voters: readonly string[], holdsVotes = false): Promise<Flight[]> {
-    const keptBack: Flight[] = []
+  async #ballot(proposer: string, promisers: readonly string[], voters: readonly string[], holdsVotes = false): Promise<MessageInFlight[]> {
+    const keptBack: MessageInFlight[] = []
     const oldRepliesInOpening = this.#random.chance(0.2)
     for (let i = 0; i < sendsMax && !this.#isDone(proposer); i++) {
       const before = this.#latest.get(proposer)
       const isOpening = !this.#hasPassedOpening(proposer)
       if (isOpening && keptBack.length > 0 && voters.length < 2) break
       for (const request of this.#newest(proposer))
-        if ((isOpening ? promisers : voters).includes(request.message.to))
+        if ((isOpening ? promisers : voters).includes(request.to))
           await (holdsVotes && !isOpening ? this.#deliver(request) : this.#exchange(request))
         else if (!isOpening) keptBack.push(request)
-      if (isOpening ? oldRepliesInOpening : !holdsVotes) await this.#deliverSome(({ message }) => message.to === proposer, 1)
+      if (isOpening ? oldRepliesInOpening : !holdsVotes) await this.#deliverSome((message) => message.to === proposer, 1)
       if (this.#latest.get(proposer) === before) await this.#wake(proposer)
     }
     return keptBack
   }
 
   #fork(random = this.#random): Trial {
-    const fork = new Trial(this.#model, this.#position, random, this.#habits)
+    const fork = new Trial(this.#run.fork(), random, this.#habits)
     fork.#latest = new Map(this.#latest)
     fork.#openings = this.#openings
     fork.#returned = this.#returned
@@ -163,24 +157,24 @@ class Trial {
   }
 
   #isDone(proposer: string): boolean {
-    return this.#returned.includes(proposer) || this.#position.verdict !== undefined
+    return this.#returned.includes(proposer) || this.#run.outcome !== undefined
   }
 
   /** Lets a proposer return. Then another runs without the last acceptor that the first heard from. */
-  async #finish(proposer: string, rivals: readonly string[], keptBack: readonly Flight[]): Promise<Position> {
+  async #finish(proposer: string, rivals: readonly string[], keptBack: readonly MessageInFlight[]): Promise<SteeredRun> {
     const random = this.#random
     const oldReplies = random.pick([0, 0.5, 1, 1])
     let absent = random.pick(acceptors)
     let old = 0
     for (const [i, request] of random.shuffle(this.#newest(proposer)).entries()) {
-      old += await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
+      old += await this.#deliverSome((message) => message.to === proposer, oldReplies)
       if (i + old >= 2) await this.#returnByTimer(proposer)
       if (this.#isDone(proposer)) break
       await this.#exchange(request)
-      absent = request.message.to
+      absent = request.to
     }
     await this.#returnByTimer(proposer)
-    if (!this.#isDone(proposer)) return this.#position
+    if (!this.#isDone(proposer)) return this.#run
     if (random.chance(0.35)) for (const request of keptBack) await this.#exchange(request)
     const other = random.pick((random.chance(0.8) ? rivals : proposers).filter((name) => name !== proposer))
     if (random.chance(this.#habits.crash / 2)) {
@@ -188,15 +182,15 @@ class Trial {
       await this.#wake(other)
     }
     for (let i = 0; i < 3 && !this.#isDone(other); i++) await this.#askMajority(other, absent, random.pick([0, 1]), i > 0)
-    return this.#position
+    return this.#run
   }
 
   /** A rival opens a ballot at one acceptor first, so that the proposer's second phase may meet a rejection there. */
-  async #finishOutbid(proposer: string, rivals: readonly string[], acceptor: string): Promise<Position> {
+  async #finishOutbid(proposer: string, rivals: readonly string[], acceptor: string): Promise<SteeredRun> {
     const rival = this.#random.pick(rivals.filter((name) => name !== proposer))
     if (this.#hasPassedOpening(rival) || this.#random.chance(0.5)) await this.#wake(rival)
     for (const sender of [rival, proposer])
-      for (const request of this.#newest(sender)) if (request.message.to === acceptor) await this.#exchange(request)
+      for (const request of this.#newest(sender)) if (request.to === acceptor) await this.#exchange(request)
     return this.#finish(proposer, rivals, [])
   }
 
@@ -205,7 +199,7 @@ class Trial {
     if (!this.#habits.waits || this.#isDone(proposer)) return
     const fork = this.#fork()
     await fork.#wake(proposer)
-    if (fork.#isDone(proposer)) [this.#position, this.#latest, this.#returned] = [fork.#position, fork.#latest, fork.#returned]
+    if (fork.#isDone(proposer)) [this.#run, this.#latest, this.#returned] = [fork.#run, fork.#latest, fork.#returned]
   }
 
   /** Whether a proposer asks all acceptors at once, and whether it still waits for a timer when they have answered. */
@@ -225,15 +219,15 @@ class Trial {
    * Lets a proposer talk to all acceptors but one, until two have answered and it sends something new. Each old reply arrives meanwhile with
    * the chance `oldReplies`. Returns the request to the absent acceptor.
    */
-  async #askMajority(proposer: string, absent: string, oldReplies: number, resumes = false): Promise<Flight | undefined> {
+  async #askMajority(proposer: string, absent: string, oldReplies: number, resumes = false): Promise<MessageInFlight | undefined> {
     if (!resumes && this.#newest(proposer).length < acceptors.length) await this.#wake(proposer)
     for (let i = 0; i < broadcastsMax && !this.#isDone(proposer); i++) {
       const broadcast = this.#latest.get(proposer)
       const hasMovedOn = (): boolean => this.#latest.get(proposer) !== broadcast
       const requests = this.#random.shuffle(this.#newest(proposer))
       let [asked, old] = [0, 0]
-      for (const request of requests.filter(({ message }) => message.to !== absent)) {
-        old += await this.#deliverSome(({ message }) => message.to === proposer, oldReplies)
+      for (const request of requests.filter((message) => message.to !== absent)) {
+        old += await this.#deliverSome((message) => message.to === proposer, oldReplies)
         // A proposer that waits would get the fresh replies too, which hide that it counts old ones.
         if (hasMovedOn() || (this.#habits.waits && !resumes && asked + old >= 2)) break
         await this.#exchange(request)
@@ -242,23 +236,23 @@ class Trial {
       const isPrompt = hasMovedOn()
       if (!isPrompt) await this.#wake(proposer)
       if (isPrompt ? asked >= 2 : this.#habits.waits && asked + old >= 2 && this.#hasPassedOpening(proposer))
-        return requests.find(({ message }) => message.to === absent)
+        return requests.find((message) => message.to === absent)
     }
     return undefined
   }
 
   /** Delivers a request and its replies. */
-  async #exchange(request: Flight): Promise<void> {
-    const { from, to } = request.message
-    const { sent } = this.#position.world
+  async #exchange(request: MessageInFlight): Promise<void> {
+    const { from, to } = request
+    const { lastId } = this.#run
     await this.#deliver(request)
-    await this.#deliverSome(({ message, serial }) => message.from === to && message.to === from && serial > sent, 1)
+    await this.#deliverSome((message) => message.from === to && message.to === from && message.id > lastId, 1)
   }
 
   /** Starts a proposer, or lets time pass until it sends again. */
   async #wake(proposer: string): Promise<void> {
     const before = this.#latest.get(proposer)
-    await this.#deliverSome(({ message }) => message.from === scenarioName && message.to === proposer, 1)
+    await this.#deliverSome((message) => message.from === 'scenario' && message.to === proposer, 1)
     for (let i = 0; i < timersMax && this.#latest.get(proposer) === before && !this.#isDone(proposer); i++) await this.#fireTimer()
     const [first] = this.#newest(proposer)
     if (before === undefined && first) this.#openings.set(proposer, shapeOf(first))
@@ -266,56 +260,54 @@ class Trial {
 
   /** Proposers retry while they wait for their turn. Their unanswered openings would pile up and make every step slow, so they are lost. */
   async #fireTimer(): Promise<void> {
-    const timer = this.#position.choices.find(({ type, at }) => type === 'timer' && at < hostileMs)
-    if (!timer?.actor) return
-    await this.#take((choice) => choice === timer)
-    const { actor } = timer
-    const requests = this.#position.world.network.filter(({ message }) => message.from === actor)
+    const actor = this.#run.timers.find(({ at }) => at < hostileMs)?.actor
+    if (!actor) return
+    await this.#step(actor, () => this.#run.fireTimer(actor))
+    const requests = this.#run.messages.filter(({ from }) => from === actor)
     if (requests.length <= openingsMax) return
-    for (const { serial } of requests.filter((one) => shapeOf(one) === this.#openings.get(actor)).slice(0, -openingsMax))
-      await this.#take(({ type, flight }) => type === 'drop' && flight?.serial === serial)
+    for (const request of requests.filter((one) => shapeOf(one) === this.#openings.get(actor)).slice(0, -openingsMax))
+      await this.#run.drop(request)
   }
 
-  #newest(sender: string): Flight[] {
+  #newest(sender: string): MessageInFlight[] {
     const first = this.#latest.get(sender) ?? 0
-    return this.#position.world.network.filter(({ message, serial }) => message.from === sender && serial >= first)
+    return this.#run.messages.filter(({ from, id }) => from === sender && id >= first)
   }
 
   /** Returns the number of messages. */
-  async #deliverSome(matches: (flight: Flight) => boolean, chance: number): Promise<number> {
-    const flights = this.#position.world.network.filter((flight) => matches(flight) && this.#random.chance(chance))
-    for (const flight of flights) await this.#deliver(flight)
-    return flights.length
+  async #deliverSome(matches: (message: MessageInFlight) => boolean, chance: number): Promise<number> {
+    const messages = this.#run.messages.filter((message) => matches(message) && this.#random.chance(chance))
+    for (const message of messages) await this.#deliver(message)
+    return messages.length
   }
 
-  async #deliver({ serial, late, message: { to } }: Flight): Promise<void> {
+  /** If the message has arrived already, this delivers any copy of it. */
+  async #deliver(wanted: MessageInFlight): Promise<void> {
+    const run = this.#run
+    const { id, to, isLate } = wanted
+    const message = run.messages.find((one) => one.id === id) ?? wanted
     const isForAcceptor = acceptors.includes(to)
-    if (!late && this.#random.chance(this.#habits.copy / (isForAcceptor ? 4 : 1)))
-      await this.#take(({ type, flight }) => type === 'duplicate' && flight?.serial === serial)
-    await this.#take(({ type, flight }) => type === 'deliver' && flight?.serial === serial)
+    if (!isLate && this.#random.chance(this.#habits.copy / (isForAcceptor ? 4 : 1))) await run.duplicate(message)
+    await this.#step(to, () => run.deliver(message))
     if (isForAcceptor && this.#random.chance(this.#habits.crash)) await this.#crash(to)
-    await this.#take(({ type }) => type === 'restart')
+    await run.restart(to)
   }
 
   /** A crash does the most harm before a store that the last step made after a send or another store. */
   async #crash(acceptor: string): Promise<void> {
-    const { previous, step } = this.#position
-    const cuts = this.#model.interruptions(this.#position).filter(({ cut = 0 }) => visibleOf(step)[cut]?.type === 'store')
-    if (previous && cuts.length > 0 && this.#random.chance(0.5)) this.#position = await this.#model.take(previous, this.#random.pick(cuts))
-    else await this.#take(({ type, actor }) => type === 'crash' && actor === acceptor)
+    const cuts = this.#run.effects.flatMap(({ type }, i) => (type === 'store' && i > 0 ? [i] : []))
+    await (cuts.length > 0 && this.#random.chance(0.5) ? this.#run.interrupt(this.#random.pick(cuts)) : this.#run.crash(acceptor))
   }
 
-  /** Does nothing if the model offers no such step. A proposer's result is delivered at once. */
-  async #take(matches: (choice: Choice) => boolean): Promise<void> {
-    const choice = this.#position.choices.find(matches)
-    if (!choice) return
-    const { sent } = this.#position.world
-    this.#position = await this.#model.take(this.#position, choice)
-    const { world } = this.#position
-    if (world.sent > sent && choice.actor) this.#latest.set(choice.actor, sent + 1)
-    const result = world.network.find(({ message }) => message.to === scenarioName && message.type !== 'cast')
+  /** Notes what an actor sends in a step. A proposer's result is delivered at once. */
+  async #step(actor: string, take: () => Promise<boolean>): Promise<void> {
+    const { lastId } = this.#run
+    await take()
+    if (this.#run.lastId === lastId) return
+    this.#latest.set(actor, lastId + 1)
+    const result = this.#run.messages.find(({ to, method }) => to === 'scenario' && method === 'propose')
     if (!result) return
-    this.#returned = [...this.#returned, result.message.from]
-    await this.#take(({ type, flight }) => type === 'deliver' && flight === result)
+    this.#returned = [...this.#returned, result.from]
+    await this.#run.deliver(result)
   }
 }

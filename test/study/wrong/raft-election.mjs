@@ -1,7 +1,21 @@
 export const failures = /^(Invariant|Progress|Stability|Economy|Majority)/
 
 export const wrong = {
-  'raft-election-only': {},
+  'raft-polling': {
+    'stores the term, but not the vote': ['every short election', 'const mail =', 'choice = null; $&'],
+  },
+  'raft-election-only': {
+    'resumes as the leader if it had voted for itself': [
+      'rivals among three servers',
+      'void poll()',
+      'if (choice === name) { supporters = new Set(peers); supporters.add(name); announce(term, name) }; $&',
+    ],
+    'counts a vote of the previous term, since the voter is alive': [
+      'rivals among three servers',
+      'supported !== term',
+      'supported < term - 1',
+    ],
+  },
   'raft-paper': {
     'stores the term, but not the vote': ['every short election', '{ term, votedFor, log })', '{ term, log })'],
     'votes first, and stores afterwards': [
@@ -29,8 +43,27 @@ export const wrong = {
       'const index = matchIndex[from]',
       '$&; replicate(from)',
     ],
+    'yields to a rival with a lower name, to end a split vote': [
+      'rivals among three servers',
+      'const lastTerm = termAt(log.length)',
+      "$&; if (role === 'candidate' && request.term === term && from < name) votedFor = null",
+    ],
+    'stores a new term only when it votes': ['rivals among three servers', /(votedFor = null)\s+save\(\)/, '$1'],
+    'leaves it to the next heartbeat to start the timer of a replaced leader': [
+      'recovery',
+      "if (role === 'leader') resetTimer()",
+      "if (role === 'leader') timer.cancel()",
+    ],
   },
   'raft-pre-vote': {
+    // a and c stand in one term. a wins, is cut off, steps down, and gets c's request.
+    'has no empty entry, and forgets its vote when it steps down for lack of a quorum': [
+      'rivals among three servers',
+      "< this.quorum) this.become('follower')",
+      "< this.quorum) { this.become('follower'); this.vote = null }",
+      'this.submit(null)',
+      'this.broadcast()',
+    ],
     'takes a pre-vote for a vote': ['rivals among three servers', "return this.ask('vote')", ''],
     'does not store when only the vote has changed': ['rivals among three servers', '[term, vote, log.length', '[term, log.length'],
   },
@@ -40,24 +73,6 @@ export const wrong = {
       'calls.get(id)?.term === ballot.term',
       'calls.has(id) && output',
     ],
-  },
-}
-
-export const heldOut = {
-  'raft-paper': {
-    'yields to a rival with a lower name, to end a split vote': [
-      'rivals among three servers',
-      'const lastTerm = termAt(log.length)',
-      "$&; if (role === 'candidate' && request.term === term && from < name) votedFor = null",
-    ],
-    'stores a new term only when it votes': ['recovery', /(votedFor = null)\s+save\(\)/, '$1'],
-    'leaves it to the next heartbeat to start the timer of a replaced leader': [
-      'recovery',
-      "if (role === 'leader') resetTimer()",
-      "if (role === 'leader') timer.cancel()",
-    ],
-  },
-  'raft-loops': {
     'numbers its calls from 1 after a restart': ['rivals among three servers', /const id = .*/, 'const id = ++callCount'],
     'doubles its timeout after each lost election, without a limit': [
       'recovery',
@@ -69,16 +84,39 @@ export const heldOut = {
       '$&; lost = 0',
     ],
   },
-  'raft-election-only': {
-    'resumes as the leader if it had voted for itself': [
-      'rivals among three servers',
-      'void poll()',
-      'if (choice === name) { supporters = new Set(peers); supporters.add(name); announce(term, name) }; $&',
+}
+
+export const heldOut = {
+  'raft-paper': {
+    // A server that has led three terms sends 120 messages a second, with the replies.
+    'starts another heartbeat timer in each term that it leads': [
+      'leaders fail',
+      'timer = every(100, () => ',
+      "every(100, () => role === 'leader' && ",
     ],
-    'counts a vote of the previous term, since the voter is alive': [
+    // A server is cut off for ten timeouts.
+    'takes its peers for dead after ten elections without a reply': [
+      'no majority',
+      'let timer',
+      '$&; let silent = 0',
+      'function observe(message) {',
+      '$& silent = 0;',
+      "for (const peer of peers) send(peer, 'requestVote'",
+      'if (++silent > 10) return lead(); $&',
+    ],
+  },
+  'raft-pre-vote': {
+    // c wins a pre-vote, and its requests for votes are lost. Then it ignores the leader, which ignores its pre-votes.
+    'does not reply to a message of an old term': ['recovery', "else this.send(from, 'newerTerm')", ''],
+  },
+  'raft-loops': {
+    // b elects a, crashes between the stores when it hears of term 2, and gets c's request of term 1.
+    'stores the vote, and then the term': [
       'rivals among three servers',
-      'supported !== term',
-      'supported < term - 1',
+      "storage.get('ballot') ?? { term: 0 }",
+      "{ term: storage.get('term') ?? 0, vote: storage.get('vote') }",
+      "storage.set('ballot', (ballot = { term, vote }))",
+      "{ ballot = { term, vote }; storage.set('vote', vote ?? null); storage.set('term', term) }",
     ],
   },
 }

@@ -4,6 +4,13 @@ const [change, three, five] = ['every change of leader', 'short terms of three s
 const isNew = 'id > (sessions.get(from)?.id ?? 0)'
 
 export const wrong = {
+  'raft-polling': {
+    'reads at the leader without the log': [
+      change,
+      'const command =',
+      "if (order.type === 'get' && leader() === context.name) return context.actor(order.client).cast('answer', { ...order, value: values.get(order.key) ?? '' }); $&",
+    ],
+  },
   'raft-paper': {
     'filters repeated requests only before the log': [
       change,
@@ -17,31 +24,6 @@ export const wrong = {
     'answers a repeated request with the current value': [change, 'id, sessions.get(from).result)', "id, values.get(key) ?? '')"],
     'takes any reply for the current one': [three, 'if (reply.id === id) ', ''],
     'commits an entry of an earlier term by counting copies': ['every sequence of four terms', ' && termAt(index) === term', ''],
-  },
-  'raft-pre-vote': {
-    'reads under a lease': [
-      change,
-      'this.reads.push(',
-      'if (this.heard.size >= this.quorum && this.log[this.commit].term === this.term) { run(); return true }; $&',
-    ],
-    'lets a read join a confirmation that is under way': [change, 'round: ++this.round', 'round: this.reads[0]?.round ?? ++this.round'],
-    'reads before it has committed in its term': [change, 'if (this.log[this.commit].term !== this.term) return', ''],
-    'confirms a read with one follower': [five, "<= this.agreed('round')", '<= round'],
-  },
-  'raft-loops': {
-    'stores its data without the sessions': [change, "set('store', { data, latest })", "set('store', { data, latest: {} })"],
-    'submits each request only once': [
-      three,
-      'const respond =',
-      'const seen = {}; $&',
-      'else submit([from, number, type, key, value])',
-      'else if (seen[from] !== number && submit([from, number, type, key, value])) seen[from] = number',
-    ],
-  },
-}
-
-export const heldOut = {
-  'raft-paper': {
     'answers a put as soon as it is in its own log': [
       change,
       'waiting.set(from, request.id)',
@@ -65,6 +47,14 @@ export const heldOut = {
     ],
   },
   'raft-pre-vote': {
+    'reads under a lease': [
+      change,
+      'this.reads.push(',
+      'if (this.heard.size >= this.quorum && this.log[this.commit].term === this.term) { run(); return true }; $&',
+    ],
+    'lets a read join a confirmation that is under way': [change, 'round: ++this.round', 'round: this.reads[0]?.round ?? ++this.round'],
+    'reads before it has committed in its term': [change, 'if (this.log[this.commit].term !== this.term) return', ''],
+    'confirms a read with one follower': [five, "<= this.agreed('round')", '<= round'],
     // After etcd-io/etcd#20418.
     'identifies a confirmation by its request, which may be repeated': [
       change,
@@ -95,6 +85,63 @@ export const heldOut = {
       'lost requests and replies',
       'if (asked.delete(id))',
       'if (results.size > 8) results.delete(results.keys().next().value); $&',
+    ],
+  },
+  'raft-loops': {
+    'stores its data without the sessions': [change, "set('store', { data, latest })", "set('store', { data, latest: {} })"],
+    'submits each request only once': [
+      three,
+      'const respond =',
+      'const seen = {}; $&',
+      'else submit([from, number, type, key, value])',
+      'else if (seen[from] !== number && submit([from, number, type, key, value])) seen[from] = number',
+    ],
+  },
+}
+
+export const heldOut = {
+  'raft-paper': {
+    // The next leader commits another request at the index for which a client waits.
+    'answers the client that waits for an index, whatever is applied there': [
+      change,
+      'return true',
+      'return command.from ? log.length : true',
+      'apply(log[commitIndex++].command)',
+      'apply(log[commitIndex++].command, commitIndex)',
+      'key, value }) {',
+      'key, value }, index) {',
+      /if \(waiting.get\(from\) !== id\)[\s\S]*?result\)/,
+      'if (waiting.has(index)) respond(...waiting.get(index), sessions.get(from).result)',
+      /if \(node.submit.*/,
+      'waiting.set(node.submit({ ...request, from }), [from, request.id])',
+    ],
+    // A client makes ten requests.
+    'compares the numbers of requests as strings': [
+      'lost requests and replies',
+      isNew,
+      "String(id) > String(sessions.get(from)?.id ?? '')",
+    ],
+    // A put of '' follows another write.
+    'takes an operation with an empty value for a read': ['three clients', "if (type !== 'get')", 'if (value)'],
+  },
+  'raft-pre-vote': {
+    // A read reaches a new leader that has not yet applied the last write.
+    'looks up the value first, and confirms afterwards': [
+      change,
+      'const isLeader =',
+      "const value = data[key] ?? ''; $&",
+      "{ value: data[key] ?? '' }",
+      '{ value }',
+    ],
+  },
+  'raft-loops': {
+    // A server crashes between the stores of an append, repeats it, and answers a later request.
+    'stores its data, and then the sessions': [
+      three,
+      "storage.get('store') ?? { data: {}, latest: {} }",
+      "{ data: storage.get('data') ?? {}, latest: storage.get('latest') ?? {} }",
+      "storage.set('store', { data, latest })",
+      "storage.set('data', data); storage.set('latest', latest)",
     ],
   },
 }

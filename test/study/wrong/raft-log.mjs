@@ -3,6 +3,24 @@ export const failures = /^(Invariant|Progress|Validity)/
 const [fourTerms, three, five] = ['every sequence of four terms', 'short terms of three servers', 'short terms of five servers']
 
 export const wrong = {
+  'raft-polling': {
+    'trusts its empty entry to make counting safe, with batches of 100': [
+      'long logs',
+      ' && epochAt(has) === epoch',
+      '',
+      'log.slice(start)',
+      'log.slice(start, start + 100)',
+      'start >> 1',
+      '0',
+    ],
+    'commits an entry of an earlier term by counting copies': [
+      fourTerms,
+      ' && epochAt(has) === epoch',
+      '',
+      /if \(committed < log.length.*/,
+      '',
+    ],
+  },
   'raft-paper': {
     'commits an entry of an earlier term by counting copies': [fourTerms, ' && termAt(index) === term', ''],
     'replaces the rest of its log without comparing': [three, /if \(entries.some.*/, 'if (entries.length > 0) {'],
@@ -24,24 +42,6 @@ export const wrong = {
       'if (termAt(previous) !== previousTerm)',
       'if (previous > log.length || (entries.length > 0 && termAt(previous) !== previousTerm))',
     ],
-  },
-  'raft-pre-vote': {
-    'trusts its empty entry to make counting safe': [fourTerms, "if (this.log[this.agreed('match')].term === this.term) ", ''],
-    'commits up to the end of its own log': [three, 'Math.min(commit, match)', 'Math.min(commit, this.last)'],
-    'stores the log only when its length changes': [fourTerms, 'log.length, log.at(-1).term]', 'log.length]'],
-  },
-  'raft-loops': {
-    'commits an entry of an earlier term by counting copies': [fourTerms, 'termOf(end) === led && ', ''],
-    'stores the truncated log, and then the entries': [
-      three,
-      'log.splice(start + same, log.length, ...entries.slice(same))',
-      "log.length = start; storage.set('log', log); log.push(...entries)",
-    ],
-  },
-}
-
-export const heldOut = {
-  'raft-paper': {
     // After microsoft/CCF#5674.
     'discards uncommitted entries when it meets a new leader': [
       three,
@@ -66,18 +66,70 @@ export const heldOut = {
     ],
   },
   'raft-pre-vote': {
+    'trusts its empty entry to make counting safe': [fourTerms, "if (this.log[this.agreed('match')].term === this.term) ", ''],
+    'commits up to the end of its own log': [three, 'Math.min(commit, match)', 'Math.min(commit, this.last)'],
+    'stores the log only when its length changes': [fourTerms, 'log.length, log.at(-1).term]', 'log.length]'],
     'gives old entries its own term, to commit them sooner': [
-      three,
+      'crashes and lost messages',
       'this.announce(this.term, this.name)',
       '$&; for (const entry of this.log.slice(this.commit + 1)) entry.term = this.term',
     ],
     'checks the log only in the pre-vote': [three, 'if ((lastTerm -', "if (phase === 'preVote' && (lastTerm -"],
   },
   'raft-loops': {
+    'commits an entry of an earlier term by counting copies': [fourTerms, 'termOf(end) === led && ', ''],
+    'stores the truncated log, and then the entries': [
+      three,
+      'log.splice(start + same, log.length, ...entries.slice(same))',
+      "log.length = start; storage.set('log', log); log.push(...entries)",
+    ],
     "stores a leader's entries in batches, 5 ms later": [
       three,
       /(log.push\(\[led, command\]\))\s+(.*)/,
       '$1; void sleep(5).then(() => $2)',
+    ],
+  },
+}
+
+export const heldOut = {
+  'raft-paper': {
+    // The logs have 10, 9 and 0 entries, so the leader commits the tenth alone. Then it is replaced.
+    'sorts the match indexes as strings': [
+      'long logs',
+      'const index = matchIndex[from]',
+      'const index = [log.length, ...Object.values(matchIndex)].sort()[peers.length / 2]',
+      'isMajority(copies) && ',
+      '',
+    ],
+    // The same command is submitted twice in a row.
+    'takes a command that equals its last one for a retry': [
+      'commands in order',
+      'log.push({ term, command })',
+      'if (log.at(-1)?.term === term && log.at(-1).command === command) return true; $&',
+    ],
+    // Figure 8, with a command submitted just before the old entry is acknowledged.
+    'checks the term of its last entry before it commits': [fourTerms, 'termAt(index) === term', 'termAt(log.length) === term'],
+    // Of five servers, only b gets a's entry. c commits another, and then reaches b.
+    'commits what an earlier leader has matched': [
+      'servers catch up',
+      'let timer',
+      '$&; let matched = 0',
+      'announce(term, from)',
+      '$&; commitTo(Math.min(commit, matched, log.length))',
+      'const match = previous + entries.length',
+      '$&; matched = match',
+    ],
+  },
+  'raft-loops': {
+    // a commits eight entries and keeps a ninth. After two more terms, it is sent the first eight again.
+    'sends eight entries at once, and commits to the end of its log': [
+      'long logs',
+      '[follower.start, log.length]',
+      '[follower.start, Math.min(log.length, follower.start + 8)]',
+      'log.slice(start)',
+      'log.slice(start, end)',
+      'commit, start + entries.length',
+      'commit, log.length',
     ],
   },
 }

@@ -1,7 +1,8 @@
 /** The moves of an adversary that knows Raft's outline: it has a chosen server elected, and lets a leader reach chosen followers. */
 import type { Random } from '../../../base/random.js'
-import { without } from './cluster.js'
-import type { Network } from './network.js'
+import type { SteeredRun } from '../types.js'
+import { isServer, without } from './cluster.js'
+import { Network } from './network.js'
 import { type History, historyOf } from './observer.js'
 
 /** What it takes to get a server elected in the student's design. */
@@ -10,6 +11,8 @@ export interface ElectionStyle {
   readonly attempts: number
   /** Whether voters refuse until they have timed out themselves, as with pre-vote. */
   readonly isSticky: boolean
+  /** Whether a reply waits for a timer. */
+  readonly repliesByTimer: boolean
 }
 
 /** Ends an exchange that the two sides would go on with for ever. */
@@ -23,10 +26,10 @@ export class Adversary {
   readonly servers: readonly string[]
   readonly #style: ElectionStyle
 
-  constructor(network: Network, random: Random, servers: readonly string[], style: ElectionStyle) {
-    this.network = network
-    this.random = random
-    this.servers = servers
+  constructor(run: SteeredRun, style: ElectionStyle) {
+    this.network = new Network(run, style.repliesByTimer)
+    this.random = run.random
+    this.servers = run.actors.filter(isServer)
     this.#style = style
   }
 
@@ -36,7 +39,7 @@ export class Adversary {
   }
 
   history(name: string): History {
-    return historyOf(this.network.slot(name).snapshot.values)
+    return historyOf(this.network.run.actor(name).values)
   }
 
   /** The servers that have led a term, latest first. */
@@ -66,9 +69,9 @@ export class Adversary {
 
   /** Times a server out, and lets it win any pre-vote. It has then stored a new term, and its requests for votes are in flight. */
   async nominate(candidate: string, voters: readonly string[]): Promise<void> {
-    const { stored } = this.network.slot(candidate)
+    const stored = this.network.storageOf(candidate)
     await this.network.timeOut(candidate)
-    for (const voter of voters) await this.#exchange(candidate, voter, 1, () => this.network.slot(candidate).stored !== stored)
+    for (const voter of voters) await this.#exchange(candidate, voter, 1, () => this.network.storageOf(candidate) !== stored)
   }
 
   /** Moves an actor's clock until it has a message in flight to each of the receivers. */

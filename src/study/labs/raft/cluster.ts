@@ -16,6 +16,8 @@ const pollMs = 350
 /** Without latency, no vote would be split, and a client that retries at once would keep time from passing. */
 const latencyMs = 10
 
+export const isServer = (name: string): boolean => /^s\d$/.test(name)
+
 export const without = (names: readonly string[], ...others: readonly (string | undefined)[]): string[] =>
   names.filter((name) => !others.includes(name))
 

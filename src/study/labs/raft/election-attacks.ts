@@ -1,6 +1,7 @@
 /** Attempts to get two leaders elected in one term, or none at all. */
 import type { Adversary } from './adversary.js'
 import { without } from './cluster.js'
+import { noNoise } from './network.js'
 import type { Move, Plan } from './runners.js'
 
 /** Two rivals time out equally often, so that they ask for votes in the same terms. Each message may be late, and each voter may crash. */
@@ -17,7 +18,7 @@ async function duel(adversary: Adversary): Promise<void> {
       if (!flight) continue
       if (random.chance(lateChance)) network.hold([flight])
       else await network.deliver(flight)
-      const { to } = flight.message
+      const { to } = flight
       if (random.chance(rivals.includes(to) ? crashChance / 4 : crashChance)) await network.crash(to)
     }
     network.hold(network.fresh(({ to }) => rivals.includes(to)))
@@ -68,6 +69,55 @@ async function secondVote(adversary: Adversary): Promise<void> {
   }
 }
 
+/** Cuts a server off until it stores something, as when it gives up its lead or starts an election. */
+async function leaveAlone({ network }: Adversary, name: string): Promise<void> {
+  const stored = network.storageOf(name)
+  for (let i = 0; i < 25 && network.storageOf(name) === stored; i++) {
+    await network.timeOut(name)
+    await network.withhold(({ from }) => from === name)
+  }
+}
+
+/** A server starts a new term, and the voters crash while they store it. */
+async function tearNewTerm(adversary: Adversary, candidate: string, voters: readonly string[]): Promise<void> {
+  const { network } = adversary
+  await network.withhold()
+  await network.crash(candidate)
+  await network.withNoise(noNoise, () => adversary.nominate(candidate, voters))
+  await network.withNoise({ ...noNoise, interrupt: 1 }, () => adversary.replicate(candidate, voters, 1))
+}
+
+/** A term has its leader, and a rival's requests are still in flight. They are tried after each event that may erase a vote, also the leader's own. */
+async function lateRival(adversary: Adversary): Promise<void> {
+  const { network, random, minority } = adversary
+  const [rival = '', leader = '', ...others] = adversary.others()
+  const majority = [leader, ...others.slice(0, minority)]
+  network.noise = noNoise
+  // nominate() would take a design's very first store for a new term.
+  for (const name of [rival, leader]) await network.timeOut(name)
+  await network.withhold()
+  await adversary.nominate(rival, others)
+  network.hold(network.fresh(({ from }) => from === rival))
+  await adversary.elect(leader, majority.slice(1))
+  for (let i = 0; i < 3 && !network.run.outcome; i++) {
+    const name = random.pick(majority)
+    const speak = () => adversary.replicate(name, without(majority, name), 2)
+    const event = random.pick([
+      speak,
+      () => tearNewTerm(adversary, name, without(majority, name)),
+      () => network.crash(name),
+      () => leaveAlone(adversary, name),
+    ])
+    await network.withNoise({ ...noNoise, interrupt: random.pick([0, 0.5]) }, event)
+    await network.withhold()
+    const before = network.save()
+    const target = random.pick(majority)
+    await network.deliverAll(network.old(({ to }) => to === target || !majority.includes(to)))
+    await network.deliverAll(network.fresh(({ to }) => to === rival))
+    if (!network.run.outcome) network.restore(before)
+  }
+}
+
 /** Leaders follow one another, and few servers hear of each. Then the old leaders speak again, and may be refused. */
 export async function succession(adversary: Adversary): Promise<void> {
   const { network, random, servers } = adversary
@@ -89,6 +139,23 @@ export async function succession(adversary: Adversary): Promise<void> {
   for (const leader of adversary.leaders().reverse()) await adversary.replicate(leader, [last], 1)
 }
 
+/** One server gets ahead of a working leader's term, and all of its requests for votes are lost. */
+export async function lostCandidacy(adversary: Adversary): Promise<void> {
+  const { network, random } = adversary
+  const [leader = '', candidate = '', ...voters] = adversary.others()
+  network.noise = noNoise
+  await adversary.elect(leader, voters)
+  await adversary.replicate(leader, [candidate])
+  for (let i = random.between(1, 2); i > 0; i--) {
+    await network.withhold()
+    await adversary.nominate(candidate, voters)
+  }
+  await network.withhold()
+  // It must now announce a leader again.
+  await network.crash(candidate)
+  await adversary.replicate(leader, voters)
+}
+
 /** Every election fails for a long time. */
 export async function longOutage({ network, servers }: Adversary): Promise<void> {
   for (let i = 0; i < 12; i++) {
@@ -108,13 +175,13 @@ export function randomWalk(act?: Move): Move {
       if (act && random.chance(0.08)) await act(adversary)
       else if (random.chance(crashChance)) await network.crash(random.pick(servers))
       else if (!flight || random.chance(timerChance)) await network.timeOut((random.chance(0.5) && leader) || random.pick(servers))
-      else if (random.chance(0.15)) await network.withhold(({ link }) => link === flight.message.link)
+      else if (random.chance(0.15)) await network.withhold(({ from, to }) => from === flight.from && to === flight.to)
       else await network.deliver(flight)
     }
   }
 }
 
-export const electionAttacks: readonly Move[] = [duel, duel, canvass, canvass, secondVote, succession, randomWalk()]
+export const electionAttacks: readonly Move[] = [duel, duel, canvass, canvass, secondVote, lateRival, succession, randomWalk()]
 
 const three = ['s1', 's2', 's3']
 
@@ -131,7 +198,7 @@ const deliverLink =
 const crashOnce =
   (name: string): Move =>
   async ({ network }) =>
-    three.every((one) => network.slot(one).incarnation === 1) && network.crash(name)
+    three.every((one) => network.run.actor(one).incarnation === 1) && network.crash(name)
 
 const events: readonly Move[] = [
   ...three.flatMap((from) => without(three, from).map((to) => deliverLink(from, to))),

@@ -1,7 +1,7 @@
 /** The grader of docs/study/labs/raft-election.md. */
 import { defineLab, type Lab, type LabTest } from '../lab.js'
 import type { Cluster } from './cluster.js'
-import { electionAttacks, longOutage, shortElections, succession } from './election-attacks.js'
+import { electionAttacks, longOutage, lostCandidacy, shortElections, succession } from './election-attacks.js'
 import { everyPathOf, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
 
@@ -79,6 +79,11 @@ export const raftElection: Lab = defineLab({
     },
     { name: 'rivals among three servers', points: 15, ...sampling(electionAttacks, 40, 20), system: attacked(3) },
     { name: 'rivals among five servers', points: 15, ...sampling(electionAttacks, 40, 20), system: attacked(5) },
-    { name: 'recovery', points: 10, ...sampling([succession, succession, succession, longOutage], 80), system: attacked(3) },
+    {
+      name: 'recovery',
+      points: 10,
+      ...sampling([succession, succession, succession, longOutage, lostCandidacy], 100),
+      system: attacked(3),
+    },
   ],
 })

@@ -18,10 +18,10 @@ export const startOption = (type: Start): string => `an idle client starts to ${
 const retriesMax = 15
 
 const busyClients = ({ network, servers }: Adversary): string[] =>
-  network.position.world.slots.filter(({ name, serving }) => serving.length > 0 && !servers.includes(name)).map(({ name }) => name)
+  without(network.run.actors, ...servers).filter((name) => network.run.actor(name).isBusy)
 
 /** Times a client out until it tries this server, and delivers only that request. */
-async function steer(adversary: Adversary, client: string, server: string): Promise<void> {
+async function direct(adversary: Adversary, client: string, server: string): Promise<void> {
   const { network } = adversary
   for (let i = 0; i < retriesMax && adversary.link(client, server).length === 0; i++) await network.timeOut(client)
   await network.deliverAll(adversary.link(client, server))
@@ -33,7 +33,7 @@ async function start(adversary: Adversary, type: Start, server: string): Promise
   const before = busyClients(adversary)
   await adversary.network.choose(startOption(type))
   const [client] = without(busyClients(adversary), ...before)
-  if (client) await steer(adversary, client, server)
+  if (client) await direct(adversary, client, server)
   return client
 }
 
@@ -75,7 +75,7 @@ const unfinished = (type: Start): Move[] => [
 const retryAtNewLeader: Move = async (adversary) => {
   const [client] = busyClients(adversary)
   if (!client) return false
-  await steer(adversary, client, 's2')
+  await direct(adversary, client, 's2')
   await serve(adversary, client, 's2', newFollowers(adversary))
   return deliverReplies(adversary)
 }
@@ -90,7 +90,7 @@ const atOldLeader =
   (type: Start): Move =>
   async (adversary) => {
     const client = await start(adversary, type, 's1')
-    for (const other of without(busyClients(adversary), client)) await steer(adversary, other, 's1')
+    for (const other of without(busyClients(adversary), client)) await direct(adversary, other, 's1')
     for (const receiver of ['s1', client ?? '']) await adversary.release(receiver)
     for (let i = 0; i < 2; i++) await adversary.replicate('s1', without(oldFollowers(adversary), 's2'))
     await deliverReplies(adversary)
@@ -120,7 +120,7 @@ export const leaderChange: Plan = [
 async function startOrRetry(adversary: Adversary, server: string): Promise<void> {
   const { random } = adversary
   const retrying = busyClients(adversary)[random.below(3)]
-  if (retrying) await steer(adversary, retrying, server)
+  if (retrying) await direct(adversary, retrying, server)
   else await start(adversary, random.pick(['get', 'get', 'append', 'append', 'put', putAgain]), server)
 }
 

@@ -9,11 +9,14 @@ import { comeback, logAttacks } from './log-attacks.js'
 import { everyPathOf, finish, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
 
+const wordFor = (value = ''): string => (/^\w+$/.test(value) ? value : JSON.stringify(value))
+
 /** An operation is recorded as "c1 append x a". Each returns the key's value after it. */
 const keyValueStore: SequentialSpec = {
   initial: {},
   apply(values: Record<string, string>, operation: string) {
-    const [, type, key = '', value = ''] = operation.split(' ')
+    const [, type, key = '', ...words] = operation.split(' ')
+    const value = words[0]?.startsWith('"') ? JSON.parse(words.join(' ')) : (words[0] ?? '')
     const output = type === 'put' ? value : (values[key] ?? '') + value
     return { state: type === 'get' ? values : { ...values, [key]: output }, output }
   },
@@ -24,11 +27,11 @@ const outageMs = 6_000
 
 class Operations {
   readonly #cluster: Cluster
-  readonly #values: string
+  readonly #values: ArrayLike<string>
   #writes = 0
 
   /** Writes take their values from `values` in turn. */
-  constructor(cluster: Cluster, values = letters) {
+  constructor(cluster: Cluster, values: ArrayLike<string> = letters) {
     this.#cluster = cluster
     this.#values = values
   }
@@ -36,7 +39,8 @@ class Operations {
   perform(client: string, type: OperationType, key = 'x', timeoutMs = deadlineMs): Promise<unknown> {
     const { system } = this.#cluster
     const operation = { type, key, ...(type !== 'get' && { value: this.#values[this.#writes++ % this.#values.length] }) }
-    return system.record([client, ...Object.values(operation)].join(' '), () => ask(system, client, 'request', operation, timeoutMs))
+    const text = `${client} ${type} ${key}${type === 'get' ? '' : ` ${wordFor(operation.value)}`}`
+    return system.record(text, () => ask(system, client, 'request', operation, timeoutMs))
   }
 
   /** Each client performs `count` operations, whose types and times the search chooses. */
@@ -58,11 +62,25 @@ class Operations {
   }
 }
 
+/** These look like no value, like a number, or like several fields. */
+const awkwardValues = ['', '0', ' a,b:c|d;"e"/É\n']
+const awkwardKeys = ['X', '0', 'x,x:x|x;x/x.x']
+
+async function withAwkwardStrings(cluster: Cluster): Promise<void> {
+  const work = async (client: string, i: number): Promise<void> => {
+    const value = awkwardValues[i] as string
+    const operations = new Operations(cluster, ['1', value, value])
+    for (const type of ['get', 'put', 'append', 'put', 'get'] as const) await operations.perform(client, type, awkwardKeys[i])
+  }
+  await Promise.all(cluster.clients.map(work))
+}
+
 async function withoutFaults(cluster: Cluster): Promise<void> {
   // Equal operations must not be taken for repeated ones.
   const operations = new Operations(cluster, 'aab')
   await cluster.leader()
   await operations.concurrently(6)
+  await withAwkwardStrings(cluster)
   await operations.readAll()
 }
 

@@ -2,13 +2,21 @@
 import type { Adversary } from './adversary.js'
 import { without } from './cluster.js'
 import { randomWalk } from './election-attacks.js'
-import { noNoise, ownStorage } from './network.js'
+import { noNoise } from './network.js'
 import { crashAll, type Move, type Plan } from './runners.js'
 
 export const submitOption = (server: string): string => `submit to ${server}`
 
 async function submit({ network }: Adversary, server: string, count = 1): Promise<void> {
   for (let i = 0; i < count; i++) await network.choose(submitOption(server))
+}
+
+/** Only the leader gets these commands. */
+async function submitUnheard(adversary: Adversary, leader: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    await submit(adversary, leader)
+    await adversary.network.withhold(({ from }) => from === leader)
+  }
 }
 
 async function commit(adversary: Adversary, leader: string, followers: readonly string[]): Promise<void> {
@@ -21,7 +29,7 @@ async function commit(adversary: Adversary, leader: string, followers: readonly 
 function lacking(adversary: Adversary): string[] {
   const { network, servers } = adversary
   const longest = servers.map((name) => adversary.history(name).applied).reduce((a, b) => (b.length > a.length ? b : a))
-  return longest.length > 0 ? servers.filter((name) => !ownStorage(network.slot(name).stored).includes(`${longest.at(-1)}`)) : []
+  return longest.length > 0 ? servers.filter((name) => !network.storageOf(name).includes(`${longest.at(-1)}`)) : []
 }
 
 /** Tries to have each of the candidates commit a command of its own. It takes that back unless the run fails. */
@@ -32,7 +40,7 @@ async function tryOverwriting(adversary: Adversary, candidates: readonly string[
     await network.crash(...voters)
     const others = without(voters, candidate)
     await network.withNoise(noNoise, async () => (await adversary.elect(candidate, others)) && commit(adversary, candidate, others))
-    if (network.position.verdict) break
+    if (network.run.outcome) break
     network.restore(before)
   }
 }
@@ -130,9 +138,9 @@ async function busyTerm(adversary: Adversary): Promise<void> {
     const flight = random.pick([...network.fresh(), ...network.old()])
     if (flight && random.chance(1 - 0.3 / minority)) await network.deliver(flight)
     else {
-      const { sent } = network.position.world
+      const { lastId } = network.run
       await submit(adversary, leader, random.pick([0, 1, 1]))
-      if (!network.fresh().some(({ serial }) => serial > sent)) await network.timeOut(leader)
+      if (!network.fresh().some(({ id }) => id > lastId)) await network.timeOut(leader)
     }
     await exploit(adversary)
   }
@@ -148,10 +156,11 @@ async function acknowledgeLate(adversary: Adversary, leader: string, follower: s
 }
 
 /** A replaced leader has entries that were never committed. Others are, and a later leader reaches it over a lossy link. */
-async function staleTail(adversary: Adversary): Promise<void> {
+async function staleTail(adversary: Adversary, backlog = 0): Promise<void> {
   const { network, random } = adversary
   const [old = '', leader = '', ...voters] = adversary.others()
   await adversary.elect(old, voters)
+  await submitUnheard(adversary, old, backlog)
   await submit(adversary, old, random.below(4))
   await adversary.replicate(old, [leader, ...voters])
   await submit(adversary, old, random.between(1, 5))
@@ -170,9 +179,46 @@ async function staleTail(adversary: Adversary): Promise<void> {
   }
 }
 
+/** A bare majority has the last command, and only the leader knows that it is committed. The followers then hear of a new term. */
+async function unannouncedCommit(adversary: Adversary): Promise<void> {
+  const { random, minority } = adversary
+  const [leader = '', ...rest] = adversary.others()
+  const followers = rest.slice(0, minority)
+  await adversary.elect(leader, followers)
+  for (let i = random.between(1, 3); i > 0; i--) await commit(adversary, leader, followers)
+  await adversary.elect(leader, rest.slice(minority))
+  await adversary.network.withhold()
+  await adversary.replicate(leader, followers, 1)
+  await exploit(adversary)
+}
+
+/** A candidate's log is good enough when it stands, but a command is committed before its requests arrive. */
+async function overtakenCandidate(adversary: Adversary): Promise<void> {
+  const { network } = adversary
+  const [leader = '', candidate = '', ...voters] = adversary.others()
+  await adversary.elect(leader, voters)
+  await adversary.replicate(leader, [candidate])
+  await adversary.nominate(candidate, voters)
+  network.hold(network.fresh(({ from }) => from === candidate))
+  await commit(adversary, leader, voters)
+  await network.crash(...voters)
+  await network.deliverAll(network.old(({ from }) => from === candidate))
+  await network.deliverAll(network.fresh(({ to }) => to === candidate))
+  if (adversary.leaders()[0] === candidate) await commit(adversary, candidate, voters)
+}
+
 const submitToLeader: Move = (adversary) => submit(adversary, adversary.leaders()[0] ?? 's1')
 
-export const logAttacks: readonly Move[] = [divergingLogs, divergingLogs, divergingLogs, busyTerm, staleTail, randomWalk(submitToLeader)]
+export const logAttacks: readonly Move[] = [
+  divergingLogs,
+  divergingLogs,
+  divergingLogs,
+  busyTerm,
+  staleTail,
+  unannouncedCommit,
+  overtakenCandidate,
+  randomWalk(submitToLeader),
+]
 
 type Work = (adversary: Adversary, leader: string, voter: string) => Promise<void>
 
@@ -185,6 +231,18 @@ const keeps =
 const repairsVoter: Work = (adversary, leader, voter) => {
   const { length } = adversary.history(leader).applied
   return adversary.replicateUntil(leader, [voter], () => adversary.history(leader).applied.length > length)
+}
+
+/** A new command arrives just before the voter acknowledges the old ones. */
+const repairsVoterAndKeeps: Work = async (adversary, leader, voter) => {
+  const { network } = adversary
+  const stored = network.storageOf(voter)
+  for (let i = 0; i < 12 && network.storageOf(voter) === stored; i++) {
+    await adversary.release(leader)
+    await adversary.holdReplies(leader, [voter])
+  }
+  await submitUnheard(adversary, leader, 1)
+  await adversary.release(leader)
 }
 
 const commitsWithVoter: Work = (adversary, leader, voter) => commit(adversary, leader, [voter])
@@ -220,6 +278,35 @@ const allWorks = [keeps(1), repairsVoter, commitsWithVoter, commitsWithThird]
 export const fourTerms: Plan = [
   ...terms([['s1', 's2']], [keeps(1), keeps(10), repairsVoter, commitsWithVoter]),
   ...terms(allPairs, allWorks),
-  ...terms(allPairs, allWorks),
+  ...terms(allPairs, [...allWorks, repairsVoterAndKeeps]),
   ...terms(allPairs, [commitsAndInformsThird]),
 ].slice(0, -1)
+
+/** Figure 8 of the Raft paper for three servers, with `backlog` entries of the first term. */
+async function figure8(adversary: Adversary, backlog: number): Promise<void> {
+  const [leader = '', rival = '', voter = ''] = adversary.others()
+  await adversary.elect(leader, [voter])
+  await submitUnheard(adversary, leader, backlog)
+  await adversary.elect(rival, [voter])
+  await submitUnheard(adversary, rival, 1)
+  await adversary.network.crash(leader)
+  await adversary.elect(leader, [voter])
+  await repairsVoter(adversary, leader, voter)
+  await tryOverwriting(adversary, [rival], adversary.servers)
+}
+
+/** Each acknowledgement arrives one command late, while the indexes grow to two digits. */
+async function laggingFollower(adversary: Adversary): Promise<void> {
+  const [leader = '', follower = ''] = adversary.others()
+  await adversary.elect(leader, [follower])
+  for (let i = 0; i < 20; i++) await acknowledgeLate(adversary, leader, follower)
+}
+
+/** Logs that do not fit in one batch. The run is taken back unless it fails, because a correct design may be slow to repair them. */
+export async function longLogs(adversary: Adversary): Promise<void> {
+  const { network, random } = adversary
+  const before = network.save()
+  network.noise = noNoise
+  await random.pick([staleTail, staleTail, figure8, laggingFollower])(adversary, random.pick([20, 40, 105]))
+  if (!network.run.outcome) network.restore(before)
+}

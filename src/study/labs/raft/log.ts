@@ -2,7 +2,7 @@
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
 import { type Cluster, commonLeader, type Status, without } from './cluster.js'
 import { electionAttacks } from './election-attacks.js'
-import { comeback, fourTerms, logAttacks, submitOption } from './log-attacks.js'
+import { comeback, fourTerms, logAttacks, longLogs, submitOption } from './log-attacks.js'
 import { everyPathOf, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
 
@@ -124,7 +124,8 @@ export const raftLog: Lab = defineLab({
     { name: 'crashes and lost messages', points: 15, seeds: 12, system: on({ servers: 3, scenario: survivesCrashes }) },
     { name: 'rival candidates', points: 10, ...sampling(electionAttacks, 10, 30), system: attackedLog(5) },
     { ...fourTermsTest, points: 15 },
-    { name: 'short terms of three servers', points: 15, ...sampling(logAttacks, 80, 6), system: attackedLog(3) },
-    { name: 'short terms of five servers', points: 15, ...sampling([...logAttacks, comeback], 25, 8), system: attackedLog(5) },
+    { name: 'short terms of three servers', points: 15, ...sampling(logAttacks, 80, 7), system: attackedLog(3) },
+    { name: 'short terms of five servers', points: 10, ...sampling([...logAttacks, comeback, comeback], 25, 9), system: attackedLog(5) },
+    { name: 'long logs', points: 5, ...sampling([longLogs], 10, 3), system: attackedLog(3) },
   ],
 })

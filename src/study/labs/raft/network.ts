@@ -2,14 +2,9 @@
  * An adversary's control over one run: its messages, timers and crashes. It reads only the sender and the receiver of a message, so it
  * works with any protocol. Once the run has a verdict, no method has an effect.
  */
-import type { Random } from '../../../base/random.js'
-import { type Choice, isBetweenActors } from '../../../user-actors/model/choices.js'
-import { isOption, type Message } from '../../../user-actors/model/message.js'
-import type { Model, Position } from '../../../user-actors/model/model.js'
-import { complete } from '../../../user-actors/model/runs.js'
-import { visibleOf } from '../../../user-actors/model/transition.js'
-import type { Flight, Slot } from '../../../user-actors/model/world.js'
-import { faultsEnd } from './cluster.js'
+import { canonical } from '../../../user-actors/values.js'
+import type { MessageInFlight, SteeredRun } from '../types.js'
+import { faultsEnd, isServer } from './cluster.js'
 
 /** The chances of the faults that a plan does not ask for. */
 export interface Noise {
@@ -23,11 +18,12 @@ export interface Noise {
 
 export const noNoise: Noise = { hold: 0, copy: 0, interrupt: 0 }
 
-type Filter = (message: Message) => boolean
+type Filter = (message: MessageInFlight) => boolean
 
 export interface Checkpoint {
-  readonly position: Position
+  readonly run: SteeredRun
   readonly held: readonly number[]
+  readonly replies: readonly number[]
 }
 
 /** Each message in flight slows every step down. */
@@ -39,30 +35,31 @@ const stepsMax = 5_000
 
 const any: Filter = () => true
 
-/** The student's part of a server's storage. */
-export const ownStorage = (stored = '{}'): string => JSON.stringify({ ...JSON.parse(stored), grader: undefined })
+const usesNetwork: Filter = ({ from, to }) => from !== to && from !== 'scenario' && to !== 'scenario'
 
 export class Network {
-  position: Position
+  run: SteeredRun
   noise = noNoise
-  readonly #model: Model
-  readonly #random: Random
-  /** The serial numbers of the messages that are kept back. */
+  /** The ids of the messages that are kept back. */
   #held: readonly number[] = []
+  /** The ids of the messages that #awaitReply() has caused. */
+  #replies: readonly number[] = []
+  readonly #repliesByTimer: boolean
 
-  constructor(model: Model, start: Position, random: Random) {
-    this.position = start
-    this.#model = model
-    this.#random = random
+  /** `repliesByTimer` is for servers that queue their replies until they next poll or flush. */
+  constructor(run: SteeredRun, repliesByTimer: boolean) {
+    this.#repliesByTimer = repliesByTimer
+    this.run = run
   }
 
   save(): Checkpoint {
-    return { position: this.position, held: this.#held }
+    return { run: this.run.fork(), held: this.#held, replies: this.#replies }
   }
 
-  restore({ position, held }: Checkpoint): void {
-    this.position = position
+  restore({ run, held, replies }: Checkpoint): void {
+    this.run = run.fork()
     this.#held = held
+    this.#replies = replies
   }
 
   async withNoise<T>(noise: Noise, run: () => Promise<T>): Promise<T> {
@@ -73,113 +70,100 @@ export class Network {
     return result
   }
 
-  get #isOver(): boolean {
-    return this.position.verdict !== undefined || this.position.steps >= stepsMax
-  }
-
-  slot(name: string): Slot {
-    return this.position.world.slots.find((slot) => slot.name === name) as Slot
+  /** The student's part of a server's storage, as text. */
+  storageOf(name: string): string {
+    return canonical({ ...this.run.actor(name).stored, grader: undefined })
   }
 
   /** The messages that are not kept back, oldest first. */
-  fresh(filter = any): Flight[] {
-    return this.position.world.network.filter((one) => isBetweenActors(one.message) && filter(one.message) && !this.#isOld(one))
+  fresh(filter = any): MessageInFlight[] {
+    return this.run.messages.filter((one) => usesNetwork(one) && filter(one) && !this.#isOld(one))
   }
 
-  old(filter = any): Flight[] {
-    return this.position.world.network.filter((one) => this.#isOld(one) && filter(one.message))
+  old(filter = any): MessageInFlight[] {
+    return this.run.messages.filter((one) => this.#isOld(one) && filter(one))
   }
 
-  async deliver(flight: Flight): Promise<void> {
-    if (this.#random.chance(this.noise.copy) && this.old().length < oldMax) await this.#take(this.#choiceFor('duplicate', flight))
-    await this.#take(this.#choiceFor('deliver', flight))
+  async deliver(message: MessageInFlight): Promise<void> {
+    if (this.run.random.chance(this.noise.copy) && this.old().length < oldMax && !this.#isOver) await this.run.duplicate(message)
+    const { lastId } = this.run
+    const hasArrived = await this.#step(message.to, () => this.run.deliver(message))
+    if (hasArrived && this.#repliesByTimer && this.run.lastId === lastId) await this.#awaitReply(message)
   }
 
-  async deliverAll(flights: readonly Flight[]): Promise<void> {
-    for (const flight of flights) await this.deliver(flight)
+  async deliverAll(messages: readonly MessageInFlight[]): Promise<void> {
+    for (const message of messages) await this.deliver(message)
   }
 
-  hold(flights: readonly Flight[]): void {
-    this.#held = [...this.#held, ...flights.map(({ serial }) => serial)]
+  hold(messages: readonly MessageInFlight[]): void {
+    this.#held = [...this.#held, ...messages.map(({ id }) => id)]
   }
 
   /** Loses fresh messages, or keeps them back. */
   async withhold(filter = any): Promise<void> {
-    for (const flight of this.fresh(filter)) {
-      const isKept = this.#random.chance(this.noise.hold)
-      if (isKept) this.hold([flight])
-      if (!isKept || this.old().length > oldMax) await this.#take(this.#choiceFor('drop', isKept ? this.#random.pick(this.old()) : flight))
+    const { random } = this.run
+    for (const message of this.#isOver ? [] : this.fresh(filter)) {
+      const isKept = random.chance(this.noise.hold)
+      if (isKept) this.hold([message])
+      if (!isKept || this.old().length > oldMax) await this.run.drop(isKept ? random.pick(this.old()) : message)
     }
   }
 
   /** Moves an actor's clock until it sends a message. */
   async timeOut(name: string): Promise<void> {
-    const { sent } = this.position.world
-    for (let i = 0; i < timersMax && this.position.world.sent === sent && this.slot(name).timers.length > 0; i++)
-      await this.#take(this.#choiceOf('timer', name))
+    const { lastId } = this.run
+    for (let i = 0; i < timersMax && this.run.lastId === lastId; i++) if (!(await this.#step(name, () => this.run.fireTimer(name)))) return
   }
 
   /** Each server restarts at once. */
   async crash(...names: readonly string[]): Promise<void> {
-    for (const name of names) await this.#take(this.#choiceOf('crash', name))
+    for (const name of names) await this.#step(name, async () => (await this.run.crash(name)) && this.run.restart(name))
   }
 
   /** Takes an option of the scenario. */
-  choose(option: string): Promise<void> {
-    return this.#take(this.#option(option))
+  async choose(option: string): Promise<void> {
+    await this.#step('scenario', () => this.run.choose(option))
   }
 
   /** Ends the faults, and runs to the verdict. The messages that were kept back arrive first. */
   async finish(): Promise<void> {
-    const end = this.#option(faultsEnd)
-    this.position = await complete(this.#model, end ? await this.#model.take(this.position, end) : this.position)
+    await this.run.choose(faultsEnd)
+    await this.run.finish()
   }
 
-  #isOld({ isCopy, serial }: Flight): boolean {
-    return isCopy || this.#held.includes(serial)
+  get #isOver(): boolean {
+    return this.run.outcome !== undefined || this.run.steps >= stepsMax
   }
 
-  #option(option: string): Choice | undefined {
-    return this.position.choices.find(({ flight }) => flight && isOption(flight.message) && flight.message.payload === option)
+  #isOld({ isCopy, id }: MessageInFlight): boolean {
+    return isCopy || this.#held.includes(id)
   }
 
-  #choiceOf(type: Choice['type'], actor: string): Choice | undefined {
-    return this.position.choices.find((one) => one.type === type && one.actor === actor)
+  /** Moves the receiver's clock until it replies. It takes that back if the receiver turns to other servers, as in an election. */
+  async #awaitReply({ id, from, to }: MessageInFlight): Promise<void> {
+    if (!isServer(from) || !isServer(to) || this.#replies.includes(id)) return
+    const before = this.save()
+    await this.timeOut(to)
+    const sent = this.fresh((one) => one.id > before.run.lastId && isServer(one.to))
+    if (this.run.outcome || sent.every((one) => one.to === from)) this.#replies = [...this.#replies, ...sent.map((one) => one.id)]
+    else this.restore(before)
   }
 
-  #choiceFor(type: Choice['type'], { serial, isCopy }: Flight): Choice | undefined {
-    return this.position.choices.find((one) => one.type === type && one.flight?.serial === serial && one.flight.isCopy === isCopy)
+  /** Takes a step of an actor, and then delivers what does not use the network. */
+  async #step(actor: string, take: () => Promise<boolean>): Promise<boolean> {
+    if (this.#isOver || !(await take())) return false
+    const { run } = this
+    if (run.random.chance(this.noise.interrupt) && (await run.interrupt(run.random.pick(this.#crashPoints())))) await run.restart(actor)
+    const local = run.messages.find((one) => !usesNetwork(one))
+    if (local) await this.#step(local.to, () => run.deliver(local))
+    return true
   }
 
-  /** Takes a step, and then those that do not depend on the network. */
-  async #take(first: Choice | undefined): Promise<void> {
-    for (let choice = first; choice && !this.#isOver; choice = this.position.choices.find(isAutomatic)) {
-      const step = this.#model.take(this.position, choice)
-      const next = step instanceof Promise ? await step : step
-      const crash = choice.type !== 'restart' && !next.verdict && this.#random.chance(this.noise.interrupt) && this.#interruption(next)
-      this.position = crash ? await this.#model.take(this.position, crash) : next
-    }
-  }
-
-  /** A crash just before one of the student's stores, after the student has sent or stored something else. */
-  #interruption(next: Position): Choice | undefined {
-    const effects = visibleOf(next.step)
-    if (effects.findLastIndex(({ type }) => type === 'store') < 1) return undefined
-    let stored = ownStorage(this.slot(next.choice?.actor ?? '').stored)
-    const kinds = effects.map((effect) => {
-      if (effect.type !== 'store') return 'send'
-      const before = stored
-      stored = ownStorage(effect.stored)
-      return stored === before ? 'report' : 'store'
-    })
+  /** The places in the last step just before one of the student's stores, after the student has sent or stored something else. */
+  #crashPoints(): number[] {
+    const kinds = this.run.effects.map((effect) => (effect.type === 'store' && effect.key === 'grader' ? 'report' : effect.type))
     // An announce() or apply() counts as visible only once a message has followed it.
-    const isFair = (last: number): boolean => kinds.lastIndexOf('report', last) <= kinds.lastIndexOf('send', last)
-    return this.#random.pick(this.#model.interruptions(next).filter((_, last) => kinds[last + 1] === 'store' && isFair(last)))
+    const isFair = (count: number): boolean => kinds.lastIndexOf('report', count) <= kinds.lastIndexOf('send', count)
+    return [...kinds.keys()].filter((count) => count > 0 && kinds[count] === 'store' && isFair(count))
   }
-}
-
-function isAutomatic({ type, flight }: Choice): boolean {
-  if (type !== 'deliver' || !flight) return type === 'restart'
-  const { message } = flight
-  return !isOption(message) && (!isBetweenActors(message) || message.from === message.to)
 }

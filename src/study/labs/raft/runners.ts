@@ -1,12 +1,10 @@
 /** Turns an adversary's plans into the runners of tests. One kind samples random attacks, and the other tries every sequence of moves. */
-import { createRandom } from '../../../base/random.js'
-import { checkSignal } from '../../../user-actors/definition.js'
-import type { Model, Position } from '../../../user-actors/model/model.js'
-import type { SystemDefinition } from '../../../user-actors/types.js'
-import type { LabTest } from '../types.js'
+import { canonical } from '../../../user-actors/values.js'
+import { steer } from '../steer.js'
+import type { LabTest, Runner, SteeredRun } from '../types.js'
 import { Adversary, type ElectionStyle } from './adversary.js'
 import { without } from './cluster.js'
-import { Network } from './network.js'
+import type { Network } from './network.js'
 
 /** Resolves with false if it was impossible, as when a candidate cannot win. */
 export type Move = (adversary: Adversary) => Promise<unknown>
@@ -14,13 +12,13 @@ export type Move = (adversary: Adversary) => Promise<unknown>
 /** The moves to choose from at each stage. */
 export type Plan = readonly (readonly Move[])[]
 
+/** The cheapest come first. */
 const styles: readonly ElectionStyle[] = [
   { attempts: 2, isSticky: false },
   { attempts: 3, isSticky: true },
   { attempts: 8, isSticky: false },
-]
-const lastStyle: ElectionStyle = { attempts: 8, isSticky: true }
-const knownStyles = new WeakMap<SystemDefinition, ElectionStyle>()
+  { attempts: 8, isSticky: true },
+].flatMap((style) => [false, true].map((repliesByTimer) => ({ ...style, repliesByTimer })))
 
 /** Whether the adversary can replace a leader that nobody has heard of, bring it back, and replace one that everybody follows. */
 async function rehearse(adversary: Adversary): Promise<boolean> {
@@ -30,34 +28,35 @@ async function rehearse(adversary: Adversary): Promise<boolean> {
   return adversary.elect('s2', voters)
 }
 
-async function adversaryFor(model: Model, start: Position, seed: string): Promise<Adversary> {
-  const create = (style: ElectionStyle): Adversary => {
-    const random = createRandom(`raft/${seed}`)
-    return new Adversary(new Network(model, start, random), random, model.limits.crashable, style)
-  }
-  let style = knownStyles.get(model.definition)
-  for (const next of styles) if (!style && (await rehearse(create(next)))) style = next
-  style ??= lastStyle
-  knownStyles.set(model.definition, style)
-  return create(style)
+async function styleOf(start: SteeredRun): Promise<ElectionStyle> {
+  for (const style of styles) if (await rehearse(new Adversary(start.fork(), style))) return style
+  const patient: ElectionStyle = { attempts: 8, isSticky: true, repliesByTimer: false }
+  const adversary = new Adversary(start.fork(), patient)
+  return { ...patient, repliesByTimer: !(await adversary.elect('s1', without(adversary.servers, 's1'))) }
 }
+
+const runnerOf = (search: Move): Runner =>
+  steer(async (run, notes) => {
+    if (!notes.has('style')) notes.set('style', await styleOf(run))
+    const adversary = new Adversary(run, notes.get('style') as ElectionStyle)
+    await search(adversary)
+    await finish(adversary)
+    return adversary.network.run
+  })
 
 type Search = Pick<LabTest, 'seeds' | 'runner' | 'scope'>
 
 /** Makes `tries` attacks for each seed. Only the last is followed by the scenario's checks, which take longer than the invariants. */
 export function sampling(attacks: readonly Move[], seeds: number, tries = 1): Search {
-  const runner = async (model: Model, start: Position, seed: string) => {
-    const adversary = await adversaryFor(model, start, seed)
+  const runner = runnerOf(async (adversary) => {
     const { network, random } = adversary
     const first = network.save()
-    for (let i = 0; i < tries && !network.position.verdict; i++) {
+    for (let i = 0; i < tries && !network.run.outcome; i++) {
       network.restore(first)
       network.noise = { hold: random.pick([0, 0.1, 0.4]), copy: random.pick([0, 0, 0.1, 0.5]), interrupt: random.pick([0, 0, 0.1, 0.4]) }
       await random.pick(attacks)(adversary)
     }
-    await network.finish()
-    return network.position
-  }
+  })
   return { seeds, runner, scope: `No failure in ${seeds * tries} random attacks. They are a sample, not a proof.` }
 }
 
@@ -70,23 +69,21 @@ export function anyPathOf(plan: Plan): Move {
 
 /** Equal if each actor has had the same inputs since it started, and the same messages are in flight. */
 function stateKey(network: Network): string {
-  const messages = [network.fresh(), network.old()].map((flights) => flights.map(({ message }) => message.key).sort())
-  return `${network.position.world.slots.map(({ local }) => local?.id)} ${messages.join(' | ')}`
+  const old = network.old().map(({ from, to, method, value }) => canonical([from, to, method, value]))
+  return `${network.run.fingerprint} | ${old.sort()}`
 }
 
 /** Searches all paths through a plan, depth first. A path gets the scenario's checks only if its last move is `finish`. */
 export function everyPathOf(plan: Plan, scope: string): Search {
-  const runner = async (model: Model, start: Position, seed: string) => {
-    const adversary = await adversaryFor(model, start, seed)
+  const runner = runnerOf(async (adversary) => {
     const { network } = adversary
     const seen = new Set<string>()
     const findsFailure = async (stage: number): Promise<boolean> => {
-      checkSignal(model.options.signal)
       const here = network.save()
       for (const move of plan[stage] ?? []) {
         network.restore(here)
         const isPossible = (await move(adversary)) !== false
-        if (network.position.verdict && network.position.verdict.outcome !== 'passed') return true
+        if (network.run.outcome && network.run.outcome !== 'passed') return true
         if (!isPossible || stage + 1 === plan.length) continue
         const isNew = seen.size < seen.add(`${stage} ${stateKey(network)}`).size
         if (isNew && (await findsFailure(stage + 1))) return true
@@ -94,9 +91,7 @@ export function everyPathOf(plan: Plan, scope: string): Search {
       return false
     }
     await findsFailure(0)
-    await network.finish()
-    return network.position
-  }
+  })
   return { seeds: 1, runner, scope }
 }
 
