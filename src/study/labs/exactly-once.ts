@@ -5,6 +5,8 @@ import { retryAfterBurst } from './burst.js'
 import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, castOnly, chosenRequests, defineLab, type Lab, type LabTest, outage, requests } from './lab.js'
+import { longMs, outwait } from './long-wait.js'
+import { runWithRareCrashes } from './rare-crashes.js'
 import { runWithStragglers } from './stragglers.js'
 
 type Scenario = (system: System) => Promise<void>
@@ -25,23 +27,48 @@ const chosen =
     await Promise.all([chosenRequests(system, 'c1', first), chosenRequests(system, 'c2', second)])
   }
 
+const oldestCopyMs = 15_000
+
 /** Old copies meet a server that has had much time, or many requests, to forget their originals. */
 async function withLongGap(system: System): Promise<void> {
   const { random } = system
   await chosen('aa', 'x')(system)
   await requests(system, random.pick(['c1', 'c2']), 'n'.repeat(random.pick([0, 0, 12, 40])))
-  await system.sleep(16_000)
+  await outwait(system, oldestCopyMs)
   await chosen('b', 'y')(system)
 }
 
-const test = (name: string, search: Omit<LabTest, 'name' | 'system'>, faults: FaultBudget, scenario: Scenario): LabTest => ({
+/** One direction between c1 and the server is cut, while c2 works before and after any timeout. */
+async function withLongOutage(system: System): Promise<void> {
+  const { random } = system
+  await chosen(random.pick(['', 'a']), '')(system)
+  const heal = await (random.chance(0.75) ? system.drop('server', 'c1') : system.drop('c1', 'server'))
+  const lateWork = async (): Promise<void> => {
+    await Promise.all([chosenRequests(system, 'c2', 'x'), system.sleep(longMs - 500)])
+    await chosenRequests(system, 'c2', 'y')
+  }
+  await Promise.all([chosenRequests(system, 'c1', 'ab'), lateWork(), system.sleep(longMs).then(heal)])
+}
+
+/** Enough appends for a server to compact what it stores. */
+async function withManyAppends(system: System): Promise<void> {
+  await Promise.all([requests(system, 'c1', 'a'.repeat(55)), requests(system, 'c2', 'x'.repeat(55))])
+}
+
+const test = (
+  name: string,
+  search: Omit<LabTest, 'name' | 'system'>,
+  faults: FaultBudget,
+  scenario: Scenario,
+  deadlineMs?: number,
+): LabTest => ({
   name,
   ...search,
   system: ({ client, server }) => ({
     root: supervisor({
       server: castOnly(server),
-      c1: castOnly(withDeadline(client, 'request')),
-      c2: castOnly(withDeadline(client, 'request')),
+      c1: castOnly(withDeadline(client, 'request', deadlineMs)),
+      c2: castOnly(withDeadline(client, 'request', deadlineMs)),
     }),
     faults: { ...faults, crashable: ['server'] },
     linearizable: appendOnlyText,
@@ -59,7 +86,7 @@ export const exactlyOnce: Lab = defineLab({
   exports: ['client', 'server'],
   tests: [
     test('two clients on a reliable network', { points: 20, seeds: 20 }, {}, scripted({ c1: 'aa', c2: 'xy' })),
-    test('lost messages', { points: 15, seeds: 100 }, { drops: 4 }, (system) =>
+    test('lost messages', { points: 10, seeds: 100 }, { drops: 4 }, (system) =>
       system.random.chance(0.9) ? scripted({ c1: 'aab' }, 0.1)(system) : retryAfterBurst(system, 'server'),
     ),
     test(
@@ -68,7 +95,7 @@ export const exactlyOnce: Lab = defineLab({
       { duplicates: 12, reorders: 2, delays: 2 },
       scripted({ c1: 'aab', c2: 'x' }),
     ),
-    test('server crashes', { points: 15, seeds: 200 }, { drops: 2, crashes: 2 }, scripted({ c1: 'aab', c2: 'xy' }, 0.1)),
+    test('server crashes', { points: 10, seeds: 200 }, { drops: 2, crashes: 2 }, scripted({ c1: 'aab', c2: 'xy' }, 0.1)),
     test(
       'all faults',
       { points: 10, seeds: 200 },
@@ -77,14 +104,16 @@ export const exactlyOnce: Lab = defineLab({
     ),
     test(
       'any operation at any time',
-      { points: 10, seeds: 1_000, runner: runWithStragglers },
+      { points: 10, seeds: 600, runner: runWithStragglers },
       { drops: 2, duplicates: 20, reorders: 20, delays: 20, crashes: 2 },
       chosen('aabc', 'axy'),
     ),
+    test('a crash in a long run', { points: 5, seeds: 2, runner: runWithRareCrashes }, { crashes: 1 }, withManyAppends),
+    test('a long outage', { points: 5, seeds: 20 }, { crashes: 1 }, withLongOutage, 30_000),
     test(
       'very old copies',
       { points: 5, seeds: 8, systematic: { deviations: 1, steps: 60_000 } },
-      { duplicates: 1, longestMs: 15_000 },
+      { duplicates: 1, longestMs: oldestCopyMs },
       withLongGap,
     ),
     test(

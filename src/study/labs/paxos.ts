@@ -3,6 +3,8 @@ import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, Heal, System } from '../../user-actors/types.js'
 import { withDeadline } from './deadline.js'
 import { ask, castOnly, defineLab, type Lab, type LabTest } from './lab.js'
+import { longMs, outwait } from './long-wait.js'
+import { runWithOldCopies } from './old-copies.js'
 import { acceptors, hostileMs, proposers, runAgainstPaxos } from './paxos-adversary.js'
 import { runWithStragglers } from './stragglers.js'
 
@@ -55,12 +57,13 @@ const together =
   (system: System): Promise<unknown> =>
     proposing(system, timeoutMs)(...system.random.shuffle(proposers).slice(0, count))
 
-/** The search chooses when each of the first proposers starts. Afterwards, any other one asks a majority that the search chooses. */
-async function whenChosen(system: System, first: readonly string[]): Promise<void> {
+/** The search chooses when each of the first proposers starts. After a pause, any other one asks a majority that the search chooses. */
+async function whenChosen(system: System, first: readonly string[], pauseMs = 0): Promise<void> {
   const propose = proposing(system)
   await Promise.all(first.map((name) => system.choose([`${name} proposes`], { withinMs: 1_000 }).then(() => propose(name))))
   const last = proposers.find((name) => !first.includes(name))
   if (!last) return
+  if (pauseMs > 0) await outwait(system, pauseMs)
   const options = acceptors.map((name) => `${last} proposes without ${name}`)
   const absent = options.indexOf(await system.choose(options, { withinMs: 1_000 }))
   await isolate(system, [last, ...acceptors.toSpliced(absent, 1)])
@@ -105,7 +108,7 @@ export const paxos: Lab = defineLab({
     test('a different acceptor is unreachable each time', { points: 10, seeds: 40 }, { drops: 2 }, withMajorities),
     test('competing proposers', { points: 10, seeds: 100 }, {}, together(3)),
     test('lost and late messages', { points: 10, seeds: 100 }, { drops: 2, reorders: 1, delays: 3 }, together(2)),
-    test('repeated messages', { points: 10, seeds: 100 }, { duplicates: 4 }, together(2)),
+    test('repeated messages', { points: 5, seeds: 100 }, { duplicates: 4 }, together(2)),
     test('acceptors crash', { points: 10, seeds: 100 }, { crashes: 2 }, together(2)),
     test(
       'interrupted ballots',
@@ -118,6 +121,9 @@ export const paxos: Lab = defineLab({
       { points: 10, seeds: 600, runner: runWithStragglers },
       { drops: 3, duplicates: 20, reorders: 20, delays: 20, crashes: 2 },
       (system) => whenChosen(system, system.random.shuffle(proposers).slice(system.random.pick([0, 1, 1]))),
+    ),
+    test('very old copies', { points: 5, seeds: 400, runner: runWithOldCopies }, { duplicates: 20, longestMs: longMs }, (system) =>
+      whenChosen(system, system.random.shuffle(proposers).slice(1), longMs),
     ),
     test(
       'systematic search of a short run',

@@ -5,6 +5,7 @@ import { retryAfterBurst } from './burst.js'
 import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, ask, castOnly, chosenRequests, defineLab, type Lab, type LabTest, outage, requests } from './lab.js'
+import { longMs } from './long-wait.js'
 import { runWithStragglers } from './stragglers.js'
 
 const servers = ['s1', 's2', 's3']
@@ -109,12 +110,47 @@ class ChosenRun {
     await Promise.all(clients.map((client) => this.#read(client)))
   }
 
+  /** Some actors hear nothing from the servers, and get no view, for a long time. */
+  async withLongOutage(): Promise<void> {
+    const system = this.#system
+    const { random } = system
+    const deaf = random.pick([['c1'], ['s2'], ['s3'], ['s1', 'c1'], ['s1', 'c1']])
+    await this.#announce(1)
+    await this.#work('c2', 'x')
+    // A client that is cut off with a server still hears from that one.
+    const ended = system.sleep(longMs).then(
+      await system.drop(
+        servers.filter((name) => !deaf.includes(name)),
+        deaf,
+      ),
+    )
+    void this.#muteClients()
+    const first = this.#work('c1', random.pick(['', 'a']))
+    if (random.chance(0.5)) await first
+    for (const [i, old] of servers.slice(0, -1).entries()) {
+      if (!deaf.includes(old)) await system.kill(old)
+      await this.#announce(i + 2, (name) => deaf.includes(name) && ended)
+      // An operation could repair the backup, so some views have none.
+      if (random.chance(0.3)) continue
+      await this.#inOrder('c2', () => requests(system, 'c2', 'y'))
+      void this.#work('c1', 'b')
+    }
+    await Promise.all(clients.map((client) => this.#read(client)))
+  }
+
   #work(client: string, letters: string): Promise<unknown> {
     return this.#inOrder(client, () => chosenRequests(this.#system, client, letters))
   }
 
   #read(client: string): Promise<unknown> {
     return this.#inOrder(client, () => requests(this.#system, client, '?'))
+  }
+
+  /** Loses most retries during a long outage. A primary may start a loop for each one, which would exceed the limit of steps. */
+  async #muteClients(): Promise<void> {
+    const system = this.#system
+    await system.sleep(500)
+    await system.sleep(longMs - 1_000).then(await system.drop(clients, servers))
   }
 
   /** The pause puts these options behind those of the clients, so that by default a view ends after its operations. */
@@ -162,13 +198,14 @@ const test = (
   search: Omit<LabTest, 'name' | 'system'>,
   faults: FaultBudget,
   scenario: (system: System) => unknown,
+  deadlineMs?: number,
 ): LabTest => ({
   name,
   ...search,
   system: ({ client, server }) => ({
     root: supervisor({
       ...Object.fromEntries(servers.map((one) => [one, castOnly(server, { restart: 'temporary' })])),
-      ...Object.fromEntries(clients.map((one) => [one, castOnly(withDeadline(client, 'request'))])),
+      ...Object.fromEntries(clients.map((one) => [one, castOnly(withDeadline(client, 'request', deadlineMs))])),
     }),
     faults,
     linearizable: appendOnlyText,
@@ -198,7 +235,7 @@ export const primaryBackup: Lab = defineLab({
     test('a replaced primary keeps running', { points: 15, seeds: 200 }, { delays: 1 }, scripted({ views: 3, kills: false })),
     test(
       'all faults',
-      { points: 15, seeds: 150 },
+      { points: 10, seeds: 150 },
       { drops: 2, duplicates: 2, reorders: 2, delays: 2, partitions: 1 },
       scripted({ views: 3, kills: false }),
     ),
@@ -208,6 +245,7 @@ export const primaryBackup: Lab = defineLab({
       { drops: 1, duplicates: 20, reorders: 20, delays: 20 },
       (system) => new ChosenRun(system).long(),
     ),
+    test('a long outage', { points: 5, seeds: 80 }, {}, (system) => new ChosenRun(system).withLongOutage(), 30_000),
     test(
       'systematic search of a short run',
       { points: 5, seeds: 1, systematic: { deviations: 2, steps: 250_000 } },

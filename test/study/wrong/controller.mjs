@@ -27,11 +27,52 @@ export const wrong = {
       '.catch(() => {})',
       '.catch(() => dirty.add(name))',
     ],
+    // datastax/cass-operator issue 412
+    'trusts a cached deletion, which cannot be undone': [
+      'restarts with an old cache',
+      "await api.get('Database', name)",
+      "cache.get('Database', name)?.deleting ? cache.get('Database', name) : $&",
+    ],
+    // rabbitmq/cluster-operator issue 782
+    'takes the first Pod as proof of an upgrade': [
+      'one life cycle, systematically',
+      'for (const i of ordinals) await',
+      "const pods = await Promise.all(ordinals.map((i) => api.get('Pod', name + '-' + i))); if (pods[0]?.version === database.spec.version && pods.every((pod, i) => !pod === !versionOf(database, i))) return; $&",
+    ],
+    'reads the Database from the cache after ten passes': [
+      'long outages',
+      'reconcile(name) {',
+      'reconcile(name, pass) {',
+      'while (!looksDone(name))',
+      'for (let pass = 0; !looksDone(name); pass++)',
+      'await reconcile(name)',
+      'await reconcile(name, pass)',
+      "await api.get('Database', name)",
+      "pass >= 10 ? cache.get('Database', name) : $&",
+    ],
   },
   'controller-fence': {
     'deletes Pods without a precondition': ['restarts with an old cache', ', { uid })),', ')),'],
     'cleans up without confirming the Database': ['restarts with an old cache', 'await api.update(database)', ''],
     'takes a timeout for a success': ['one life cycle, systematically', 'error.code !== code', "$& && error.code !== 'DeadlineExceeded'"],
+    // instaclustr/cassandra-operator issue 407
+    'scales down on the precondition of the Pod alone': [
+      'restarts with an old cache',
+      'await api.update({ ...database, finalizers: [',
+      'if (!hasVolume || missing.length > 0 || extra.some(({ name }) => wanted.includes(name))) $&',
+    ],
+    'deletes only the Pods in the spec or the cache': [
+      'the cache stalls',
+      'i++) await ignoring',
+      "i++) if (i < database.spec.replicas || cache.get('Pod', database.name + '-' + i)) await ignoring",
+    ],
+    'trusts its cache after one confirmation': [
+      'long outages',
+      'let busy',
+      'let isWarm = false; $&',
+      /await api.update\(\{ ...database, finalizers: \[.*/,
+      'if (!isWarm || !database.finalizers.includes(finalizer)) $&; isWarm = true',
+    ],
   },
   'controller-journal': {
     'records the number of Pods only afterwards': [
@@ -46,26 +87,6 @@ export const wrong = {
       'provisioned: true',
       '$&, passes: (status.passes ?? 0) + 1',
     ],
-  },
-}
-
-/** The first four follow reported bugs of operators. */
-export const heldOut = {
-  controller: {
-    // datastax/cass-operator issue 412
-    'trusts a cached deletion, which cannot be undone': [
-      'restarts with an old cache',
-      "await api.get('Database', name)",
-      "cache.get('Database', name)?.deleting ? cache.get('Database', name) : $&",
-    ],
-    // rabbitmq/cluster-operator issue 782
-    'takes the first Pod as proof of an upgrade': [
-      'one life cycle, systematically',
-      'for (const i of ordinals) await',
-      "const pods = await Promise.all(ordinals.map((i) => api.get('Pod', name + '-' + i))); if (pods[0]?.version === database.spec.version && pods.every((pod, i) => !pod === !versionOf(database, i))) return; $&",
-    ],
-  },
-  'controller-journal': {
     // Orange-OpenSource/casskop issue 370
     'expects the Volume in its status to exist': [
       'one life cycle, systematically',
@@ -73,17 +94,46 @@ export const heldOut = {
       "await (status.provisioned ? api.delete : remove)('Volume', status.volume)",
     ],
   },
-  'controller-fence': {
-    // instaclustr/cassandra-operator issue 407
-    'scales down on the precondition of the Pod alone': [
-      'restarts with an old cache',
-      'await api.update({ ...database, finalizers: [',
-      'if (!hasVolume || missing.length > 0 || extra.some(({ name }) => wanted.includes(name))) $&',
+}
+
+/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+export const heldOut = {
+  controller: {
+    // The deletion of a Volume times out but takes effect, and the name is used again.
+    'remembers the Volumes that it has created and deleted': [
+      'one life cycle, systematically',
+      'const active',
+      'const volumes = new Set(); $&',
+      /if \((!\(await api.get\('Volume'.*)/,
+      'if (!volumes.has(name) && $1; volumes.add(name)',
+      "await api.delete('Volume', name)",
+      '{ $&; volumes.delete(name) }',
     ],
-    'deletes only the Pods in the spec or the cache': [
-      'the cache stalls',
-      'i++) await ignoring',
-      "i++) if (i < database.spec.replicas || cache.get('Pod', database.name + '-' + i)) await ignoring",
+    // Every request is lost for four seconds after the last change.
+    'drops a Database from its queue after five failures in a row': [
+      'long outages',
+      'while (!looksDone(name))',
+      'let failures = 0; while (failures < 5 && !looksDone(name))',
+      '.catch(() => {})',
+      '.then(() => (failures = 0), () => failures++)',
+    ],
+  },
+  'controller-fence': {
+    // After a crash, the cache shows an old spec for more than five seconds.
+    'trusts its cache five seconds after a start': [
+      'long outages',
+      'let busy',
+      'let isWarm = false; every(5000, () => (isWarm = true)); $&',
+      'await api.update({ ...database, finalizers: [',
+      'if (!isWarm || !database.finalizers.includes(finalizer)) $&',
+    ],
+    // After a crash, the cache has an old spec of one Database, and a later and current one of another that needs work.
+    'trusts every Database that is no newer than one that it has confirmed': [
+      'long outages',
+      'let busy',
+      'let confirmed = 0; $&',
+      /await api.update\(\{ ...database, finalizers: \[.*/,
+      'if (database.resourceVersion > confirmed || !database.finalizers.includes(finalizer)) { $&; confirmed = database.resourceVersion }',
     ],
   },
 }

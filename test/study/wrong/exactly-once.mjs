@@ -32,12 +32,50 @@ export const wrong = {
       "'reply', { ...state.last[from], text: state.text }",
     ],
     'uses a call': ['two clients on a reliable network', ".cast('execute'", ".call('execute'"],
+    'to save bytes, numbers requests with four bits': [
+      'very old copies',
+      'number: ++number',
+      'number: (number = (number + 1) % 16)',
+      'number > (state.last[from]?.number ?? 0)',
+      'number === ((state.last[from]?.number ?? 0) + 1) % 16',
+    ],
+    'to save bytes, replies with what the client has not seen': [
+      'late and repeated messages',
+      'let finish',
+      "$&, seen = ''",
+      'finish(reply.text)',
+      'finish((seen += reply.text))',
+      '{ number, text: state.text }',
+      '{ number, end: state.text.length, text: state.text.slice(state.last[from]?.end) }',
+    ],
+    'to save space, keeps results only in memory': [
+      'server crashes',
+      'const state =',
+      'const results = {}; $&',
+      '{ number, text: state.text }',
+      '{ number }; results[from] = state.text',
+      "'reply', state.last[from]",
+      "'reply', { ...state.last[from], text: results[from] ?? state.text }",
+    ],
   },
   'exactly-once-log': {
     'replies before it stores': ['server crashes', 'if (append) storage', "actor(from).cast('answer', entry); $&"],
     'takes any answer': ['late and repeated messages', 'pending.get(answer.id)', '[...pending.values()].at(-1)'],
     'checks only the last two entries': ['late and repeated messages', 'log.find', 'log.slice(-2).find'],
     'remembers five requests': ['late and repeated messages', '[...log, entry]', '[...log, entry].slice(-5)'],
+    'to save ids, gives all reads the same one': ['any operation at any time', 'random.uint32()', 'append ? $& : 0'],
+    'to save space, empties its log after 64 entries': [
+      'a crash in a long run',
+      '[...log, entry]',
+      'log.length < 64 ? $& : [{ text: entry.text }]',
+    ],
+    'to save time, takes a new id after nine seconds': [
+      'a long outage',
+      'const id',
+      'let id',
+      "actor('server')",
+      'if (pause > 9000) pending.set(id + 1, pending.get(id++)); $&',
+    ],
   },
   'exactly-once-batches': {
     'to save space, forgets a client that has confirmed': [
@@ -67,42 +105,6 @@ export const wrong = {
       'every(350, send)',
       'let cache; $&; every(350, () => (cache = undefined))',
     ],
-  },
-}
-
-/** Written after the grader. */
-export const heldOut = {
-  'exactly-once': {
-    'to save bytes, numbers requests with four bits': [
-      'very old copies',
-      'number: ++number',
-      'number: (number = (number + 1) % 16)',
-      'number > (state.last[from]?.number ?? 0)',
-      'number === ((state.last[from]?.number ?? 0) + 1) % 16',
-    ],
-    'to save bytes, replies with what the client has not seen': [
-      'late and repeated messages',
-      'let finish',
-      "$&, seen = ''",
-      'finish(reply.text)',
-      'finish((seen += reply.text))',
-      '{ number, text: state.text }',
-      '{ number, end: state.text.length, text: state.text.slice(state.last[from]?.end) }',
-    ],
-    'to save space, keeps results only in memory': [
-      'server crashes',
-      'const state =',
-      'const results = {}; $&',
-      '{ number, text: state.text }',
-      '{ number }; results[from] = state.text',
-      "'reply', state.last[from]",
-      "'reply', { ...state.last[from], text: results[from] ?? state.text }",
-    ],
-  },
-  'exactly-once-log': {
-    'to save ids, gives all reads the same one': ['any operation at any time', 'random.uint32()', 'append ? $& : 0'],
-  },
-  'exactly-once-batches': {
     'to save messages, stops retrying once the server has queued the request': [
       'server crashes',
       'open && actor',
@@ -111,6 +113,54 @@ export const heldOut = {
       'queued(id) { if (open && id === count) open.isQueued = true }, $&',
       'if (batch.push(',
       "actor(from).cast('queued', request.id); $&",
+    ],
+  },
+}
+
+/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+export const heldOut = {
+  'exactly-once': {
+    // The server crashes between the two stores of a compaction.
+    'to save bytes, stores a log and compacts it after ten entries': [
+      'a crash in a long run',
+      'last: {} }',
+      `$&
+      let log = storage.get('log') ?? []
+      for (const { append = '', number, from } of log) state.last[from] = { number, text: (state.text += append) }`,
+      "storage.set('state', state)",
+      "if (log.push({ ...operation, number, from }) > 10) { $&; log = [] } storage.set('log', log)",
+    ],
+    // A reply is lost, and the server crashes twice before the retry arrives.
+    'to save space, drops the stored requests once it has recovered them': [
+      'server crashes',
+      'last: {} }',
+      "$&; if (state.text) storage.set('state', { text: state.text, last: {} })",
+    ],
+    // One client's replies are lost for two seconds, while the other appends.
+    'to save space, frees a result after two seconds': [
+      'a long outage',
+      'actor, storage }',
+      'actor, storage, after }',
+      "storage.set('state', state)",
+      '$&; const last = state.last[from]; after(2000, () => delete last.text)',
+      "'reply', state.last[from]",
+      "'reply', { text: state.text, ...state.last[from] }",
+    ],
+    // Within one lease, the server restarts, the other client appends, and the holder reads.
+    'to save messages, grants read leases that it does not store': [
+      'any operation at any time',
+      'actor, every }) {',
+      'actor, every, after }) { let lease',
+      'const request =',
+      `if (!operation.append && lease?.text !== undefined) return lease.text
+      const own = (lease = operation.append ? undefined : {})
+      after(300, () => lease === own && (lease = undefined)); $&`,
+      'finish(reply.text)',
+      '{ if (lease) lease.text = reply.text; $& }',
+      'actor, storage }) {',
+      'actor, storage, after }) { let leases = 0',
+      'state.text +=',
+      'if (!operation.append) { leases++; after(301, () => leases--) } else if (leases > 0) return; $&',
     ],
   },
 }

@@ -49,6 +49,21 @@ export const wrong = {
       decide: (value, from) => actor(from).cast('decided', (round ??= value)),
       decided: (value) => finish(value),`,
     ],
+    'to save time, keeps a lone promise for its next ballot': [
+      'proposals at any time',
+      'round = { value,',
+      'if (round?.promises.size !== 1) $&',
+    ],
+    'to save bytes, does not report a vote to the proposer that asked for it': [
+      'a different acceptor is unreachable each time',
+      "'promise', { ballot, accepted }",
+      "'promise', { ballot, accepted: accepted?.ballot % 3 === ballot % 3 ? undefined : accepted }",
+    ],
+    'to save a message, counts the vote that it adopts': [
+      'interrupted ballots',
+      'highest: accepted.ballot }',
+      'highest: accepted.ballot, votes: new Set([from]) }',
+    ],
   },
   'paxos-windows': {
     'votes without promising': ['interrupted ballots', 'state.promised = ballot', "if (kind === 'prepare') $&"],
@@ -73,6 +88,20 @@ export const wrong = {
       'ballot < state.promised',
       "$& && !(kind === 'accept' && state.vote?.value === value)",
     ],
+    'to save a round, tries a shared fast ballot with a simple majority': [
+      'a different acceptor is unreachable each time',
+      'async propose(own) {',
+      "$& if (await this.#ask('accept', 0, own)) return own",
+      'ballot < state.promised',
+      '$& || (ballot === 0 && state.vote)',
+    ],
+    'to save ballots, keeps a promise for eight seconds': [
+      'very old copies',
+      'ballot < state.promised',
+      '$& && context.now() < state.until',
+      'state.promised = ballot',
+      '$&; state.until = context.now() + 8000',
+    ],
   },
   'paxos-rejections': {
     'shares ballots': ['interrupted ballots', '[++round, id]', '[++round, 0]'],
@@ -83,42 +112,58 @@ export const wrong = {
     'adopts the greatest value': ['interrupted ballots', 'compare(b.ballot, a.ballot)', 'b.value.localeCompare(a.value)'],
     'orders votes by round alone': ['interrupted ballots', 'compare(b.ballot, a.ballot)', 'b.ballot[0] - a.ballot[0]'],
     'keeps the ballot of a repeated value': ['interrupted ballots', 'ok && phase === 2', "$& && storage.get('vote')?.value !== value"],
-  },
-}
-
-/** Written after the grader. */
-export const heldOut = {
-  paxos: {
-    'to save time, keeps a lone promise for its next ballot': [
-      'proposals at any time',
-      'round = { value,',
-      'if (round?.promises.size !== 1) $&',
-    ],
-    'to save bytes, does not report a vote to the proposer that asked for it': [
-      'a different acceptor is unreachable each time',
-      "'promise', { ballot, accepted }",
-      "'promise', { ballot, accepted: accepted?.ballot % 3 === ballot % 3 ? undefined : accepted }",
-    ],
-    'to save a message, counts the vote that it adopts': [
-      'interrupted ballots',
-      'highest: accepted.ballot }',
-      'highest: accepted.ballot, votes: new Set([from]) }',
-    ],
-  },
-  'paxos-rejections': {
     'to save a ballot, counts a rejection that has voted for the same value': [
       'interrupted ballots',
       'if (!reply.ok)',
       'if (!reply.ok && !(request.phase === 2 && reply.vote?.value === request.value))',
     ],
-  },
-  'paxos-windows': {
-    'to save a round, tries a shared fast ballot with a simple majority': [
-      'a different acceptor is unreachable each time',
-      'async propose(own) {',
-      "$& if (await this.#ask('accept', 0, own)) return own",
-      'ballot < state.promised',
-      '$& || (ballot === 0 && state.vote)',
+    'to save space, frees a vote after ten seconds': [
+      'very old copies',
+      'actor, storage }',
+      'actor, storage, after }',
+      "storage.set('vote', { ballot, value })",
+      "{ $&; after(10_000, () => storage.set('vote', null)) }",
     ],
   },
+}
+
+/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+export const heldOut = {
+  paxos: {
+    // Five seconds after a value is chosen, an old ballot overwrites the votes. Then the last proposer starts.
+    'to save space, forgets a promise after five idle seconds': [
+      'very old copies',
+      'actor, storage }) {',
+      'actor, storage, after }) { let expiry; const renew = () => { expiry?.cancel(); expiry = after(5000, () => (promised = 0)) }',
+      /storage\.set/g,
+      'renew(); $&',
+    ],
+    // Two proposers finish, and their notices are repeated before the third starts.
+    'to save space, frees its vote after three notices that a proposer is done': [
+      'proposals at any time',
+      '() => timer.cancel()',
+      "() => { timer.cancel(); broadcast('done', {}) }",
+      'let { promised',
+      'let notices = 0; $&',
+      'accept(proposal, from) {',
+      'done() { if (++notices === 3) accepted = undefined }, $&',
+    ],
+    // An acceptor votes in ballot 1, promises 3, crashes, and votes in 2.
+    'to save a store, keeps promises in memory once it has voted': [
+      'interrupted ballots',
+      "storage.set('state', { promised, accepted })",
+      'if (!accepted) $&',
+    ],
+  },
+  'paxos-windows': {
+    // An acceptor promises ballots 1 and 2, crashes, and votes in both.
+    'to save a store, skips it for a promise in the same round': [
+      'interrupted ballots',
+      'state.promised = ballot',
+      'const isNew = Math.ceil(ballot / 10) > Math.ceil(state.promised / 10); $&',
+      'context.storage.set',
+      "if (isNew || kind === 'accept') $&",
+    ],
+  },
+  'paxos-patient': {},
 }

@@ -14,6 +14,40 @@ export const wrong = {
     'gives up on its backup': ['the primary fails', '      await replicate()', 'await Promise.race([replicate(), sleep(900)])'],
     'does not wait for the transfer': ['two primaries fail in turn', 'name) await replicate()', 'name) replicate()'],
     'reads locally': ['a replaced primary keeps running', '      await replicate()', 'if (operation.append) await replicate()'],
+    "to save bytes, copies only the sender's last request": [
+      'a replaced primary keeps running',
+      'function replicate()',
+      'function replicate(client)',
+      '      await replicate()',
+      'await replicate(from)',
+      '{ number, state })',
+      '{ number, state: client && isWhole ? { ...state, last: { [client]: state.last[client] } } : state })',
+      'let waiting = []',
+      '$&, isWhole = false',
+      'const isDone',
+      'isWhole = true; $&',
+      'state = copy.state',
+      'state = { ...copy.state, last: { ...state.last, ...copy.state.last } }',
+    ],
+    "to save retries, takes the old primary's copies until its own first request": [
+      'a replaced primary keeps running',
+      'let waiting = []',
+      '$&, hasServed = false',
+      'if (number > (',
+      'hasServed = true; $&',
+      'copy.number !== view.number',
+      '$& && (hasServed || copy.number !== view.number - 1)',
+    ],
+    'to save time, replies without its backup after five seconds': [
+      'a long outage',
+      '      await replicate()',
+      'await Promise.race([replicate(), sleep(5000)])',
+    ],
+    'to save time, ends a transfer after ten seconds': [
+      'a long outage',
+      'name) await replicate()',
+      'name) await Promise.race([replicate(), sleep(10_000)])',
+    ],
   },
   'primary-backup-forwarding': {
     'reads confirmed data locally': [
@@ -35,6 +69,11 @@ export const wrong = {
       "if (request.id in data.results) return actor(from).cast('result', { id: request.id, text: apply(request) }); apply(request); $&",
     ],
     'transfers only the text': ['all faults', 'forward({ data }', 'forward({ data: { ...data, results: {} } }'],
+    'to save space, remembers the last six results': [
+      'two primaries fail in turn',
+      '(data.results[id] ??= data.text += append)',
+      '{ const text = $&; data.results = Object.fromEntries(Object.entries(data.results).slice(-6)); return text }',
+    ],
   },
   'primary-backup-log': {
     'to save a message, lets a read join the round in flight': [
@@ -68,45 +107,6 @@ export const wrong = {
       'confirm(answer)',
       'if (!append && view.number > 1 && waiting[0]?.round === 1) answer(); else $&',
     ],
-  },
-}
-
-/** Written after the grader. */
-export const heldOut = {
-  'primary-backup': {
-    "to save bytes, copies only the sender's last request": [
-      'a replaced primary keeps running',
-      'function replicate()',
-      'function replicate(client)',
-      '      await replicate()',
-      'await replicate(from)',
-      '{ number, state })',
-      '{ number, state: client && isWhole ? { ...state, last: { [client]: state.last[client] } } : state })',
-      'let waiting = []',
-      '$&, isWhole = false',
-      'const isDone',
-      'isWhole = true; $&',
-      'state = copy.state',
-      'state = { ...copy.state, last: { ...state.last, ...copy.state.last } }',
-    ],
-    "to save retries, takes the old primary's copies until its own first request": [
-      'a replaced primary keeps running',
-      'let waiting = []',
-      '$&, hasServed = false',
-      'if (number > (',
-      'hasServed = true; $&',
-      'copy.number !== view.number',
-      '$& && (hasServed || copy.number !== view.number - 1)',
-    ],
-  },
-  'primary-backup-forwarding': {
-    'to save space, remembers the last six results': [
-      'two primaries fail in turn',
-      '(data.results[id] ??= data.text += append)',
-      '{ const text = $&; data.results = Object.fromEntries(Object.entries(data.results).slice(-6)); return text }',
-    ],
-  },
-  'primary-backup-log': {
     'to save space, builds the text of a read only when it answers': [
       'the primary fails',
       '{ id, text })',
@@ -124,6 +124,46 @@ export const heldOut = {
       'ship(isRead)',
       'confirm(answer)',
       'confirm(answer, !append)',
+    ],
+  },
+}
+
+/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+export const heldOut = {
+  'primary-backup': {
+    // s3 gets a copy that s2 missed. s2 gives that version to another append, and fails.
+    'to save time, keeps the idle server warm': [
+      'a replaced primary keeps running',
+      "actor(backup).cast('copy', { number, state })",
+      "$&; if (number === 1) actor('s3').cast('copy', { number, state })",
+      "actor(from).cast('copied'",
+      'if (view.backup === name) $&',
+    ],
+  },
+  'primary-backup-forwarding': {
+    // s3 has view 2 but not the state, when a client repeats a read.
+    'to save time, repeats a read at the backup': [
+      'the primary fails',
+      'every(400, send)',
+      "every(400, () => { send(); if (current?.request.append === '' && view.backup) actor(view.backup).cast('peek', current.request) })",
+      'forwarded(serial) {',
+      "peek({ id }, from) { if (view.backup === name) actor(from).cast('result', { id, text: data.text }) }, $&",
+    ],
+    // s1 and a client get view 2 three seconds late, and the other client appends at s2.
+    'to save time, reads locally if no view has come for two seconds': [
+      'a long outage',
+      'server({ name,',
+      '$& after,',
+      'forward({ request },',
+      "if (!request.append) after(2000, () => view.primary === name && actor(from).cast('result', { id: request.id, text: data.text })); $&",
+    ],
+  },
+  'primary-backup-log': {
+    // s1 fails after nine appends, and s2 as soon as its view handler has returned.
+    'to save bytes, ships at most eight entries in a round': [
+      'two primaries fail in turn',
+      'log.slice(shipped)',
+      'log.slice(shipped, shipped + 8)',
     ],
   },
 }

@@ -21,21 +21,6 @@ export const wrong = {
       "$&; other.cast('installed', { shard, epoch })",
     ],
     'never moves a shard': ['one move at a time', 'owners = config.owners', '', 'state.configs[number] = owners', ''],
-  },
-  'shards-pull': {
-    'skips to the latest configuration': ['overlapping moves', 'state.queue.shift()', 'state.queue.splice(0).at(-1)'],
-    'overwrites its table of requests': ['lost messages', 'if (entry.number > (state.last[client]?.number ?? 0))', ''],
-    'serves nothing during a move': ['a stalled move', '&& !state.missing.includes(shard)', '&& state.missing.length === 0'],
-    'takes any copy of a missing shard': ['late and repeated messages', 'number !== state.config.number || ', ''],
-  },
-  'shards-token': {
-    'looks for a repeat only in the last two entries': ['overlapping moves', 'token.log.some', 'token.log.slice(-2).some'],
-  },
-}
-
-/** Shortcuts in the challenges of MIT's 6.5840 lab, which are to free a shard that has moved and to serve during a move, and in its storage. */
-export const heldOut = {
-  shards: {
     'stops sending a shard after 20 tries': [
       'a stalled move',
       "other.cast('install', { shard, data })",
@@ -74,8 +59,17 @@ export const heldOut = {
       /(= data\s+advance)\(\)/,
       '$1(true)',
     ],
+    'takes a shard back that is unacknowledged for eight seconds': [
+      'long outages and very old copies',
+      'leaves = true',
+      '$&; const sent = state.outbox[shard]; after(8000, () => { if (state.outbox[shard] === sent) state.held[shard] ??= data })',
+    ],
   },
   'shards-pull': {
+    'skips to the latest configuration': ['overlapping moves', 'state.queue.shift()', 'state.queue.splice(0).at(-1)'],
+    'overwrites its table of requests': ['lost messages', 'if (entry.number > (state.last[client]?.number ?? 0))', ''],
+    'serves nothing during a move': ['a stalled move', '&& !state.missing.includes(shard)', '&& state.missing.length === 0'],
+    'takes any copy of a missing shard': ['late and repeated messages', 'number !== state.config.number || ', ''],
     'frees a frozen shard three configurations later': [
       'a stalled move',
       'state.config = next',
@@ -92,6 +86,50 @@ export const heldOut = {
       'lost messages',
       'last: state.last }',
       'last: Object.keys(state.frozen).find((one) => state.frozen[one].number === number) === shard ? state.last : {} }',
+    ],
+  },
+  'shards-token': {
+    'looks for a repeat only in the last two entries': ['overlapping moves', 'token.log.some', 'token.log.slice(-2).some'],
+    'merges a log of 25 entries into one': [
+      'a crash in a long run',
+      /actor\(from\).*/,
+      "if (token.log.length >= 25) storage.set(shard, { ...token, log: [{ append: token.log.map((one) => one.append).join('') }] }); $&",
+    ],
+  },
+}
+
+/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+export const heldOut = {
+  shards: {
+    // A copy of a transfer arrives six seconds late, after an append.
+    'forgets a transfer after five seconds': [
+      'long outages and very old copies',
+      'state.installed[shard] = epoch',
+      '$&; after(5000, () => state.installed[shard] === epoch && delete state.installed[shard])',
+    ],
+    // A shard moves and is appended to. Its owner crashes, and then returns it.
+    'returns an unchanged shard without its text, and tracks changes in memory': [
+      'groups crash',
+      'let retry',
+      'const changed = new Set(); $&',
+      'data.text += append',
+      '$&; changed.add(shard)',
+      'delete state.held[shard]',
+      '$&; state[shard] = data.text; if (!changed.delete(shard) && state.installed[shard]) delete state.outbox[shard].text',
+      'state.held[shard] = data',
+      'data.text ??= state[shard]; $&',
+    ],
+    // A shard arrives six configurations late, and should have left again.
+    'keeps five configurations': ['a stalled move', 'state.configs[number] = owners', '$&; delete state.configs[number - 5]'],
+  },
+  'shards-pull': {
+    // A shard moves and is appended to. Its way back is cut for three seconds, while a client reads.
+    'reads its old copy of a shard that is three seconds overdue': [
+      'long outages and very old copies',
+      'every(250, pull)',
+      'let waited = 0; every(250, () => { waited = state.missing.length > 0 ? waited + 250 : 0; pull() })',
+      'if (!serves(shard))',
+      "if (!append && waited >= 3000 && state.missing.includes(shard) && state.frozen[shard]) actor(from).cast('reply', { number, text: state.frozen[shard].text }); $&",
     ],
   },
 }

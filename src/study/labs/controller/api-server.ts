@@ -87,6 +87,10 @@ export class ApiServer {
     this.#watches.stall(stalled)
   }
 
+  prolongStalls(ms: number): void {
+    this.#watches.prolong(ms)
+  }
+
   /** Waits until no work is left, or for a number of writes. If the time runs out first, it returns the work that is left. */
   async progress(writes?: number): Promise<string | undefined> {
     const { after, now } = this.#context

@@ -5,7 +5,7 @@ import { defineLab, type Lab, type LabTest } from '../lab.js'
 import { runWithStragglers } from '../stragglers.js'
 import { ApiServer } from './api-server.js'
 import { withClient } from './client.js'
-import { changing, lifeCycle } from './scenarios.js'
+import { changing, lifeCycle, longOutage } from './scenarios.js'
 
 function keepsRules({ api }: States): boolean {
   if (api?.['violation']) throw new Error(api['violation'])
@@ -50,9 +50,10 @@ export const controller: Lab = defineLab({
       runner: runWithStragglers,
       system: systemOf({ drops: 3, delays: 3, crashes: 1 }, changing({ ...plan, stalls: true }), { oldLists: true }),
     },
+    { name: 'long outages', points: 5, seeds: 100, system: systemOf({}, longOutage, { oldLists: true }) },
     {
       name: 'one life cycle, systematically',
-      points: 15,
+      points: 10,
       seeds: 1,
       systematic: { deviations: 2, steps: 40_000 },
       system: systemOf({ drops: 1, delays: 2, crashes: 1 }, lifeCycle),

@@ -1,7 +1,9 @@
 /** What the user does in the tests of the controller lab, and when the controller crashes or its cache stalls. */
 import type { System } from '../../../user-actors/types.js'
 import { ask } from '../lab.js'
+import { longMs } from '../long-wait.js'
 import { type Kind, kinds, type Spec } from './objects.js'
+import { requestTimeoutMs } from './watches.js'
 
 type Scenario = (system: System) => Promise<void>
 
@@ -15,6 +17,9 @@ interface Plan {
 }
 
 const stalls: readonly (readonly Kind[])[] = [['Database'], ['Pod'], ['Volume'], ['Volume', 'Pod'], kinds]
+
+/** One name starts with the other, as the names of their Pods do. */
+const twoNames = ['shop', 'shop-eu']
 
 class User {
   readonly #system: System
@@ -60,6 +65,11 @@ class User {
     await this.#system.sleep(this.#system.random.pick([0, 350, 1_000]))
     this.#send('evict', `${name}-${replicas}`)
     await this.awaitRest()
+  }
+
+  /** Gives the controller work without a change of the Database. */
+  evictFirst(name: string): void {
+    this.#send('evict', `${name}-0`)
   }
 
   delete(name: string): Promise<void> {
@@ -111,8 +121,7 @@ export const changing =
     const { random } = system
     const user = new User(system)
     if (plan.stalls && random.chance(0.15)) return user.evictUnseen('shop')
-    // One name starts with the other, as the names of their Pods do.
-    const names = random.chance(0.25) ? ['shop', 'shop-eu'] : ['shop']
+    const names = random.chance(0.25) ? twoNames : ['shop']
     // Slow requests leave time for a change between a read and a write.
     const isSlow = random.chance(0.4)
     if (isSlow) await system.delay('controller', 'api', 10)
@@ -132,6 +141,39 @@ export const changing =
     }
     await user.awaitRest()
   }
+
+/** Two Databases have a history. The controller restarts in it several times and gets work, and its last cache stays old for long. */
+async function longInThePast(system: System, user: User): Promise<void> {
+  const { random } = system
+  for (const name of [...twoNames, ...random.shuffle(twoNames), random.pick(twoNames)]) {
+    await user.change(name, random.chance(0.3))
+    await user.awaitProgress()
+  }
+  for (const ms of [1_000, 1_000, longMs]) {
+    await system.kill('controller')
+    await system.sleep(300)
+    system.actor('api').cast('prolongStalls', ms)
+    for (const name of twoNames) if (random.chance(0.7)) user.evictFirst(name)
+    await system.sleep(1_000)
+    await user.awaitProgress()
+  }
+}
+
+/** Every request times out for a long time, from the middle of a change on. */
+async function longTimeouts(system: System, user: User): Promise<void> {
+  for (let left = system.random.between(1, 3); left > 0; left--) {
+    await user.awaitProgress()
+    await user.change('shop', true)
+  }
+  await user.awaitProgress(system.random.below(3))
+  await system.sleep(longMs).then(await system.delay('controller', 'api', requestTimeoutMs + 100))
+}
+
+export const longOutage: Scenario = async (system) => {
+  const user = new User(system)
+  await (system.random.chance(0.8) ? longInThePast : longTimeouts)(system, user)
+  await user.awaitRest()
+}
 
 /** Short enough for a systematic search. */
 export const lifeCycle: Scenario = async (system) => {

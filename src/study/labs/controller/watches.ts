@@ -1,6 +1,7 @@
 /** Feeds the controller's cache from the API server. Each kind has its own watch, which can stall and skip revisions. */
 import { codeOf } from '../../../base/errors.js'
 import type { ActorContext } from '../../../user-actors/types.js'
+import { longMs } from '../long-wait.js'
 import { type ApiObject, type Kind, kinds, type Objects } from './objects.js'
 
 export const requestTimeoutMs = 500
@@ -48,8 +49,14 @@ export class Watches {
     const { random, now } = this.#context
     const isLong = !this.#hadLongStall && random.chance(0.04)
     this.#hadLongStall ||= isLong
-    const until = now() + (isLong ? 11_000 : random.pick([400, 1_200]))
+    const until = now() + (isLong ? longMs : random.pick([400, 1_200]))
     for (const kind of stalled) this.#stalledUntil[kind] = Math.max(until, this.#stalledUntil[kind])
+  }
+
+  /** Makes the stalls that are under way last for at least `ms` more. */
+  prolong(ms: number): void {
+    const now = this.#context.now()
+    for (const kind of kinds) if (this.#stalledUntil[kind] > now) this.#stalledUntil[kind] = Math.max(now + ms, this.#stalledUntil[kind])
   }
 
   /** Starts a session. If it `mayBeOld`, each kind starts at the present or at one of two earlier revisions. */

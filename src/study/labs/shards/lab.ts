@@ -3,8 +3,11 @@ import { supervisor } from '../../../user-actors/definition.js'
 import type { FaultBudget, SystemOptions } from '../../../user-actors/types.js'
 import { withDeadline } from '../deadline.js'
 import { castOnly, defineLab, type Lab, type LabTest } from '../lab.js'
+import { longMs } from '../long-wait.js'
+import { runWithOldCopies } from '../old-copies.js'
+import { runWithRareCrashes } from '../rare-crashes.js'
 import { runWithStragglers } from '../stragglers.js'
-import { inRounds, losing, stalledMove, thereAndBack, unanswered } from './scenarios.js'
+import { inRounds, longOutage, losing, manyAppends, stalledMove, thereAndBack, unanswered } from './scenarios.js'
 import { clients, firstConfig as config, groups, shardedTexts } from './store.js'
 
 const systemOf =
@@ -38,16 +41,24 @@ export const shards: Lab = defineLab({
     { name: 'overlapping moves', points: 15, seeds: 100, system: systemOf({}, inRounds({ rounds: 4, overlaps: true, troubles })) },
     {
       name: 'groups crash',
-      points: 15,
+      points: 10,
       seeds: 100,
       system: systemOf({ crashes: 2 }, inRounds({ rounds: 3, overlaps: true, killChance: 0.5, troubles })),
     },
     {
       name: 'late and repeated messages',
-      points: 15,
+      points: 10,
       seeds: 150,
       runner: runWithStragglers,
       system: systemOf({ ...lateMessages, drops: 5, crashes: 1 }, inRounds({ rounds: 6, overlaps: true, killChance: 0.1 })),
+    },
+    { name: 'a crash in a long run', points: 5, seeds: 3, runner: runWithRareCrashes, system: systemOf({ crashes: 1 }, manyAppends) },
+    {
+      name: 'long outages and very old copies',
+      points: 5,
+      seeds: 80,
+      runner: runWithOldCopies,
+      system: systemOf({ duplicates: 12, longestMs: longMs }, longOutage),
     },
     {
       name: 'there and back, systematically',

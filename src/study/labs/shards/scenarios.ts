@@ -1,5 +1,6 @@
 /** What happens in the tests of the shards lab. Most of it happens to the shard x, so that requests, moves and faults meet. */
-import type { Heal, System } from '../../../user-actors/types.js'
+import type { Heal, Names, System } from '../../../user-actors/types.js'
+import { longMs, outwait } from '../long-wait.js'
 import { clients, groups, ShardedStore } from './store.js'
 
 type Scenario = (system: System) => Promise<void>
@@ -8,7 +9,7 @@ type Scenario = (system: System) => Promise<void>
 type Trouble = (system: System) => Promise<Heal>
 
 export const losing =
-  (from: string | readonly string[], to: string): Trouble =>
+  (from: Names, to: Names): Trouble =>
   (system) =>
     system.drop(from, to)
 
@@ -38,7 +39,7 @@ async function chosenMove(system: System, store: ShardedStore, late: readonly st
 }
 
 /** In a row of these, x goes the same way again while the messages of its earlier moves are still about. */
-async function bounce(system: System, store: ShardedStore, { troubles }: Plan): Promise<void> {
+async function bounce(system: System, store: ShardedStore, { troubles }: Pick<Plan, 'troubles'>): Promise<void> {
   // With the first try lost, an old reply has time to pass for the new one.
   if (!troubles && system.random.chance(0.3)) void system.sleep(50).then(await system.partition('g1', 'g2'))
   store.move(['x'], troubles ? system.random.pick([['c1'], ['c1'], ...latecomers]) : [])
@@ -115,6 +116,33 @@ export const stalledMove: Scenario = async (system) => {
   await heal()
   await readAll(store)
   await store.checkOwner('x')
+}
+
+const longTroubles = [losing('g1', 'g2'), losing('g2', 'g1'), losing(groups, groups), losing(groups, 'c1')]
+
+/** After some moves, one more meets a cut link or a late configuration that outlasts any timeout. */
+export const longOutage: Scenario = async (system) => {
+  const store = new ShardedStore(system)
+  const { random } = system
+  for (let left = random.below(3); left > 0; left--) await bounce(system, store, {})
+  const isCut = random.chance(0.7)
+  if (isCut) void system.sleep(longMs).then(await random.pick(longTroubles)(system))
+  if (random.chance(0.5)) void store.chosenRequest('c1', ['appends a to x', 'reads x'])
+  await system.sleep(10)
+  for (let left = random.pick([1, 1, 2]); left > 0; left--) store.move(['x'], isCut ? [] : random.pick(latecomers), longMs)
+  await system.sleep(10)
+  const work = store.chosenRequest('c2', ['appends d to x', 'reads x']).then(() => store.chosenRequest('c1', ['appends b to x', 'reads x']))
+  await Promise.all([work, outwait(system, longMs)])
+  await readAll(store)
+  await store.checkOwner('x')
+}
+
+/** Enough appends for a group to compact what it stores. */
+export const manyAppends: Scenario = async (system) => {
+  const store = new ShardedStore(system)
+  for (let i = 0; i < 18; i++) await Promise.all([store.request('c1', 'appends a to x'), store.request('c2', 'appends c to x')])
+  store.move(['x'])
+  await readAll(store)
 }
 
 /** Short enough for a systematic search. */

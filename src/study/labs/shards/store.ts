@@ -50,13 +50,13 @@ export class ShardedStore {
     return this.#enqueue(client, async () => this.#perform(client, await this.#system.choose(options, { withinMs: 300 })))
   }
 
-  /** Gives each of the shards to the other group. The `late` actors learn of that a second later. */
-  move(shards: readonly string[], late: readonly string[] = []): void {
+  /** Gives each of the shards to the other group. The `late` actors learn of that `lateMs` later. */
+  move(shards: readonly string[], late: readonly string[] = [], lateMs = 1_000): void {
     const { number, owners } = this.#config
     const moved = Object.fromEntries(shards.map((shard) => [shard, otherThan(owners[shard])]))
     const config = { number: number + 1, owners: { ...owners, ...moved } }
     this.#config = config
-    const delay = late.length > 0 && this.#system.sleep(1_000)
+    const delay = late.length > 0 && this.#system.sleep(lateMs)
     for (const name of [...groups, ...clients])
       void this.#enqueue(`configure ${name}`, async () => {
         if (late.includes(name)) await delay

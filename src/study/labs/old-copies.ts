@@ -1,0 +1,40 @@
+/** A network that keeps copies for as long as it may. They reach actors that have had time to forget the originals. */
+import { createRandom } from '../../base/random.js'
+import { cached } from '../../user-actors/model/cached.js'
+import { type Choice, isBetweenActors } from '../../user-actors/model/choices.js'
+import type { Model, Position } from '../../user-actors/model/model.js'
+import { canonical } from '../../user-actors/values.js'
+
+export async function runWithOldCopies(model: Model, start: Position, seed: string): Promise<Position> {
+  const random = createRandom(`old copies/${seed}`)
+  const chance = random.pick([0.15, 0.3])
+  // A later copy can repair the harm of an earlier one, so half of the runs copy only one message or broadcast.
+  let left = random.pick([1, Number.POSITIVE_INFINITY])
+  const copiedContents = new Map<string, boolean>()
+  // Retries and heartbeats would use up the budget, so equal messages leave one copy.
+  const seen = new Set<string>()
+
+  function duplicationOf({ flight }: Choice, { choices, world }: Position): Choice | undefined {
+    if (!flight || !isBetweenActors(flight.message) || world.returned || seen.has(flight.message.key)) return undefined
+    const { key, from, method, payload } = flight.message
+    seen.add(key)
+    const isCopied = cached(copiedContents, `${from} ${method} ${canonical(payload)}`, () => random.chance(chance) && left-- > 0)
+    return isCopied ? choices.find((one) => one.type === 'duplicate' && one.flight === flight) : undefined
+  }
+
+  let position = start
+  while (!position.verdict) {
+    const choice = random.pick(nextEvents(position))
+    position = await model.take(position, duplicationOf(choice, position) ?? choice)
+  }
+  return position
+}
+
+/** The earliest events other than copies, or else the copies that can wait no longer. */
+function nextEvents({ choices, world }: Position): readonly Choice[] {
+  const free = choices.filter(({ cost }) => !cost)
+  const fresh = free.filter(({ flight }) => !flight?.isCopy)
+  if (fresh.length > 0) return fresh.filter(({ at }) => at === fresh[0]?.at)
+  const deadline = Math.min(...world.network.filter(({ isCopy }) => isCopy).map(({ by }) => by))
+  return free.filter(({ flight }) => flight?.by === deadline)
+}
