@@ -1,5 +1,7 @@
 /** `troupe/labs`: define a graded lab. See docs/guides/teach.md. study-site/worker/modules.ts offers the same names in a browser. */
 import { runWithEchoes as echoes } from '../study/labs/echoes.js'
+import { runWithOldCopies as oldCopies } from '../study/labs/old-copies.js'
+import { runWithRareCrashes as rareCrashes } from '../study/labs/rare-crashes.js'
 import { runWithStragglers as stragglers } from '../study/labs/stragglers.js'
 import type { Runner } from '../study/labs/types.js'
 
@@ -23,3 +25,9 @@ export const runWithEchoes: Runner = echoes
 
 /** Holds a few messages and copies through timeouts and retries. Give the test about 20 each of `delays`, `reorders` and `duplicates`. */
 export const runWithStragglers: Runner = stragglers
+
+/** Delivers copies as late as `longestMs` allows. Give the test about 12 `duplicates`, and a scenario that waits that long in short sleeps. */
+export const runWithOldCopies: Runner = oldCopies
+
+/** Tries up to 20 crashes for each seed, in and after the rarest kinds of step. Give the test `crashes: 1` and a long scenario. */
+export const runWithRareCrashes: Runner = rareCrashes

@@ -6,6 +6,8 @@ import { CodedError } from '../../base/errors.js'
 import { withDeadline } from '../../study/labs/deadline.js'
 import { runWithEchoes } from '../../study/labs/echoes.js'
 import * as lab from '../../study/labs/lab.js'
+import { runWithOldCopies } from '../../study/labs/old-copies.js'
+import { runWithRareCrashes } from '../../study/labs/rare-crashes.js'
 import { steer } from '../../study/labs/steer.js'
 import { runWithStragglers } from '../../study/labs/stragglers.js'
 import { defineSystem, reloadableSystem, supervisor, worker } from '../../user-actors/definition.js'
@@ -13,7 +15,7 @@ import type { SystemDefinition } from '../../user-actors/types.js'
 
 const modules = new Map<string, object>([
   ['troupe/actors', { CodedError, defineSystem, supervisor, worker }],
-  ['troupe/labs', { ...lab, runWithEchoes, runWithStragglers, steer, withDeadline }],
+  ['troupe/labs', { ...lab, runWithEchoes, runWithOldCopies, runWithRareCrashes, runWithStragglers, steer, withDeadline }],
   ['node:assert', { ...assert, default: assert }],
   ['node:assert/strict', { ...assert.strict, default: assert.strict }],
 ])
