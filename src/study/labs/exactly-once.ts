@@ -86,7 +86,7 @@ export const exactlyOnce: Lab = defineLab({
   exports: ['client', 'server'],
   tests: [
     test('two clients on a reliable network', { points: 20, seeds: 20 }, {}, scripted({ c1: 'aa', c2: 'xy' })),
-    test('lost messages', { points: 10, seeds: 100 }, { drops: 4 }, (system) =>
+    test('lost messages', { points: 15, seeds: 100 }, { drops: 4 }, (system) =>
       system.random.chance(0.9) ? scripted({ c1: 'aab' }, 0.1)(system) : retryAfterBurst(system, 'server'),
     ),
     test(
@@ -98,7 +98,7 @@ export const exactlyOnce: Lab = defineLab({
     test('server crashes', { points: 10, seeds: 200 }, { drops: 2, crashes: 2 }, scripted({ c1: 'aab', c2: 'xy' }, 0.1)),
     test(
       'all faults',
-      { points: 10, seeds: 200 },
+      { points: 5, seeds: 200 },
       { drops: 2, duplicates: 2, reorders: 2, delays: 1, partitions: 1, crashes: 1 },
       scripted({ c1: 'aab', c2: 'x?y' }, 0.1),
     ),

@@ -113,7 +113,7 @@ export const paxos: Lab = defineLab({
     test(
       'interrupted ballots',
       { points: 20, seeds: 30, runner: runAgainstPaxos },
-      { drops: 1_000, duplicates: 100, reorders: 1_000, delays: 1_000, crashes: 30, longestMs: hostileMs, optional: ['drops'] },
+      { drops: 5_000, duplicates: 100, reorders: 1_000, delays: 1_000, crashes: 30, longestMs: hostileMs, optional: ['drops'] },
       together(3, 600_000),
     ),
     test(
