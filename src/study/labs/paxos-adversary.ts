@@ -258,7 +258,7 @@ class Trial {
     if (before === undefined && first) this.#openings.set(proposer, shapeOf(first))
   }
 
-  /** Proposers retry while they wait for their turn. Their unanswered openings would pile up and make every step slow, so they are lost. */
+  /** Proposers retry while they wait for their turn. Their openings and repeats would pile up and make every step slow, so they are lost. */
   async #fireTimer(): Promise<void> {
     const actor = this.#run.timers.find(({ at }) => at < hostileMs)?.actor
     if (!actor) return
@@ -267,6 +267,10 @@ class Trial {
     if (requests.length <= openingsMax) return
     for (const request of requests.filter((one) => shapeOf(one) === this.#openings.get(actor)).slice(0, -openingsMax))
       await this.#run.drop(request)
+    // The first of equal requests may have been kept back, and the last is the newest.
+    const keys = requests.map(({ to, method, value }) => `${to} ${method} ${canonical(value)}`)
+    for (const [i, key] of keys.entries())
+      if (keys.indexOf(key) < i && i < keys.lastIndexOf(key)) await this.#run.drop(requests[i] as MessageInFlight)
   }
 
   #newest(sender: string): MessageInFlight[] {

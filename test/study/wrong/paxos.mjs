@@ -125,6 +125,10 @@ export const wrong = {
       "{ $&; after(10_000, () => storage.set('vote', null)) }",
     ],
   },
+  'paxos-patient': {
+    'adopts the oldest vote': ['interrupted ballots', 'b.voted - a.voted', '(a.voted || Infinity) - (b.voted || Infinity)'],
+    'votes without promising': ['interrupted ballots', '{ promised: ballot, voted', '{ ...state, voted'],
+  },
 }
 
 /** Written from the page, without reading the grader. Each comment gives a run that fails. */
@@ -165,5 +169,4 @@ export const heldOut = {
       "if (isNew || kind === 'accept') $&",
     ],
   },
-  'paxos-patient': {},
 }
