@@ -1,7 +1,8 @@
 /** The grader of each short lab fails every mutant of its reference solution, except those that are still correct. */
 import t from 'tap'
 import { labs } from '../../src/study/labs/catalog.js'
-import { runWithStragglers } from '../../src/study/labs/stragglers.js'
+import { runWithEchoes } from '../../src/study/labs/echoes.js'
+import { runAgainstPaxos } from '../../src/study/labs/paxos-adversary.js'
 import { firstFailure, solutionOf } from '../support/labs.js'
 import { mutantsOf } from './mutate.js'
 
@@ -31,8 +32,10 @@ t.setTimeout(labs.length * timeout)
 
 for (const lab of labs.filter(({ name }) => name in survivors))
   t.test(lab.name, { timeout }, async (t) => {
-    // The first test is the cheapest, and those with a network of their own catch the most.
-    const tests = [...new Set([lab.tests[0], ...lab.tests.filter(({ runner }) => runner && runner !== runWithStragglers), ...lab.tests])]
+    // The first test is the cheapest, and these two networks catch the most.
+    const tests = [
+      ...new Set([lab.tests[0], ...lab.tests.filter(({ runner }) => runner === runWithEchoes || runner === runAgainstPaxos), ...lab.tests]),
+    ]
     const reference = solutionOf(lab.name)
     const survived = []
     t.equal((await firstFailure(tests, reference))?.summary, undefined, 'the reference passes')

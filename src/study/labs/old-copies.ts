@@ -31,10 +31,10 @@ export async function runWithOldCopies(model: Model, start: Position, seed: stri
 }
 
 /** The earliest events other than copies, or else the copies that can wait no longer. */
-function nextEvents({ choices, world }: Position): readonly Choice[] {
+function nextEvents({ choices }: Position): readonly Choice[] {
   const free = choices.filter(({ cost }) => !cost)
   const fresh = free.filter(({ flight }) => !flight?.isCopy)
   if (fresh.length > 0) return fresh.filter(({ at }) => at === fresh[0]?.at)
-  const deadline = Math.min(...world.network.filter(({ isCopy }) => isCopy).map(({ by }) => by))
+  const deadline = Math.min(...free.flatMap(({ flight }) => flight?.by ?? []))
   return free.filter(({ flight }) => flight?.by === deadline)
 }

@@ -118,12 +118,8 @@ class ChosenRun {
     await this.#announce(1)
     await this.#work('c2', 'x')
     // A client that is cut off with a server still hears from that one.
-    const ended = system.sleep(longMs).then(
-      await system.drop(
-        servers.filter((name) => !deaf.includes(name)),
-        deaf,
-      ),
-    )
+    const unheard = servers.filter((name) => !deaf.includes(name))
+    const ended = system.sleep(longMs).then(await system.drop(unheard, deaf))
     void this.#muteClients()
     const first = this.#work('c1', random.pick(['', 'a']))
     if (random.chance(0.5)) await first

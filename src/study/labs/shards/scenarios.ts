@@ -120,7 +120,7 @@ export const stalledMove: Scenario = async (system) => {
 
 const longTroubles = [losing('g1', 'g2'), losing('g2', 'g1'), losing(groups, groups), losing(groups, 'c1')]
 
-/** After some moves, one more meets a cut link or a late configuration that outlasts any timeout. */
+/** After some moves, one more meets a link that is cut, or a configuration that is late, for a long time. */
 export const longOutage: Scenario = async (system) => {
   const store = new ShardedStore(system)
   const { random } = system
