@@ -92,12 +92,10 @@ export function weigh(steps: readonly Step[], focus: Focus): number[] {
   // Many drops act as a partition. They would crowd out the steps that changed something.
   const drops = steps.filter(({ choice }) => choice.type === 'drop').length
   const ofFault = ({ type }: Choice): number => (type === 'drop' && drops >= routineMessages ? weights.change / drops : weights.fault)
-  const ofStep = (step: Step): number =>
-    step.isFault
-      ? ofFault(step.choice)
-      : lastWrites.has(step)
-        ? weights.lastWrite
-        : Math.max(ofChoice(step.choice), ...step.news.map(ofChange))
+  const ofStep = (step: Step): number => {
+    if (step.isFault) return ofFault(step.choice)
+    return lastWrites.has(step) ? weights.lastWrite : Math.max(ofChoice(step.choice), ...step.news.map(ofChange))
+  }
   const ofMessages = new Map<number, number>()
   const weighed = steps.toReversed().map((step) => {
     const caused = step.events.map((event) => (event.type === 'sent' ? causeShare * (ofMessages.get(event.serial) ?? 0) : 0))
