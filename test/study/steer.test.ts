@@ -3,7 +3,7 @@ import t from 'tap'
 import { supervisor } from '../../src/entry/actors.js'
 import { castOnly, steer } from '../../src/entry/labs.js'
 import { explanationLines } from '../../src/user-actors/model/explain/lines.js'
-import { candidatesOf, runTestOn } from '../support/labs.js'
+import { candidatesOf, runTestOn, solutionOf } from '../support/labs.js'
 
 t.setTimeout(200_000)
 
@@ -70,4 +70,13 @@ t.test("Raft's counterexamples are short, and show the faults but not the grader
     t.match(lines.join('\n'), fault)
     t.notMatch(JSON.stringify([lines, trace, steps.map(({ text }) => text)]), 'grader-')
   }
+})
+
+t.test('a pass says so if the adversary could not elect the servers of its choice', async (t) => {
+  const [{ tests }] = await candidatesOf('raft-election')
+  const test = { ...tests.find(({ name }) => name === 'rivals among three servers'), seeds: 3 }
+  for (const design of ['election-only', 'loops', 'paper', 'polling', 'pre-vote'])
+    t.has(await runTestOn(test, solutionOf(`raft-${design}`)), { outcome: 'passed', summary: test.scope }, design)
+  const result = await runTestOn(test, solutionOf('raft-election-only').replace('if (!isLeader()', "if (name !== 's2' && !isLeader()"))
+  t.match(result, { outcome: 'passed', summary: /Not checked: some changes of leader/, notChecked: [/could not get/] })
 })

@@ -86,9 +86,12 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
 /** A student's text must neither control the terminal nor add a row to the table. */
 const oneLine = (text: string): string => text.replace(/[\p{Cc}\p{Cf}]+/gu, ' ').slice(0, 300)
 
+const notCheckedIn = (tests: readonly Checked[]): string[] =>
+  [...new Set(tests.flatMap(({ notChecked = [] }) => notChecked))].map((what) => `Not checked: ${what}`)
+
 function firstProblem({ tests }: Marks): string {
   const first = tests.find(({ outcome }) => outcome !== 'passed')
-  return first ? `${first.name}: ${first.counterexample?.message.split('\n')[0] ?? first.summary}` : ''
+  return first ? `${first.name}: ${first.counterexample?.message.split('\n')[0] ?? first.summary}` : notCheckedIn(tests).join('. ')
 }
 
 function withReplay<T extends NamedResult>({ file, lab }: GradeRequest, test: T): T {
@@ -120,6 +123,6 @@ function describeGrade({ lab, score, maxScore, tests }: Grade): string {
     `${messages?.mean ?? '-'}`,
   ])
   const first = tests.find(({ outcome }) => outcome !== 'passed')
-  const details = first ? [describeTest(first)] : []
+  const details = first ? [describeTest(first)] : notCheckedIn(tests)
   return [table(['TEST', 'RESULT', 'SCORE', 'MESSAGES PER RUN'], rows), ...details, `${lab}: ${score}/${maxScore}`].join('\n\n')
 }

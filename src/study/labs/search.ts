@@ -21,7 +21,11 @@ export interface MessageCounts {
 /** The result of one test, with its whole failing run. */
 export interface TestResult extends Pick<CheckResult, 'outcome' | 'summary' | 'counterexample'> {
   readonly messages?: MessageCounts
+  /** What the test's adversary could not do to this solution. */
+  readonly notChecked?: readonly string[]
 }
+
+type TypedRunner = (...args: [...Parameters<typeof runAtRandom>, skipped: Set<string>]) => Promise<Position>
 
 function messagesIn(end: Position): number {
   let count = 0
@@ -32,8 +36,9 @@ function messagesIn(end: Position): number {
 export async function search(system: SystemDefinition, test: LabTest, options: CheckOptions): Promise<TestResult> {
   const { seeds, systematic } = test
   const counts: number[] = []
+  const skipped = new Set<string>()
   const runner: typeof runAtRandom = async (...args) => {
-    const end = await ((test.runner ?? runAtRandom) as typeof runAtRandom)(...args)
+    const end = await ((test.runner ?? runAtRandom) as TypedRunner)(...args, skipped)
     counts.push(messagesIn(end))
     return end
   }
@@ -44,8 +49,10 @@ export async function search(system: SystemDefinition, test: LabTest, options: C
     messagesIn(await complete(model, await model.start())),
   )
   const mean = Math.round(counts.reduce((sum, count) => sum + count, faultFree) / (counts.length + 1))
-  const summary = result.outcome === 'passed' ? (test.scope ?? result.summary) : result.summary
-  return { ...result, summary, messages: { faultFree, mean, max: counts.reduce((most, count) => Math.max(most, count), faultFree) } }
+  const scope = skipped.size > 0 ? `No failure in the runs that were possible. Not checked: ${[...skipped].join('; ')}.` : test.scope
+  const summary = result.outcome === 'passed' ? (scope ?? result.summary) : result.summary
+  const max = counts.reduce((most, count) => Math.max(most, count), faultFree)
+  return { ...result, summary, messages: { faultFree, mean, max }, ...(skipped.size > 0 && { notChecked: [...skipped] }) }
 }
 
 async function checkSystematically(system: SystemDefinition, bounds: SystematicBounds, options: CheckOptions): Promise<TestResult> {

@@ -17,6 +17,8 @@ import type { ActorStatus, Adversary, MessageInFlight, Runner, SteeredRun } from
 interface Search {
   readonly model: Model
   readonly random: Random
+  /** What the adversary could not check, over all seeds. */
+  readonly skipped: Set<string>
   failed?: Position
   inconclusive?: Position
   /** The model computes one step at a time. */
@@ -29,10 +31,10 @@ const misuse = (why: string): CodedError => new CodedError('InvalidOption', `ste
 export function steer(adversary: Adversary): Runner {
   check('steer(): the adversary', adversary, callback)
   const notesBySystem = new WeakMap<SystemDefinition, Map<string, unknown>>()
-  return async (model: Model, start: Position, seed: string): Promise<Position> => {
+  return async (model: Model, start: Position, seed: string, skipped: Set<string>): Promise<Position> => {
     const notes = notesBySystem.get(model.definition) ?? new Map()
     notesBySystem.set(model.definition, notes)
-    const search: Search = { model, random: createRandom(`adversary/${seed}`) }
+    const search: Search = { model, skipped, random: createRandom(`adversary/${seed}`) }
     const first = new Run(search, start)
     const last = (await adversary(first, notes)) ?? first
     if (!(last instanceof Run)) throw misuse('the adversary must return nothing, or a fork of its run')
@@ -195,6 +197,10 @@ class Run implements SteeredRun {
 
   fork(): SteeredRun {
     return new Run(this.#search, this.#position)
+  }
+
+  skip(what: string): void {
+    this.#search.skipped.add(what)
   }
 
   #slot(name: string): Slot {

@@ -23,7 +23,7 @@ export interface Lab {
 export type Solution = Readonly<Record<string, Actor<never>>>
 
 /** Makes the run of one seed. Its parameters and its result belong to the model checker, and may change in any version. */
-export type Runner = (model: never, start: never, seed: string) => Promise<unknown>
+export type Runner = (model: never, start: never, seed: string, skipped: never) => Promise<unknown>
 
 export interface SystematicBounds {
   /** How often a schedule may depart from the default order: by another message, option or timer, by a fault, or by holding a message. */
@@ -122,6 +122,8 @@ export interface SteeredRun {
   finish(): Promise<void>
   /** An independent run from this state. A failure in any fork fails the test. */
   fork(): SteeredRun
+  /** Reports a part of the plan that this solution made impossible. A pass then names it as not checked, instead of the test's `scope`. */
+  skip(what: string): void
 }
 
 /**

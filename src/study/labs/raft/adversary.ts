@@ -13,6 +13,8 @@ export interface ElectionStyle {
   readonly isSticky: boolean
   /** Whether a reply waits for a timer. */
   readonly repliesByTimer: boolean
+  /** Whether nobody tells a replaced leader of the new term, so that it must restart to become a candidate. */
+  readonly ignoresOldLeaders?: boolean
 }
 
 /** Ends an exchange that the two sides would go on with for ever. */
@@ -56,7 +58,8 @@ export class Adversary {
   async elect(candidate: string, voters: readonly string[]): Promise<boolean> {
     const before = this.#termLedBy(candidate)
     const hasWon = (): boolean => this.#termLedBy(candidate) > before
-    if (this.leaders()[0] === candidate) await this.network.crash(candidate)
+    if (this.#style.ignoresOldLeaders ? this.#followsItself(candidate) : this.leaders()[0] === candidate)
+      await this.network.crash(candidate)
     if (this.#style.isSticky) for (const voter of voters) await this.#forgetLeader(voter)
     for (let i = 0; i < this.#style.attempts && !hasWon(); i++) {
       await this.network.withhold()
@@ -119,9 +122,13 @@ export class Adversary {
 
   /** A leader does not time out, so it is restarted first. */
   async #forgetLeader(voter: string): Promise<void> {
-    if (Object.values(this.history(voter).leaders).at(-1) === voter) await this.network.crash(voter)
+    if (this.#followsItself(voter)) await this.network.crash(voter)
     await this.network.timeOut(voter)
     await this.network.withhold()
+  }
+
+  #followsItself(name: string): boolean {
+    return Object.values(this.history(name).leaders).at(-1) === name
   }
 
   #termLedBy(name: string): number {

@@ -29,7 +29,9 @@ async function rehearse(adversary: Adversary): Promise<boolean> {
 }
 
 async function styleOf(start: SteeredRun): Promise<ElectionStyle> {
-  for (const style of styles) if (await rehearse(new Adversary(start.fork(), style))) return style
+  for (const style of [...styles, ...styles.map((one) => ({ ...one, ignoresOldLeaders: true }))])
+    if (await rehearse(new Adversary(start.fork(), style))) return style
+  start.skip('some changes of leader, because the grader could not get the servers of its choice elected')
   const patient: ElectionStyle = { attempts: 8, isSticky: true, repliesByTimer: false }
   const adversary = new Adversary(start.fork(), patient)
   return { ...patient, repliesByTimer: !(await adversary.elect('s1', without(adversary.servers, 's1'))) }
