@@ -76,7 +76,7 @@ t.test('a pass says so if the adversary could not elect the servers of its choic
   const [{ tests }] = await candidatesOf('raft-election')
   const test = { ...tests.find(({ name }) => name === 'rivals among three servers'), seeds: 3 }
   for (const design of ['election-only', 'loops', 'paper', 'polling', 'pre-vote'])
-    t.has(await runTestOn(test, solutionOf(`raft-${design}`)), { outcome: 'passed', summary: test.scope }, design)
+    t.has(await runTestOn(test, solutionOf(`raft-${design}`)), { outcome: 'passed', summary: test.scope, skipped: undefined }, design)
   const result = await runTestOn(test, solutionOf('raft-election-only').replace('if (!isLeader()', "if (name !== 's2' && !isLeader()"))
-  t.match(result, { outcome: 'passed', summary: /Not checked: some changes of leader/, notChecked: [/could not get/] })
+  t.match(result, { outcome: 'passed', summary: /Not checked: some changes of leader/, skipped: [/could not get/] })
 })

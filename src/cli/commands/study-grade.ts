@@ -87,7 +87,7 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
 const oneLine = (text: string): string => text.replace(/[\p{Cc}\p{Cf}]+/gu, ' ').slice(0, 300)
 
 const notCheckedIn = (tests: readonly Checked[]): string[] =>
-  [...new Set(tests.flatMap(({ notChecked = [] }) => notChecked))].map((what) => `Not checked: ${what}`)
+  [...new Set(tests.flatMap(({ skipped = [] }) => skipped))].map((what) => `Not checked: ${what}`)
 
 function firstProblem({ tests }: Marks): string {
   const first = tests.find(({ outcome }) => outcome !== 'passed')

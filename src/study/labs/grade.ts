@@ -24,7 +24,7 @@ export interface Checked {
   readonly summary: string
   readonly counterexample?: Counterexample
   readonly messages?: MessageCounts | undefined
-  readonly notChecked?: readonly string[]
+  readonly skipped?: readonly string[]
 }
 
 export interface Grade {
@@ -39,8 +39,8 @@ export type Traced<T> = T & { readonly trace?: TraceFile | undefined }
 
 export type { TestResult }
 
-export function reportOf({ outcome, summary, counterexample, messages, notChecked }: TestResult): Traced<Checked> {
-  if (!counterexample) return { outcome, summary, messages, ...(notChecked && { notChecked }) }
+export function reportOf({ outcome, summary, counterexample, messages, skipped }: TestResult): Traced<Checked> {
+  if (!counterexample) return { outcome, summary, messages, ...(skipped && { skipped }) }
   const { verdict, seed, schedule, steps, explanation, trace } = counterexample
   return {
     outcome,

@@ -22,7 +22,7 @@ export interface MessageCounts {
 export interface TestResult extends Pick<CheckResult, 'outcome' | 'summary' | 'counterexample'> {
   readonly messages?: MessageCounts
   /** What the test's adversary could not do to this solution. */
-  readonly notChecked?: readonly string[]
+  readonly skipped?: readonly string[]
 }
 
 type TypedRunner = (...args: [...Parameters<typeof runAtRandom>, skipped: Set<string>]) => Promise<Position>
@@ -52,7 +52,7 @@ export async function search(system: SystemDefinition, test: LabTest, options: C
   const scope = skipped.size > 0 ? `No failure in the runs that were possible. Not checked: ${[...skipped].join('; ')}.` : test.scope
   const summary = result.outcome === 'passed' ? (scope ?? result.summary) : result.summary
   const max = counts.reduce((most, count) => Math.max(most, count), faultFree)
-  return { ...result, summary, messages: { faultFree, mean, max }, ...(skipped.size > 0 && { notChecked: [...skipped] }) }
+  return { ...result, summary, messages: { faultFree, mean, max }, ...(skipped.size > 0 && { skipped: [...skipped] }) }
 }
 
 async function checkSystematically(system: SystemDefinition, bounds: SystematicBounds, options: CheckOptions): Promise<TestResult> {
