@@ -29,18 +29,23 @@ export class NotLinearizable extends CodedError {
   }
 }
 
-export function createOperationLog(spec: SequentialSpec | undefined): OperationLog {
+export function createOperationLog(spec: SequentialSpec | undefined, onInstant?: (instant: number) => void): OperationLog {
   const operations: Operation[] = []
   // Only the order of calls and returns matters, and the scenario sees all of them.
   let instant = 0
+  function nextInstant(): number {
+    instant++
+    onInstant?.(instant)
+    return instant
+  }
   return {
     async record(input, run) {
       if (!spec) throw new TypeError('record() needs the `linearizable` option of defineSystem()')
       check('record(): the second argument', run, callback)
-      const started: Operation = { client: '', input: cloneData(input), outcome: 'unknown', call: ++instant }
+      const started: Operation = { client: '', input: cloneData(input), outcome: 'unknown', call: nextInstant() }
       const index = operations.push(started) - 1
       const output = await run()
-      operations[index] = { ...started, outcome: 'ok', return: ++instant, output: cloneData(output) }
+      operations[index] = { ...started, outcome: 'ok', return: nextInstant(), output: cloneData(output) }
       return output
     },
     check(onUnchecked) {

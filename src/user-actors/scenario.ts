@@ -44,6 +44,8 @@ export interface SystemHost {
   readonly skip?: readonly number[] | undefined
   /** Called for each fault that the scenario asks for, also if it is left out. */
   readonly onFault?: ((description: string) => void) | undefined
+  /** Called at each call and return of a recorded operation, with its position in the history. */
+  readonly onInstant?: (instant: number) => void
   /** Set in the model checker, where each option is a step. */
   readonly choose?: (options: readonly string[], withinMs: number) => Promise<string>
   recordFault(actor: string, detail: string): void
@@ -123,7 +125,7 @@ export async function playScenario(
   host: SystemHost,
   progress: Progress,
 ): Promise<unknown> {
-  const operations = createOperationLog(definition.linearizable)
+  const operations = createOperationLog(definition.linearizable, host.onInstant)
   const system = { ...createSystem(context, [...workersOf(definition).keys()], host, progress), record: operations.record }
   const value = await definition.scenario(skipping(system, host.skip ?? [], host.onFault))
   operations.check(host.onUnchecked)

@@ -147,3 +147,21 @@ t.test('a time budget ends the search, and a few runs are no pass', async (t) =>
   t.match(await within(500), { outcome: 'passed', runs: 500, summary: /time budget ended/ })
   t.match(await within(0, 1), { outcome: 'failed', summary: /until the time budget ended/ })
 })
+
+t.test('the operation that is not linearizable is shown among many like it', async (t) => {
+  function register({ storage }) {
+    let reads = 0
+    return { write: (value) => storage.set('value', value), read: () => (++reads === 6 ? 0 : storage.get('value')) }
+  }
+  async function scenario({ actor, record }) {
+    for (let i = 0; i < 60; i++) {
+      await record(i % 2, () => actor('register').call('write', i % 2))
+      await record('read', () => actor('register').call('read'))
+    }
+  }
+  const linearizable = { initial: 0, apply: (state, input) => (input === 'read' ? { state, output: state } : { state: input }) }
+  const { steps } = await explained(t, systemOf({ register }, { scenario, linearizable }))
+  const shown = steps.filter(({ first, last }) => first === last).map(({ first }) => first)
+  // Each round has four steps. The sixth read is served in step 23.
+  t.strictSame(shown.slice(-4), [21, 22, 23, 24])
+})

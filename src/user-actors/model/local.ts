@@ -222,10 +222,11 @@ const keyOfStep = ({ input, now, readsTime }: LocalStep): string => keyOf(input,
 
 const stepsOf = (local: Local): Map<string, LocalStep> => (local.steps ??= new Map(local.first && [[keyOfStep(local.first), local.first]]))
 
-export const withoutLogs = (effects: readonly Effect[]): Effect[] => effects.filter(({ type }) => type !== 'log')
+/** Leaves out the effects that only a reader sees. */
+export const withoutNotes = (effects: readonly Effect[]): Effect[] => effects.filter(({ type }) => type !== 'log' && type !== 'recorded')
 
 function areSame(first: readonly Effect[], second: readonly Effect[]): boolean {
-  const [ones, others] = [withoutLogs(first), withoutLogs(second)]
+  const [ones, others] = [withoutNotes(first), withoutNotes(second)]
   return ones.length === others.length && ones.every((one, i) => isSame(one, others[i] as Effect))
 }
 

@@ -47,6 +47,7 @@ export type Effect =
 
 export type ScenarioEffect =
   | { readonly type: 'asked'; readonly text: string }
+  | { readonly type: 'recorded'; readonly instant: number }
   | { readonly type: 'offer'; readonly options: readonly Message[]; readonly withinMs: number }
   | { readonly type: 'kill' | 'restart'; readonly name: string }
   | { readonly type: 'fault'; readonly name: string; readonly spec: FaultSpec; readonly description: string }
@@ -201,6 +202,7 @@ export class Process {
       choose: (options: readonly string[], withinMs: number) => this.#choose(options, withinMs),
       recordFault() {},
       onFault: (text: string) => this.emit({ type: 'asked', text }),
+      onInstant: (instant: number) => this.emit({ type: 'recorded', instant }),
       warn: (text: string) => this.emit({ type: 'warning', text }),
       // Faults can fail every operation of one run, so only the whole search needs a history.
       onUnchecked: (text: string, topic?: Topic) =>

@@ -323,6 +323,8 @@ export class Transition {
     switch (effect.type) {
       case 'asked':
         return void (world.asked = [...world.asked, effect.text])
+      case 'recorded':
+        return // Only explanations read it.
       case 'offer':
         return this.#offer(effect.options, effect.withinMs)
       case 'kill':

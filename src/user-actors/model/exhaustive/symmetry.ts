@@ -6,7 +6,7 @@
  */
 import { type Awaitable, andThen, inSequence } from '../awaitable.js'
 import type { Choice, Limits } from '../choices.js'
-import { type Local, type LocalStep, withoutLogs } from '../local.js'
+import { type Local, type LocalStep, withoutNotes } from '../local.js'
 import type { Message } from '../message.js'
 import { abortOf, type Model } from '../model.js'
 import type { Effect, Input } from '../process.js'
@@ -132,8 +132,8 @@ export class Symmetry {
   /** Pairs each effect with the next one for the matching receiver in each image. */
   #relateSteps(step: LocalStep, images: readonly LocalStep[]): boolean {
     const parts = this.#parts
-    const left = images.map(({ effects }) => withoutLogs(effects))
-    for (const effect of withoutLogs(step.effects)) {
+    const left = images.map(({ effects }) => withoutNotes(effects))
+    for (const effect of withoutNotes(step.effects)) {
       const orbit: Part[] = []
       for (const [i, effects] of left.entries()) {
         const index = effects.findIndex((other) => this.#hasMatchingReceiver(effect, other, i))

@@ -7,6 +7,7 @@ import { changeText, keysText, listText, valueText } from './changes.js'
 import { type Cycle, cycleOf, signatureOf } from './cycle.js'
 import type { Focus } from './focus.js'
 import { entryOf, fold, netChanges } from './fold.js'
+import { stepsOfMisfits } from './operations.js'
 import { type Read, readsOf } from './reads.js'
 import { type Step, stepsOf, weigh } from './steps.js'
 import { findTurningPoint } from './turning-point.js'
@@ -40,10 +41,14 @@ export async function explain(model: Model, failed: Position, { allSteps, findsT
   const anchors = [turningPoint?.step, cycle?.steps.at(-1)?.number, (cycle?.steps[0]?.number ?? 0) - 1]
   const shown = steps.slice(0, cycle?.steps.at(-1)?.number).filter(({ isHidden, number }) => !isHidden || anchors.includes(number))
   const isWhole = allSteps || (!cycle && shown.length <= wholeStepsMax)
+  const misfits = stepsOfMisfits(steps, failed.verdict?.operations ?? []).map(({ number }) => number)
+  // A history is checked at the end of the run, but what follows the wrong result does not explain it.
+  const relevant = misfits.length > 0 ? steps.slice(0, Math.max(...misfits)) : steps
+  const landmarks = [turningPoint?.step, cycle?.steps[0]?.number, relevant.length, ...misfits]
   const { asked } = steps[0]?.before ?? failed.world
   return {
     ...(asked.length > 0 && { start: `Faults at the start: ${listText(asked)}` }),
-    steps: isWhole ? shown.map(entryOf) : fold(shown, weightsOf(steps, focus, cycle, turningPoint?.step), focus),
+    steps: isWhole ? shown.map(entryOf) : fold(shown, weightsOf(relevant, focus, landmarks, cycle), focus),
     ...(turningPoint && { turningPoint }),
     ...(cycle && { cycle: describeCycle(cycle, steps, focus) }),
     valuesTitle: reads.length > 0 ? `The values that "${name}" read at the end` : 'The values at the end',
@@ -52,10 +57,14 @@ export async function explain(model: Model, failed: Position, { allSteps, findsT
   }
 }
 
-function weightsOf(steps: readonly Step[], focus: Focus, cycle?: Cycle, turningPoint?: number): (step: Step) => number {
+function weightsOf(
+  steps: readonly Step[],
+  focus: Focus,
+  landmarks: readonly (number | undefined)[],
+  cycle?: Cycle,
+): (step: Step) => number {
   const own = weigh(steps, focus)
   const turn = cycle?.steps ?? []
-  const landmarks = [turningPoint, turn[0]?.number, steps.length]
   const firstOfKind = new Set(new Map(turn.toReversed().map((step) => [signatureOf(step), step])).values())
   return (step) =>
     Math.max(

@@ -26,6 +26,8 @@ export interface Step {
   /** The changes without the ticks. */
   readonly news: readonly ValueChange[]
   readonly events: readonly ModelEvent[]
+  /** The positions in the history of the recorded calls and returns. */
+  readonly instants: readonly number[]
   readonly before: World
   readonly after: World
 }
@@ -55,7 +57,7 @@ export function stepsOf(
   const steps = stepViews(definition, end).map(({ text, isHidden }, index): Step => {
     const changes = focus.sorted(changed[index] ?? [])
     const { world: before } = path[index] as Position
-    const { world: after, events, choice } = path[index + 1] as Position & { readonly choice: Choice }
+    const { world: after, events, choice, step } = path[index + 1] as Position & { readonly choice: Choice }
     const effects = sideEffects(choice, events, before, after)
     return {
       number: index + 1,
@@ -64,6 +66,7 @@ export function stepsOf(
       isFault: faultsIn(choice) > 0 || effects.length > 0 || choice.type === 'heal' || choice.type === 'restart',
       isHidden: isHidden === true && effects.length + changes.length === 0,
       news: changes.filter((change) => !focus.isTick(change)),
+      instants: step?.effects.flatMap((effect) => (effect.type === 'recorded' ? [effect.instant] : [])) ?? [],
       ...{ choice, changes, events, before, after },
     }
   })
