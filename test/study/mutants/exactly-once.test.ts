@@ -1,0 +1,3 @@
+import { testMutants } from '../mutant-suite.js'
+
+testMutants('exactly-once', {})
