@@ -7,6 +7,7 @@ import type { Runner } from '../study/labs/types.js'
 
 export { withDeadline } from '../study/labs/deadline.js'
 export { appendOnlyText, ask, castOnly, chosenRequests, defineLab, outage, requests } from '../study/labs/lab.js'
+export { withShortTimeouts } from '../study/labs/short-timeouts.js'
 export { steer } from '../study/labs/steer.js'
 export type {
   ActorStatus,

@@ -8,6 +8,7 @@ import { runWithEchoes } from '../../study/labs/echoes.js'
 import * as lab from '../../study/labs/lab.js'
 import { runWithOldCopies } from '../../study/labs/old-copies.js'
 import { runWithRareCrashes } from '../../study/labs/rare-crashes.js'
+import { withShortTimeouts } from '../../study/labs/short-timeouts.js'
 import { steer } from '../../study/labs/steer.js'
 import { runWithStragglers } from '../../study/labs/stragglers.js'
 import { defineSystem, reloadableSystem, supervisor, worker } from '../../user-actors/definition.js'
@@ -15,7 +16,10 @@ import type { SystemDefinition } from '../../user-actors/types.js'
 
 const modules = new Map<string, object>([
   ['troupe/actors', { CodedError, defineSystem, supervisor, worker }],
-  ['troupe/labs', { ...lab, runWithEchoes, runWithOldCopies, runWithRareCrashes, runWithStragglers, steer, withDeadline }],
+  [
+    'troupe/labs',
+    { ...lab, runWithEchoes, runWithOldCopies, runWithRareCrashes, runWithStragglers, steer, withDeadline, withShortTimeouts },
+  ],
   ['node:assert', { ...assert, default: assert }],
   ['node:assert/strict', { ...assert.strict, default: assert.strict }],
 ])

@@ -1,4 +1,5 @@
 /** The grader of docs/study/labs/exactly-once.md. */
+
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, System } from '../../user-actors/types.js'
 import { retryAfterBurst } from './burst.js'
@@ -7,6 +8,7 @@ import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, castOnly, chosenRequests, defineLab, type Lab, type LabTest, outage, requests } from './lab.js'
 import { longMs, outwait } from './long-wait.js'
 import { runWithRareCrashes } from './rare-crashes.js'
+import { withShortTimeouts } from './short-timeouts.js'
 import { runWithStragglers } from './stragglers.js'
 
 type Scenario = (system: System) => Promise<void>
@@ -109,12 +111,14 @@ export const exactlyOnce: Lab = defineLab({
       chosen('aabc', 'axy'),
     ),
     test('a crash in a long run', { points: 5, seeds: 2, runner: runWithRareCrashes }, { crashes: 1 }, withManyAppends),
-    test('a long outage', { points: 5, seeds: 20 }, { crashes: 1 }, withLongOutage, 30_000),
-    test(
-      'very old copies',
-      { points: 5, seeds: 8, systematic: { deviations: 1, steps: 60_000 } },
-      { duplicates: 1, longestMs: oldestCopyMs },
-      withLongGap,
+    withShortTimeouts(test('a long outage', { points: 5, seeds: 20 }, { crashes: 1 }, withLongOutage, 30_000)),
+    withShortTimeouts(
+      test(
+        'very old copies',
+        { points: 5, seeds: 8, systematic: { deviations: 1, steps: 60_000 } },
+        { duplicates: 1, longestMs: oldestCopyMs },
+        withLongGap,
+      ),
     ),
     test(
       'systematic search of a short run',

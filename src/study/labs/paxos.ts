@@ -1,4 +1,5 @@
 /** The grader of docs/study/labs/paxos.md. */
+
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, Heal, System } from '../../user-actors/types.js'
 import { withDeadline } from './deadline.js'
@@ -6,6 +7,7 @@ import { ask, castOnly, defineLab, type Lab, type LabTest } from './lab.js'
 import { longMs, outwait } from './long-wait.js'
 import { runWithOldCopies } from './old-copies.js'
 import { acceptors, hostileMs, proposers, runAgainstPaxos } from './paxos-adversary.js'
+import { withShortTimeouts } from './short-timeouts.js'
 import { runWithStragglers } from './stragglers.js'
 
 const fruits = ['apple', 'cherry', 'fig', 'lime', 'pear', 'plum']
@@ -122,8 +124,10 @@ export const paxos: Lab = defineLab({
       { drops: 3, duplicates: 20, reorders: 20, delays: 20, crashes: 2 },
       (system) => whenChosen(system, system.random.shuffle(proposers).slice(system.random.pick([0, 1, 1]))),
     ),
-    test('very old copies', { points: 5, seeds: 400, runner: runWithOldCopies }, { duplicates: 20, longestMs: longMs }, (system) =>
-      whenChosen(system, system.random.shuffle(proposers).slice(1), longMs),
+    withShortTimeouts(
+      test('very old copies', { points: 5, seeds: 400, runner: runWithOldCopies }, { duplicates: 20, longestMs: longMs }, (system) =>
+        whenChosen(system, system.random.shuffle(proposers).slice(1), longMs),
+      ),
     ),
     test(
       'systematic search of a short run',

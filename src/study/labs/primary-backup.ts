@@ -1,4 +1,5 @@
 /** The grader of docs/study/labs/primary-backup.md. Its scenario is the view service. */
+
 import { supervisor } from '../../user-actors/definition.js'
 import type { FaultBudget, System } from '../../user-actors/types.js'
 import { retryAfterBurst } from './burst.js'
@@ -6,6 +7,7 @@ import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'
 import { appendOnlyText, ask, castOnly, chosenRequests, defineLab, type Lab, type LabTest, outage, requests } from './lab.js'
 import { longMs } from './long-wait.js'
+import { withShortTimeouts } from './short-timeouts.js'
 import { runWithStragglers } from './stragglers.js'
 
 const servers = ['s1', 's2', 's3']
@@ -241,7 +243,7 @@ export const primaryBackup: Lab = defineLab({
       { drops: 1, duplicates: 20, reorders: 20, delays: 20 },
       (system) => new ChosenRun(system).long(),
     ),
-    test('a long outage', { points: 5, seeds: 80 }, {}, (system) => new ChosenRun(system).withLongOutage(), 30_000),
+    withShortTimeouts(test('a long outage', { points: 5, seeds: 80 }, {}, (system) => new ChosenRun(system).withLongOutage(), 30_000)),
     test(
       'systematic search of a short run',
       { points: 5, seeds: 1, systematic: { deviations: 2, steps: 250_000 } },

@@ -52,6 +52,13 @@ export const wrong = {
     ],
   },
   'controller-fence': {
+    'trusts its cache a minute after a start': [
+      'long outages',
+      'let busy',
+      'let isWarm = false; every(60_000, () => (isWarm = true)); $&',
+      'await api.update({ ...database, finalizers: [',
+      'if (!isWarm || !database.finalizers.includes(finalizer)) $&',
+    ],
     'deletes Pods without a precondition': ['restarts with an old cache', ', { uid })),', ')),'],
     'cleans up without confirming the Database': ['restarts with an old cache', 'await api.update(database)', ''],
     'takes a timeout for a success': ['one life cycle, systematically', 'error.code !== code', "$& && error.code !== 'DeadlineExceeded'"],

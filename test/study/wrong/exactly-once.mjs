@@ -83,10 +83,10 @@ export const wrong = {
       'delete state.results[from]',
       '{ $&; delete state.done[from] }',
     ],
-    'to save space, forgets a client that is idle for ten seconds': [
+    'to save space, forgets a client that is idle for a minute': [
       'very old copies',
       'state.done[from] = id',
-      '$&; after(10_000, () => state.done[from] === id && delete state.done[from])',
+      '$&; after(60_000, () => state.done[from] === id && delete state.done[from])',
     ],
     'to save bytes, confirms without a number': ['any operation at any time', 'state.results[from]?.id === id', 'true'],
     'to save time, answers a read with the open batch included': [

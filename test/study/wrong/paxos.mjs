@@ -95,12 +95,12 @@ export const wrong = {
       'ballot < state.promised',
       '$& || (ballot === 0 && state.vote)',
     ],
-    'to save ballots, keeps a promise for eight seconds': [
+    'to save ballots, keeps a promise for an hour': [
       'very old copies',
       'ballot < state.promised',
       '$& && context.now() < state.until',
       'state.promised = ballot',
-      '$&; state.until = context.now() + 8000',
+      '$&; state.until = context.now() + 3_600_000',
     ],
   },
   'paxos-rejections': {

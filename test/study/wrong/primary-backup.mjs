@@ -43,10 +43,10 @@ export const wrong = {
       '      await replicate()',
       'await Promise.race([replicate(), sleep(5000)])',
     ],
-    'to save time, ends a transfer after ten seconds': [
+    'to save time, ends a transfer after a minute': [
       'a long outage',
       'name) await replicate()',
-      'name) await Promise.race([replicate(), sleep(10_000)])',
+      'name) await Promise.race([replicate(), sleep(60_000)])',
     ],
   },
   'primary-backup-forwarding': {

@@ -29,10 +29,10 @@ export const wrong = {
       'waiting.set(from, request.id)',
       "request.type === 'put' ? respond(from, request.id, request.value) : $&",
     ],
-    'forgets a session after two idle seconds': [
+    'forgets a session after an idle minute': [
       'lost requests and replies',
       'if (id > (',
-      'if (context.now() - sessions.get(from)?.at > 2000) sessions.delete(from); $&',
+      'if (context.now() - sessions.get(from)?.at > 60_000) sessions.delete(from); $&',
       '{ id, result:',
       '{ id, at: context.now(), result:',
     ],

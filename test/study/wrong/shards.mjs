@@ -59,10 +59,10 @@ export const wrong = {
       /(= data\s+advance)\(\)/,
       '$1(true)',
     ],
-    'takes a shard back that is unacknowledged for eight seconds': [
+    'takes a shard back that is unacknowledged for a minute': [
       'long outages and very old copies',
       'leaves = true',
-      '$&; const sent = state.outbox[shard]; after(8000, () => { if (state.outbox[shard] === sent) state.held[shard] ??= data })',
+      '$&; const sent = state.outbox[shard]; after(60_000, () => { if (state.outbox[shard] === sent) state.held[shard] ??= data })',
     ],
   },
   'shards-pull': {

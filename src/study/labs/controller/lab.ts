@@ -1,7 +1,9 @@
 /** The grader of docs/study/labs/controller.md. Its faults follow Sieve (Sun et al., OSDI 2022): intermediate, stale and unobserved states. */
+
 import { supervisor, worker } from '../../../user-actors/definition.js'
 import type { FaultBudget, States, SystemOptions } from '../../../user-actors/types.js'
 import { defineLab, type Lab, type LabTest } from '../lab.js'
+import { withShortTimeouts } from '../short-timeouts.js'
 import { runWithStragglers } from '../stragglers.js'
 import { ApiServer } from './api-server.js'
 import { withClient } from './client.js'
@@ -50,7 +52,7 @@ export const controller: Lab = defineLab({
       runner: runWithStragglers,
       system: systemOf({ drops: 3, delays: 3, crashes: 1 }, changing({ ...plan, stalls: true }), { oldLists: true }),
     },
-    { name: 'long outages', points: 5, seeds: 100, system: systemOf({}, longOutage, { oldLists: true }) },
+    withShortTimeouts({ name: 'long outages', points: 5, seeds: 100, system: systemOf({}, longOutage, { oldLists: true }) }),
     {
       name: 'one life cycle, systematically',
       points: 10,

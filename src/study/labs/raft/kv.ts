@@ -1,6 +1,8 @@
 /** The grader of docs/study/labs/raft-kv.md. */
+
 import type { SequentialSpec } from '../../../user-actors/types.js'
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
+import { withShortTimeouts } from '../short-timeouts.js'
 import { type Cluster, deadlineMs, without } from './cluster.js'
 import { electionAttacks } from './election-attacks.js'
 import { kvAttacks, leaderChange, type OperationType, operationTypes, putAgain, startOption } from './kv-attacks.js'
@@ -154,7 +156,7 @@ export const raftKv: Lab = defineLab({
     },
     { ...fourTermsTest, points: 5 },
     { name: 'three clients', points: 15, seeds: 6, system: on({ servers: 3, scenario: withoutFaults }) },
-    { name: 'lost requests and replies', points: 15, seeds: 6, system: on({ servers: 3, scenario: withLostMessages }) },
+    withShortTimeouts({ name: 'lost requests and replies', points: 15, seeds: 6, system: on({ servers: 3, scenario: withLostMessages }) }),
     { name: 'partitions and crashes', points: 15, seeds: 8, system: on({ servers: 5, scenario: withFailovers }) },
     {
       name: 'every change of leader',

@@ -1,4 +1,5 @@
 /** The grader of docs/study/labs/shards.md. One actor with storage stands for a replicated group. */
+
 import { supervisor } from '../../../user-actors/definition.js'
 import type { FaultBudget, SystemOptions } from '../../../user-actors/types.js'
 import { withDeadline } from '../deadline.js'
@@ -6,6 +7,7 @@ import { castOnly, defineLab, type Lab, type LabTest } from '../lab.js'
 import { longMs } from '../long-wait.js'
 import { runWithOldCopies } from '../old-copies.js'
 import { runWithRareCrashes } from '../rare-crashes.js'
+import { withShortTimeouts } from '../short-timeouts.js'
 import { runWithStragglers } from '../stragglers.js'
 import { inRounds, longOutage, losing, manyAppends, stalledMove, thereAndBack, unanswered } from './scenarios.js'
 import { clients, firstConfig as config, groups, shardedTexts } from './store.js'
@@ -53,13 +55,13 @@ export const shards: Lab = defineLab({
       system: systemOf({ ...lateMessages, drops: 5, crashes: 1 }, inRounds({ rounds: 6, overlaps: true, killChance: 0.1 })),
     },
     { name: 'a crash in a long run', points: 5, seeds: 3, runner: runWithRareCrashes, system: systemOf({ crashes: 1 }, manyAppends) },
-    {
+    withShortTimeouts({
       name: 'long outages and very old copies',
       points: 5,
       seeds: 80,
       runner: runWithOldCopies,
       system: systemOf({ duplicates: 12, longestMs: longMs }, longOutage),
-    },
+    }),
     {
       name: 'there and back, systematically',
       points: 15,
