@@ -1,6 +1,7 @@
 /** Infers the options of a data directory that remembers none, because an older version or the library started it. */
 import { readdirSync } from 'node:fs'
 import type { ConfigFile } from '../cluster/config/config-file.js'
+import { nodeNamesOf } from '../cluster/config/node-names.js'
 import { peekState } from '../cluster/drivers/data-dir.js'
 import { storedKeys } from './commands/store-files.js'
 
@@ -22,7 +23,12 @@ export async function inferOptions(dataDir: string): Promise<ConfigFile> {
   const replicas = readdirSync(dataDir).filter((name) => /^store-\d+$/.test(name)).length
   return {
     // A Node without a Lease has had no kubelet.
-    ...(!state['multiHost'] && !state['federation'] && nodeOptions(nodes.filter((name) => leases.includes(name) && !added.includes(name)))),
+    ...(!state['multiHost'] &&
+      !state['federation'] &&
+      nodeOptions(
+        nodes.filter((name) => leases.includes(name) && !added.includes(name)),
+        state['nodeNames'] as string[] | undefined,
+      )),
     ...(isSimulated(state) && { runtime: 'sim' }),
     ...((replicas === 1 || replicas === 5) && state['replicas'] === undefined && { replicas }),
     ...(addons.length > 0 && { addons: addons.join(',') }),
@@ -35,8 +41,10 @@ export async function inferOptions(dataDir: string): Promise<ConfigFile> {
 const isSimulated = ({ runtime, port, loopback, ranges }: Record<string, unknown>): boolean =>
   runtime === undefined ? port !== undefined && loopback === undefined && ranges === undefined : runtime === 'sim'
 
-function nodeOptions(names: readonly string[]): ConfigFile {
-  const nodes = Math.max(0, ...names.map((name) => Number(/^node-([1-9]\d{0,3})$/.exec(name)?.[1] ?? 0)))
-  const skipNodes = Array.from({ length: nodes }, (_, i) => `node-${i + 1}`).filter((name) => !names.includes(name))
-  return { nodes, ...(skipNodes.length > 0 && { skipNodes }) }
+function nodeOptions(names: readonly string[], recorded: readonly string[] = []): ConfigFile {
+  const nodes = Math.max(0, ...names.map((name) => recorded.indexOf(name) + 1 || Number(/^node-([1-9]\d{0,3})$/.exec(name)?.[1] ?? 0)))
+  const nodeNames = nodeNamesOf(nodes, recorded)
+  const hasOwnNames = String(nodeNames) !== String(nodeNamesOf(nodes))
+  const skipNodes = nodeNames.filter((name) => !names.includes(name))
+  return { nodes, ...(hasOwnNames && { nodeNames }), ...(skipNodes.length > 0 && { skipNodes }) }
 }

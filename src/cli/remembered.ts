@@ -6,6 +6,7 @@ import { isRecord } from '../base/records.js'
 import { clusterOptions } from '../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../cluster/config/config-file.js'
 import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
+import { nodeNamesOf } from '../cluster/config/node-names.js'
 import { withDefaults } from '../cluster/config/option-table.js'
 import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../cluster/config/remembered-options.js'
 import { peekState, writePrivateFile } from '../cluster/drivers/data-dir.js'
@@ -49,8 +50,9 @@ async function readMemory(dataDir: string): Promise<Memory> {
   if (!memory || !isRecord(memory.options))
     throw new CodedError('FileUnusable', `Cannot read the remembered options in "${path}". Give them again, with --forget all`)
   // The library may have run the directory since, with more nodes.
-  const { nodes } = withDefaults(clusterOptions, memory.options)
-  const removed = ((peekState(dataDir)['removedNodes'] ?? []) as string[]).filter((name) => Number(name.slice('node-'.length)) <= nodes)
+  const { nodes, nodeNames } = withDefaults(clusterOptions, memory.options)
+  const names = nodeNamesOf(nodes, nodeNames)
+  const removed = ((peekState(dataDir)['removedNodes'] ?? []) as string[]).filter((name) => names.includes(name))
   return removed.length > 0 ? { ...memory, options: { ...memory.options, skipNodes: removed } } : memory
 }
 

@@ -5,6 +5,7 @@ import { CodedError } from '../base/errors.js'
 import { loopObstacle } from '../kernel/drivers/loop-support.js'
 import { randomSeed } from '../kernel/thread/platform.js'
 import { servingPairIn } from './config/drivers/argument-files.js'
+import { namesToRecord } from './config/node-names.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import { type DataDir, writePrivateFile } from './drivers/data-dir.js'
 import { placeNameServer } from './drivers/network.js'
@@ -47,13 +48,17 @@ export async function prepare(
   if ((await dataDir.readState())['federation'] && !options.federation)
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dataDir.path}": it holds a federation hub; add --federation`)
   const { name, host } = settings
+  const nodeNames = namesToRecord(
+    settings.nodes.map((node) => node.name),
+    await dataDir.readState(),
+  )
   // One after the other, so that nothing is still writing when a failed start cleans up.
   const port = await choosePort(settings, dataDir)
   const pki = await loadPki(settings, dataDir, warn)
   const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)
   const servers = urlsOf(host, [port, ...morePorts])
   const [server = ''] = servers
-  const kubeconfig = renderKubeconfig({ name, server, pki })
+  const kubeconfig = renderKubeconfig({ name, server, pki }, options.contextName)
   await writePrivateFile(dataDir.kubeconfigPath, kubeconfig)
 
   const runId = `${name}-${randomSeed().slice(0, 8)}`
@@ -81,6 +86,7 @@ export async function prepare(
   await dataDir.writeState({
     ...(await dataDir.readState()),
     runtime: settings.runtime,
+    nodeNames,
     ...(options.federation ? { federation: true } : {}),
   })
   return { environment, runId, server, servers, kubeconfig, etcd: etcd?.access }

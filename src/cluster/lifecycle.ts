@@ -116,7 +116,7 @@ export class Lifecycle {
     this.#spares.reserve('controller', earlySparesOf(this.#settings, options))
     if (options.kubeconfig) {
       const { openKubeconfig } = await import('./pki/drivers/kubeconfig-file.js')
-      this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name)
+      this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name, options.contextName)
     }
     const dataDir = await openDataDir(options.dataDir, options.fsync)
     this.#dataDir = dataDir
@@ -203,7 +203,9 @@ export class Lifecycle {
     if (socket === '') return
     const network = podNetworkConfig(this.#settings, environment)
     const onCrash = journal.crashes.add.bind(journal.crashes)
-    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog, onCrash })
+    const { registryMirrors = [], insecureRegistries = [], onLog } = this.#options
+    const registries = { registryMirrors, insecureRegistries }
+    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, registries, onLog, onCrash })
   }
 
   #startTimeoutMs(): number {

@@ -93,7 +93,7 @@ async function start(
   const { name, signal } = withDefaults(clusterOptions, options)
   const { engine, publish = [] } = settings
   const published = publish.map(parsePublish)
-  const userKubeconfig = options.kubeconfig ? await openKubeconfig(options.kubeconfig, name) : undefined
+  const userKubeconfig = options.kubeconfig ? await openKubeconfig(options.kubeconfig, name, options.contextName) : undefined
   const dataDir = await openDataDir(options.dataDir)
   run.defer(() => dataDir.release())
   run.defer(() => run.hasFailed && dataDir.discardIfNew())

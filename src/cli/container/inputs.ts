@@ -4,6 +4,7 @@ import { basename } from 'node:path'
 import { unreadable } from '../../client/drivers/user-file.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 import { type ComponentOption, flagCatalog } from '../../flags/catalog.js'
+import { withRegistries } from '../../images/drivers/settings.js'
 import { registryCertificates, trustedCertificates } from '../../images/drivers/trust.js'
 import type { Environment } from '../../images/types.js'
 import type { ClusterOptions } from '../../index.js'
@@ -28,7 +29,7 @@ export async function gatherInputs(
     options: await containerOptions(given, copy),
     restore: restore === undefined ? undefined : copy(restore),
     env: passedVariables(env),
-    hostPorts: [...new Set([...loopbackPorts(env), ...(given.hostLoopbackPorts ?? [])])],
+    hostPorts: [...new Set([...loopbackPorts(withRegistries(env, given)), ...(given.hostLoopbackPorts ?? [])])],
   }
   inputs.set(requestName, Buffer.from(JSON.stringify(request)))
   inputs.set(caBundleName, Buffer.from(`${(await trustedCertificates(env)).join('\n')}\n`))

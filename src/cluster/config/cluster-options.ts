@@ -44,6 +44,7 @@ import {
 import type { RuntimePreference } from './runtime-preference.js'
 
 const isEtcdUrl = (url: string): boolean => /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:[\]]+):\d+\/?$/.test(url)
+const isMirror = (mirror: string): boolean => /^(\*|[^=/*,\s]+)=(off|https?:\/\/[^@,\s]+)$/.test(mirror)
 const textOrTexts = { inCall: either(string, strings), inFile: either(string, list(string)), format: 'text' } as const
 
 const etcdOptions = {
@@ -178,6 +179,11 @@ export const clusterOptions = {
   }),
   /** Number of nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
   nodes: option(count, { default: 3, flag: '--nodes <n>', help: 'Number of nodes' }),
+  /** Names of the first nodes, in place of node-1, node-2, ... The nodes of a data directory cannot be renamed. */
+  nodeNames: option(texts, {
+    flag: '--node-names <names>',
+    help: 'Names of the first nodes, separated by commas (default: node-1, node-2, ...)',
+  }),
   /** Labels of single nodes, each as 'NODE:KEY=VALUE', such as 'node-2:tier=db'. A configuration file can also list them under `nodes`. */
   nodeLabels: option(texts, { flag: '--node-label <node:key=value>', format: 'repeated', help: 'Label one node (repeatable)' }),
   /** Taints of single nodes, each as 'NODE:KEY[=VALUE]:EFFECT', such as 'node-2:dedicated=db:NoSchedule'. */
@@ -301,6 +307,26 @@ export const clusterOptions = {
     format: 'textOrNone',
     help: 'Merge the cluster into this kubeconfig file and make it the current context',
     isPath: true,
+  }),
+  /** Name of the kubeconfig's context, cluster and user. Default: `troupe-<name>`. */
+  contextName: option(text, {
+    range: where(string, 'a name without spaces', (name) => /^\S+$/.test(name)),
+    flag: '--context-name <name>',
+    help: 'Name of the kubeconfig context (default: troupe-NAME)',
+  }),
+  /** Mirrors for the pulls of pods on the oci runtime, each as 'REGISTRY=URL'. They precede those of `TROUPE_REGISTRY_MIRRORS`. */
+  registryMirrors: option(texts, {
+    range: where(strings, 'mirrors, each as REGISTRY=URL or REGISTRY=off, without credentials', (mirrors) => mirrors.every(isMirror)),
+    flag: '--registry-mirror <registry=url>',
+    format: 'repeated',
+    help: "Try this mirror first for pods' pulls from a registry (repeatable)",
+  }),
+  /** Registries, each as 'HOST[:PORT]', from which pods on the oci runtime may pull over plain HTTP or unverified TLS. */
+  insecureRegistries: option(texts, {
+    range: where(strings, 'registries, each as HOST[:PORT]', (hosts) => hosts.every((host) => /^[\w.:[\]-]+$/.test(host))),
+    flag: '--insecure-registry <host>',
+    format: 'repeated',
+    help: 'Let pods pull from this registry over plain HTTP or unverified TLS (repeatable)',
   }),
   /**
    * Installs the Chaos Mesh and ChaosPlan CRDs and runs the experiments applied to them. Default false; `cluster.chaos.install()` does

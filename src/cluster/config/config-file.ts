@@ -2,6 +2,7 @@
 import { anyObject, convert, either, list, object, required, select, string, trueOrFalse, wholeNumber } from '../../base/schema.js'
 import { parseValue, readDocument } from '../../flags/document.js'
 import { type ClusterOptions, clusterOptions } from './cluster-options.js'
+import { nodeNamesOf } from './node-names.js'
 import { schemasOf } from './option-table.js'
 
 /** The options that are plain data, and the `--ephemeral` flag. */
@@ -23,8 +24,9 @@ const nodes = select<unknown>('a number or a list', (value) => (Array.isArray(va
 const schema = convert(object({ ...schemasOf(clusterOptions, 'inFile'), nodes, ephemeral: trueOrFalse }), (file) => {
   if (!Array.isArray(file.nodes)) return file
   const entries: readonly { labels?: string[]; taints?: string[] }[] = file.nodes
+  const names = nodeNamesOf(entries.length, (file as ConfigFile).nodeNames)
   const named = (field: 'labels' | 'taints'): string[] =>
-    entries.flatMap((entry, i) => (entry[field] ?? []).map((text) => `node-${i + 1}:${text}`))
+    entries.flatMap((entry, i) => (entry[field] ?? []).map((text) => `${names[i]}:${text}`))
   const { nodeLabels = [], nodeTaints = [] } = file as ConfigFile
   return {
     ...file,

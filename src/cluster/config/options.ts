@@ -13,6 +13,7 @@ import { type ClusterOptions, clusterOptions, type ExternalEtcd } from './cluste
 import type { KubeletSettings } from './kubelet-settings.js'
 import { requestedVersion } from './kubernetes-version.js'
 import { type NodeConfig, nodeConfigsOf } from './node-config.js'
+import { checkNodeNames, nodeNamesOf } from './node-names.js'
 import { entriesOf, valueAt, withDefaults } from './option-table.js'
 import { parseRuntimes, type RuntimeName } from './runtime-preference.js'
 import type { SchedulerSettings } from './scheduler-configuration.js'
@@ -211,11 +212,15 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
   const { hostLoopbackPorts = [] } = options
   if (hostLoopbackPorts.length > 0 && (simulated || advertiseAddress))
     refuse('hostLoopbackPorts', hostLoopbackPorts, 'omitted with the sim runtime and with advertiseAddress, where no pod runs on this host')
-  const allNodes = Array.from({ length: nodes }, (_, i) => nodeSettings(i + 1, simulated))
+  for (const option of ['registryMirrors', 'insecureRegistries'] as const)
+    if (options[option]?.length && (runtime !== 'oci' || advertiseAddress))
+      refuse(option, options[option], 'omitted unless pods run on the oci runtime, because no other pulls images with it')
+  checkNodeNames(nodes, options.nodeNames)
+  const names = nodeNamesOf(nodes, options.nodeNames)
+  const allNodes = names.map((node, i) => nodeSettings(node, i + 1, simulated))
   const { skipNodes = [] } = options
   if (!skipNodes.every((skipped) => allNodes.some((node) => node.name === skipped)))
     refuse('skipNodes', skipNodes, `among the cluster's ${nodes} nodes`)
-  const names = allNodes.map((node) => node.name)
   const configured = Object.entries(nodeConfigsOf(options, names)).filter(([node]) => !skipNodes.includes(node))
   return {
     name,
@@ -253,8 +258,7 @@ function externalEtcdOf({ store, replicas, etcdPort, backup, pki, takeOver }: Cl
   return store.etcd
 }
 
-function nodeSettings(number: number, simulated: boolean): NodeSettings {
-  const name = `node-${number}`
+function nodeSettings(name: string, number: number, simulated: boolean): NodeSettings {
   if (!simulated) return { name, podCidr: `127.244.${number}.0/24`, ip: `127.244.${number}.1` }
   const host = number + 1
   return { name, podCidr: `10.${244 + (number >> 8)}.${number & 255}.0/24`, ip: `172.30.${host >> 8}.${host & 255}` }

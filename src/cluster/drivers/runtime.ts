@@ -91,13 +91,14 @@ export interface RuntimeStart {
   readonly cluster: string
   readonly socket: string
   readonly network: PodNetworkConfig
+  readonly registries?: Pick<ClusterOptions, 'registryMirrors' | 'insecureRegistries'>
   readonly onLog: ClusterOptions['onLog']
   readonly onCrash: NonNullable<ServerProcess['onCrash']>
 }
 
 export async function startRuntime(
   { name, setup }: Pick<RuntimeChoice, 'name' | 'setup'>,
-  { dataDir, cluster, socket, network, onLog, onCrash }: RuntimeStart,
+  { dataDir, cluster, socket, network, registries = {}, onLog, onCrash }: RuntimeStart,
 ): Promise<RuntimeServer> {
   const onEvent: ServerProcess['onEvent'] = ({ type, detail, exitCode }) => {
     if (type === 'died' && exitCode !== 0)
@@ -114,7 +115,7 @@ export async function startRuntime(
     // Containers of the process runtime see the machine's files, but must not see the cluster's keys.
     if (!setup) return await startRuntimeServer({ ...common, cluster, hidden: [dataDir] })
     const { startOciServer } = await import('../../node/runtime/drivers/oci/launch.js')
-    return await startOciServer({ ...common, setup, network })
+    return await startOciServer({ ...common, setup, network, registries })
   } catch (cause) {
     throw new RuntimeStartError(name, cause)
   }

@@ -2,11 +2,14 @@
 import type { Pki } from './pki.js'
 
 /** The name of a cluster's context, and of its cluster and user entries. */
-export const contextOf = (clusterName: string): string => `troupe-${clusterName}`
+export const contextOf = (clusterName: string, contextName?: string): string => contextName ?? `troupe-${clusterName}`
 
 /** Certificates and keys are embedded, so the file can be moved. */
-export function renderKubeconfig({ name, server, pki }: { readonly name: string; readonly server: string; readonly pki: Pki }): string {
-  const context = contextOf(name)
+export function renderKubeconfig(
+  { name, server, pki }: { readonly name: string; readonly server: string; readonly pki: Pki },
+  contextName?: string,
+): string {
+  const context = contextOf(name, contextName)
   const config = {
     apiVersion: 'v1',
     kind: 'Config',

@@ -17,6 +17,7 @@ const portableOptions: readonly string[] = [
     'name',
     'kubernetesVersion',
     'nodes',
+    'nodeNames',
     'nodeLabels',
     'nodeTaints',
     'skipNodes',

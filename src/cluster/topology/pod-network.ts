@@ -150,9 +150,9 @@ export function dnsNetwork(settings: ClusterSettings, environment: Endpoints): P
  * Where pods meet the API server's certificate: at the gateway, on the host, and on the kubelet port of each node. It covers every node
  * number, because nodes are added while the cluster runs.
  */
-export function podNetworkNames({ runtime, advertiseAddress }: ClusterSettings): string[] {
+export function podNetworkNames({ runtime, advertiseAddress, nodes: first }: ClusterSettings): string[] {
   if (runtime !== 'oci' || advertiseAddress) return []
-  const nodes = Array.from({ length: realNodesMax }, (_, i) => [`node-${i + 1}`, addressIn(nodeCidr, i + 2)])
+  const nodes = Array.from({ length: realNodesMax }, (_, i) => [first[i]?.name ?? `node-${i + 1}`, addressIn(nodeCidr, i + 2)])
   return [gateway, hostName, ...engineHostNames, ...nodes.flat()]
 }
 

@@ -64,6 +64,21 @@ export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, .
   }
 }
 
+/** A cluster's own registry settings. */
+export interface RegistryOptions {
+  readonly registryMirrors?: readonly string[] | undefined
+  readonly insecureRegistries?: readonly string[] | undefined
+}
+
+/** Puts a cluster's own settings before those of the variables. */
+export function withRegistries(env: Environment, { registryMirrors = [], insecureRegistries = [] }: RegistryOptions): Environment {
+  return {
+    ...env,
+    TROUPE_REGISTRY_MIRRORS: [...registryMirrors, ...listOf(env['TROUPE_REGISTRY_MIRRORS'])].join(','),
+    TROUPE_INSECURE_REGISTRIES: [...insecureRegistries, ...listOf(env['TROUPE_INSECURE_REGISTRIES'])].join(','),
+  }
+}
+
 function parseMirror(text: string): Settings['mirrors'][number] {
   if (text.includes('@')) throw new CodedError('InvalidOption', "a mirror's credentials belong in Docker's config.json, not in its URL")
   const [, registry = '', target = ''] = /^(\*|[^=/*]+)=(off|https?:\/\/.+)$/.exec(text) ?? []

@@ -34,12 +34,13 @@ export interface UserKubeconfig {
 }
 
 /** Throws now what a merge would throw about the file's content. Writes nothing. */
-export async function openKubeconfig(given: string, clusterName: string): Promise<UserKubeconfig> {
+export async function openKubeconfig(given: string, clusterName: string, contextName?: string): Promise<UserKubeconfig> {
   // The working directory may change while the cluster runs.
   const path = resolve(given)
   await usable(path, async () => {
     if (!existsSync(path)) return
-    if (statSync(path).isDirectory() || (await regularTargetOf(path)) !== undefined) refuseClash(read(path).config, contextOf(clusterName))
+    if (statSync(path).isDirectory() || (await regularTargetOf(path)) !== undefined)
+      refuseClash(read(path).config, contextOf(clusterName, contextName))
   })
   let merged: Promise<string> | undefined
   return {

@@ -1,4 +1,5 @@
 /** The cluster for an operator in pods: one oci node for the installation, and by default simulated nodes for the pods that it creates. */
+import { nodeNamesOf } from '../../../cluster/config/node-names.js'
 import type { ClusterOptions } from '../../../cluster/config/options.js'
 import { readManifests } from '../../../cluster/handle/drivers/manifests.js'
 import { NodePool } from '../../../cluster/handle/node-pool.js'
@@ -20,7 +21,7 @@ export async function importImages({ images = [], signal }: Settings): Promise<v
   }
 }
 
-const namesOf = ({ cluster }: Settings): string[] => Array.from({ length: cluster?.nodes ?? 1 }, (_, i) => `node-${i + 1}`)
+const namesOf = ({ cluster }: Settings): string[] => nodeNamesOf(cluster?.nodes ?? 1, cluster?.nodeNames)
 
 /** `port` is the gateway's. Simulated nodes are left out here, and started by addNodes(). */
 export function podClusterOptions(settings: Settings, port: number): ClusterOptions {

@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import { withPullAdvice } from '../../../../images/advice.js'
+import { type RegistryOptions, withRegistries } from '../../../../images/drivers/settings.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
 import type { LayeredImageStore } from '../../../../images/types.js'
 import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
@@ -30,6 +31,7 @@ export interface OciServerOptions {
   readonly directory: string
   readonly setup: OciSetup
   readonly network: PodNetworkConfig
+  readonly registries?: RegistryOptions
 }
 
 async function main(options: OciServerOptions): Promise<void> {
@@ -42,7 +44,7 @@ async function main(options: OciServerOptions): Promise<void> {
   const host = prepareHost(options.directory, options.setup.engine)
   const [network] = await Promise.all([openPodNetwork({ runDirectory: host.runDirectory, config: options.network }), tryEngine(host)])
   const images = openImageStore(
-    {},
+    { env: withRegistries(process.env, options.registries ?? {}) },
     {
       contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
       connect: (address) => network.dial(address),
