@@ -13,6 +13,8 @@ export interface Prefill {
 export interface ApiServerConfig extends ApiServerSettings {
   /** The address to listen on. */
   readonly host: string
+  /** Where the pods of other clusters on this machine connect. */
+  readonly secondHost?: string
   /** 0 picks a free port. */
   readonly port: number
   /** The names of the store's actors. */

@@ -14,10 +14,26 @@ export const ingressRelaySource = '127.0.252.1'
 
 export const hostName = 'host.troupe.internal'
 /** The names that Docker and Podman give their host. */
-export const engineHostNames = ['host.docker.internal', 'host.containers.internal'] as const
+export const dockerHostNames = ['host.docker.internal', 'host.containers.internal'] as const
+/** The names that container engines and other local clusters give the developer's machine. */
+export const engineHostNames = [
+  ...dockerHostNames,
+  'host.minikube.internal',
+  'host.k3d.internal',
+  'host.lima.internal',
+  'host.rancher-desktop.internal',
+  'host.orb.internal',
+  'host.crc.testing',
+  'docker.for.mac.host.internal',
+  'docker.for.mac.localhost',
+  'docker.for.win.localhost',
+] as const
+
+/** The only address of the host's loopback that oci pods reach unasked. API servers also listen here, for the pods of other clusters. */
+export const loopbackForPods = '127.0.251.1'
 
 /** The host's names, as lines of a pod's hosts file on the oci runtime. */
-export const hostEntries = `${routerAddresses.host}\t${hostName}\n${routerAddresses.engineHost}\t${engineHostNames.join(' ')}\n`
+export const hostEntries = `${routerAddresses.host}\t${hostName}\n${engineHostNames.map((name) => `${routerAddresses.engineHost}\t${name}\n`).join('')}`
 
 /** The Corefile that the ConfigMap kube-system/coredns starts with. Scripts for kind, minikube and k3s edit these lines. */
 export const stockCorefile = (domain: string): string => `.:53 {

@@ -22,6 +22,7 @@ export async function publish(
     dataDir,
     runtime,
     ...('kubernetesVersion' in cluster && { kubernetesVersion: cluster.kubernetesVersion }),
+    ...(cluster.publishedPorts && { publishedPorts: cluster.publishedPorts }),
     ...('container' in cluster && { container: cluster.container }),
   }
   await register(registration, options).catch(async (error: unknown) => {

@@ -13,7 +13,7 @@ import { CodedError } from '../base/errors.js'
 import type { ConfigFile } from '../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
-import type { ClusterRuntime } from '../index.js'
+import type { ClusterRuntime, PublishedPort } from '../index.js'
 import { makeDirectory } from '../kernel/drivers/make-directory.js'
 import type { RunningContainer } from './container/record.js'
 
@@ -31,6 +31,7 @@ export interface Registration {
   readonly kubernetesVersion?: string
   /** Present if the cluster runs in a container. The process and the paths are then those on this machine. */
   readonly container?: RunningContainer
+  readonly publishedPorts?: readonly PublishedPort[]
   readonly ephemeral: boolean
   /** Milliseconds since the epoch. */
   readonly startedAt: number

@@ -1,4 +1,5 @@
 /** The options that `troupe up` keeps in a data directory, and applies again at the cluster's next start. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
@@ -8,6 +9,7 @@ import type { ConfigFile } from '../cluster/config/config-file.js'
 import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
 import { nodeNamesOf } from '../cluster/config/node-names.js'
 import { withDefaults } from '../cluster/config/option-table.js'
+import { withTopLevelPublish } from '../cluster/config/published-ports.js'
 import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../cluster/config/remembered-options.js'
 import { peekState, writePrivateFile } from '../cluster/drivers/data-dir.js'
 import { contentOf } from '../cluster/drivers/delete-data-dir.js'
@@ -56,11 +58,22 @@ async function readMemory(dataDir: string): Promise<Memory> {
   return removed.length > 0 ? { ...memory, options: { ...memory.options, skipNodes: removed } } : memory
 }
 
+/** Older versions stored `publish` inside `container`. */
+function withCurrentNames(memory: Memory): Memory {
+  const { options, fromFile = [] } = memory
+  if (!options.container?.publish) return memory
+  return {
+    ...memory,
+    options: withTopLevelPublish(options),
+    fromFile: fromFile.includes('container') ? [...fromFile, 'publish'] : fromFile,
+  }
+}
+
 /** `flags` also has the values of the cluster flags. Throws 'InvalidOption' or 'FileUnusable'. */
 export async function recall(dataDir: string, file: ConfigFile, flags: Flags): Promise<Recalled> {
   const { forget = [] } = flags
   const forgotten = forget.filter((name) => name !== 'all' && name !== endpointFlag).map(pathOfOption)
-  const memory: Memory = forget.includes('all') ? { options: {} } : await readMemory(dataDir)
+  const memory: Memory = forget.includes('all') ? { options: {} } : withCurrentNames(await readMemory(dataDir))
   const replacedByFile = flags.config === undefined ? [] : [...(memory.fromFile ?? []), ...Object.keys(file)]
   const dropped = [...forgotten, ...replacedByFile.map((name) => [name]), ...pathsReplacedBy(flags)]
   const rest = without(memory.options, dropped.some(([name]) => name === 'nodes') ? [...dropped, ['skipNodes']] : dropped)

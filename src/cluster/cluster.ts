@@ -129,6 +129,7 @@ async function withArguments(settings: ClusterSettings, options: ClusterOptions)
 
 function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>, isOfHunt: boolean): Cluster {
   const { supervisor, dataDir, etcd } = started
+  const { published = [] } = started.environment
   return {
     ...testApi,
     async reset(checkpoint, options) {
@@ -146,6 +147,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
     runtime: started.runtime,
     kubernetesVersion: started.settings.kubernetesVersion,
     ...(etcd ? { etcd } : {}),
+    ...(published.length > 0 && { publishedPorts: published }),
     get state() {
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
     },

@@ -65,7 +65,10 @@ export async function prepare(
   const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)
   const frontProxy = await keptFrontProxy(dataDir, name, warn)
   const reserved = [...servers, ...(etcd?.access.endpoints ?? [])].map((url) => Number(url.split(':').at(-1)))
-  const nameServer = await placeNameServer(settings, reserved)
+  const published = settings.publish
+    ? await (await import('./drivers/probe-published.js')).probePublished(settings.publish, host, reserved)
+    : []
+  const nameServer = await placeNameServer(settings, [...reserved, ...published.map(({ hostPort }) => hostPort)])
   const externalEtcd = await openExternalEtcd(dataDir, settings, signal)
   const environment: ClusterEnvironment = {
     directory: dataDir.path,
@@ -77,6 +80,7 @@ export async function prepare(
     kubeletPki: createKubeletPki(pki),
     port,
     morePorts,
+    published,
     loopObstacle: settings.runtime === 'oci' ? loopObstacle() : undefined,
     runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',
     ...(nameServer ? { nameServer } : {}),

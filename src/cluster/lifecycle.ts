@@ -130,6 +130,10 @@ export class Lifecycle {
     if (heapWarning) warn(heapWarning)
     let settings = await withRestoredReplicas(this.#settings, options, dataDir)
     settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
+    if (settings.nodeMounts) {
+      const { openMountSources } = await import('./drivers/mount-sources.js')
+      settings = { ...settings, nodeMounts: openMountSources(settings.nodeMounts, dataDir.path, warn) }
+    }
     if (settings.externalEtcd)
       settings = await (await import('./store/drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
     if (options.standIns !== undefined)

@@ -1,6 +1,7 @@
 /** The public interface of a running cluster. */
 
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
+import type { PublishedPort } from '../base/node-mappings.js'
 import type { Federation } from '../federation/protocol.js'
 import type { HostEvent } from '../kernel/host-diagnostics.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
@@ -50,6 +51,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly state: 'running' | 'degraded' | 'stopping' | 'stopped'
   /** Endpoints and credentials of the etcd API. Present only with the `etcdPort` option. */
   readonly etcd?: EtcdAccess
+  /** The ports of the option `publish`, in its order, with the host ports that were picked. Present only with that option. */
+  readonly publishedPorts?: readonly PublishedPort[]
   /** Checks the actors, store, API, disk and certificates, and names what keeps the cluster from working. Takes up to 35 s if a part is silent. */
   status(): Promise<Status>
   /** Lists the actors with their state, restarts and resource use. */

@@ -123,6 +123,8 @@ export interface NamedCertificate {
 
 export interface ListenOptions {
   readonly host: string
+  /** A further address to listen on, with the same port, if this machine has it. */
+  readonly secondHost?: string
   /** 0 picks a free port. */
   readonly port: number
   /** PEM. */

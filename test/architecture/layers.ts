@@ -129,6 +129,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'drivers/data-dir',
         'drivers/delete-data-dir',
         'drivers/directory-lock',
+        'drivers/mount-sources',
         'drivers/process-identity',
         'pki/drivers/kubeconfig-file',
         'pki/drivers/merged-kubeconfigs',

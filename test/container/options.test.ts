@@ -1,4 +1,5 @@
 /** What `troupe up --in` does before it has a container. No engine is on the PATH of these commands. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -6,22 +7,15 @@ import { buildProxy, loopbackPorts } from '../../src/cli/container/environment.j
 import { gatherInputs } from '../../src/cli/container/inputs.js'
 import { leaveRootGroup, listenerAddress } from '../../src/cli/container/machine.js'
 import { checkContainerOptions } from '../../src/cli/container/options.js'
-import { parsePublish } from '../../src/cli/container/ports.js'
+import { publishedInside } from '../../src/cli/container/ports.js'
+import { parsePublish } from '../../src/cluster/config/published-ports.js'
 import { createCluster } from '../../src/index.js'
 import { troupe } from '../support/troupe.js'
 
-t.test('--publish takes TCP ports for the loopback', async (t) => {
-  const parsed = {
-    '80': [80, '80'],
-    '8080:80/tcp': [8080, '80'],
-    '127.0.0.1:8080:80': [8080, '80'],
-    '8081:127.254.0.2:80': [8081, '127.254.0.2:80'],
-  }
-  for (const [text, [hostPort, target]] of Object.entries(parsed)) t.same(parsePublish(text), { hostPort, target })
-  t.throws(() => parsePublish('0.0.0.0:80:80'), /only on 127.0.0.1/)
-  t.throws(() => parsePublish('53/udp'), /only TCP/)
-  for (const text of ['', '0', '65536:80', '80:', 'web', '80:10.0.0.1:80', '80:127.1:80', '1-2'])
-    t.throws(() => parsePublish(text), /must be PORT/, text)
+t.test('the cluster inside publishes the ports for which a node is named, and UDP is refused', async (t) => {
+  t.strictSame(publishedInside(['8080:80', '8081:80@node-2', '8443:443'].map(parsePublish)), ['0:80', '0:80@node-2'])
+  t.throws(() => checkContainerOptions({ publish: ['53/udp'] }), /only TCP/)
+  t.throws(() => checkContainerOptions({ publish: ['8080:80@node-9'] }), /"8080:80@node-9"/)
 })
 
 t.test('options that cannot work in a container are refused by name', async (t) => {
@@ -104,11 +98,11 @@ t.test('the command names what is wrong, and leaves no cluster', async (t) => {
   })
   const env = { PATH: dir, XDG_DATA_HOME: join(dir, 'data'), TROUPE_STATE_DIR: join(dir, 'state') }
   const [missing, unknown, alone, native] = await Promise.all(
-    ['--in docker', '--in lxc', '--publish 80', '--in podman --name native'].map((line) => troupe(['up', ...line.split(' ')], env)),
+    ['--in docker', '--in lxc', '--base-image a', '--in podman --name native'].map((line) => troupe(['up', ...line.split(' ')], env)),
   )
   t.match(missing, { code: 5, stderr: /Cannot run docker: it is not installed/ })
   t.match(unknown, { code: 2, stderr: /docker.*podman/ })
-  t.match(alone, { code: 2, stderr: /--publish.* need --in/ })
+  t.match(alone, { code: 2, stderr: /--base-image needs --in/ })
   t.match(native, { code: 2, stderr: /"native" was created without --in/ })
   t.same(
     JSON.parse((await troupe(['list', '--json'], env)).stdout).map(({ name }) => name),

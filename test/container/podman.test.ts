@@ -47,7 +47,8 @@ const page = (url: string) =>
 const listening = () => execFileSync('ss', ['-Hltn'], { encoding: 'utf8' }).match(/\S+:\d+/g)
 
 const application = `
-{ apiVersion: v1, kind: Pod, metadata: { name: web, labels: { app: web } }, spec: { containers: [{ name: web, image: 'nginx:1.27' }] } }
+{ apiVersion: v1, kind: Pod, metadata: { name: web, labels: { app: web } }, spec: { volumes: [{ name: v, hostPath: { path: /project } }],
+  containers: [{ name: web, image: 'nginx:1.27', volumeMounts: [{ name: v, mountPath: /v }] }] } }
 ---
 { apiVersion: v1, kind: Service, metadata: { name: web },
   spec: { type: LoadBalancer, selector: { app: web }, ports: [{ port: 8089, targetPort: 80, nodePort: 30080 }] } }`
@@ -56,17 +57,22 @@ let first: { server: string; pid: number; dataDir: string }
 
 t.test('a detached cluster serves kubectl, published ports and the other commands', async (t) => {
   const hostFiles = [
+    `--node-mount=${file('a, "b"')}:/project:ro`,
     '--manifests',
     file('app.yaml', application),
     `--kube-apiserver-arg=token-auth-file=${file('tokens.csv', 'secret,ann,1\n')}`,
   ]
-  const ports = ['--publish', '8080:30080', '--publish', '8089', '--host-loopback-port', '9443']
+  mkdirSync(file('a, "b"'))
+  file('a, "b"/note', 'from the host')
+  const ports = ['--publish', '8080:30080,127.0.0.2:8081:30080@node-1', '--publish', '8089', '--host-loopback-port', '9443']
   first = JSON.parse(
     await ok('up', ...inPodman, '--nodes=1', '--addons=cloud', ...ports, ...hostFiles, '--kubeconfig', file('merged'), '-d', '--json'),
   )
   const kubectl = shellFor(file('merged'))
   t.match(first, { runtime: { name: 'oci' }, container: { engine: 'podman' } })
   for (const port of [8080, 8089]) t.match(await until(`port ${port}`, () => page(`http://127.0.0.1:${port}`)), /Welcome to nginx/)
+  t.match(await page('http://127.0.0.2:8081'), /Welcome to nginx/)
+  t.equal(await kubectl.ok('exec web -- cat /v/note'), 'from the host')
   t.equal(await kubectl.ok('exec -i web -- cat', 'through the tunnel'), 'through the tunnel')
   t.match(readFileSync(file('merged'), 'utf8'), first.server)
   t.match(await ok('kubeconfig'), first.server)
@@ -77,7 +83,7 @@ t.test('a detached cluster serves kubectl, published ports and the other command
     listening().sort(),
     [8080, 8089, 8090, new URL(first.server).port]
       .map((port) => `127.0.0.1:${port}`)
-      .concat(registry.host)
+      .concat(registry.host, '127.0.0.2:8081', `127.0.251.1:${new URL(first.server).port}`)
       .sort(),
   )
   await ok('dashboard', '--stop')

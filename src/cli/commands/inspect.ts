@@ -1,7 +1,10 @@
 /** `troupe status`, `ps`, `kubeconfig`, `kill` and `down`. */
+
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hostName } from '../../base/cluster-names.js'
 import { shellOf } from '../../base/shell.js'
+import { describePorts } from '../../cluster/config/published-ports.js'
 import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import type { ActorInfo } from '../../index.js'
 import { fullTable, terminalTable } from '../actor-table.js'
@@ -16,12 +19,14 @@ export interface InspectOptions {
   readonly json?: boolean
   readonly check?: boolean
   readonly gracePeriod?: number
+  readonly internal?: boolean
   readonly all?: boolean
 }
 
 /** Longer than the cluster's own checks take when a part of it is silent. */
 export const statusTimeoutMs = 45_000
 const crashesShownMax = 5
+const loopbackInUrl = /(?<=\/\/)(127\.[\d.]+|localhost|\[::1?\])(?=:)/
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
@@ -34,6 +39,7 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
       `Kubeconfig   ${kubeconfig}`,
       `Data         ${dataDir}`,
       ...(container ? [`Container    ${container.name}, in ${container.engine}`] : []),
+      ...(found.publishedPorts ? [`Published    ${describePorts(found.publishedPorts)}`] : []),
       ...(etcd
         ? [
             `etcd         ${etcd.endpoints.join(',')}`,
@@ -60,8 +66,11 @@ export async function ps({ name, json = false, all = false }: InspectOptions): P
   return exitCodes.ok
 }
 
-export async function kubeconfig({ name }: InspectOptions): Promise<number> {
-  process.stdout.write(await readFile(ownKubeconfigOf(await registrationOf(name)), 'utf8'))
+export async function kubeconfig({ name, internal }: InspectOptions): Promise<number> {
+  const registration = await registrationOf(name)
+  const { server } = registration
+  const text = await readFile(ownKubeconfigOf(registration), 'utf8')
+  process.stdout.write(internal ? text.replaceAll(server, server.replace(loopbackInUrl, hostName)) : text)
   return exitCodes.ok
 }
 

@@ -14,6 +14,7 @@ import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.j
 import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
 import { checkRanges } from '../../cluster/config/options.js'
+import { describePorts } from '../../cluster/config/published-ports.js'
 import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { spawnCommand, spawnProblem } from '../../kernel/drivers/spawn-command.js'
@@ -275,6 +276,7 @@ function announce(registration: Registration, options: UpOptions): void {
       `Kubeconfig   ${kubeconfig}`,
       ...(kubernetesVersion === defaultKubernetesVersion ? [] : [`Kubernetes   ${kubernetesVersion}`]),
       ...(registration.container ? containerBanner(registration.container) : []),
+      ...(registration.publishedPorts ? [`Published    ${describePorts(registration.publishedPorts)}`] : []),
       ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
       '',
       'Use it from another shell:',

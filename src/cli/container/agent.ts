@@ -2,6 +2,7 @@
  * The container's main process. It runs the cluster and serves the command socket's routes through the tunnel, with the image commands
  * and its own /start and /stop. When the tunnel closes, it stops the cluster and exits, so a container does not outlive its host process.
  */
+
 import { once } from 'node:events'
 import { mkdirSync, readFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
@@ -10,6 +11,7 @@ import { json } from 'node:stream/consumers'
 import { messageOf, toWire } from '../../base/errors.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
+import { clusterSideOf } from '../../cluster/config/published-ports.js'
 import { type Cluster, createCluster } from '../../index.js'
 import { createLogWriter } from '../log-writer.js'
 import type { Routes } from '../socket/handler.js'
@@ -24,6 +26,8 @@ const [commandSocket, credentialSocket] = [`${inputPath}/commands.sock`, `${inpu
 const request: StartRequest = JSON.parse(readFileSync(`${inputPath}/${requestName}`, 'utf8'))
 const starting = new AbortController()
 let running: Promise<Cluster | undefined> | undefined
+/** The loopback port for each target that the cluster itself publishes. */
+const published = new Map<string, string>()
 let events: ServerResponse | undefined
 
 const logLine = (log: Extract<AgentEvent, { log: unknown }>['log']): string => JSON.stringify({ log })
@@ -49,6 +53,7 @@ async function start(writeLog: (line: string) => void): Promise<Cluster> {
   const cluster = await createCluster({ ...options, signal: starting.signal, onLog: (log) => writeLog(logLine(log)) }, (progress) =>
     emit({ progress }),
   )
+  for (const port of cluster.publishedPorts ?? []) published.set(clusterSideOf(port), String(port.hostPort))
   // The host's process handles POST /down.
   Object.assign(
     routes,
@@ -78,9 +83,10 @@ async function stop(args: Parameters<Cluster['stop']>): Promise<void> {
 
 function dial(target: string): Socket {
   if (target === 'commands') return connect({ path: commandSocket, allowHalfOpen: true })
-  const [port, address] = target.split(':').reverse()
+  const [port, address] = (published.get(target) ?? target).split(':').reverse()
   const host = address ?? listenerAddress(readFileSync('/proc/net/tcp', 'utf8'), Number(port))
-  return connect({ host, port: Number(port), allowHalfOpen: true, noDelay: true })
+  // Until the cluster has started, a node's port is not a number. Port 0 refuses the connection.
+  return connect({ host, port: Number(port) || 0, allowHalfOpen: true, noDelay: true })
 }
 
 async function listen(address: { path: string } | { host: string; port: number }): Promise<Server> {

@@ -1,12 +1,15 @@
 /** The host's side of `troupe up --in`: it starts a cluster in a container, and stands in for it until it stops. */
+
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { loopbackForPods } from '../../base/cluster-names.js'
 import { CodedError, fromWire, messageOf } from '../../base/errors.js'
 import { type ContainerOptions, clusterOptions } from '../../cluster/config/cluster-options.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
+import { clusterSideOf, parsePublish } from '../../cluster/config/published-ports.js'
 import { type DataDir, openDataDir, writePrivateFile } from '../../cluster/drivers/data-dir.js'
 import { openKubeconfig } from '../../cluster/pki/drivers/kubeconfig-file.js'
 import { recordMerge } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
@@ -16,11 +19,12 @@ import { commandSocket } from '../registry.js'
 import { send } from '../socket/client.js'
 import type { Routes } from '../socket/handler.js'
 import { removeContainer, runEngine, volumesOf } from './engine.js'
+import { shareFolders } from './folders.js'
 import { serveHost } from './host-services.js'
 import { ensureImage } from './image.js'
 import { gatherInputs } from './inputs.js'
 import { type Container, launchContainer } from './launch.js'
-import { HostPorts, parsePublish } from './ports.js'
+import { HostPorts, publishedInside } from './ports.js'
 import type { AgentEvent, Started } from './protocol.js'
 import { type ContainerRecord, containerOf, type RunningContainer, removeFromEngine } from './record.js'
 import { containerRoutes } from './routes.js'
@@ -33,7 +37,8 @@ interface StartFlags {
   readonly quiet?: boolean | undefined
 }
 
-export interface ContainerCluster extends Pick<Cluster, 'name' | 'server' | 'kubeconfigPath' | 'dataDir' | 'runtime' | 'crashes' | 'stop'> {
+export interface ContainerCluster
+  extends Pick<Cluster, 'name' | 'server' | 'kubeconfigPath' | 'dataDir' | 'runtime' | 'publishedPorts' | 'crashes' | 'stop'> {
   readonly container: RunningContainer
   /** Resolves with an exit code if the container ends without stop(). */
   readonly ended: Promise<number>
@@ -91,8 +96,7 @@ async function start(
   onProgress: (progress: Progress) => void,
 ): Promise<ContainerCluster> {
   const { name, signal } = withDefaults(clusterOptions, options)
-  const { engine, publish = [] } = settings
-  const published = publish.map(parsePublish)
+  const { engine } = settings
   const userKubeconfig = options.kubeconfig ? await openKubeconfig(options.kubeconfig, name, options.contextName) : undefined
   const dataDir = await openDataDir(options.dataDir)
   run.defer(() => dataDir.release())
@@ -101,14 +105,19 @@ async function start(
   let tunnel: Tunnel | undefined
   const ports = new HostPorts((socket, target) => (tunnel ? tunnel.forward(socket, target) : socket.destroy()))
   run.defer(() => ports.closeAll())
-  for (const { hostPort, target } of published) await ports.open(hostPort, target)
+  const published = await ports.publish((options.publish ?? []).map(parsePublish))
+  const publishedPorts = published.length > 0 && { publishedPorts: published }
   const previousPort = Number((await dataDir.readState())['port'] ?? 0)
   const port = await (options.port ? ports.open(options.port) : ports.open(previousPort).catch(() => ports.open(0)))
+  // Only Linux has this address, and only there can other clusters run outside a container.
+  await ports.open(port, undefined, loopbackForPods).catch(() => {})
 
-  const { inputs, hostPorts } = await gatherInputs({ ...options, port }, settings.restore, process.env)
+  const { binds, nodeMounts } = shareFolders(options, dataDir.path)
+  const inside = { ...options, port, nodeMounts, publish: publishedInside(published) }
+  const { inputs, hostPorts } = await gatherInputs(inside, settings.restore, process.env)
   const record = await openVolume(run, dataDir, { engine, name }, signal)
   const { image, info } = await ensureImage({ ...settings, signal })
-  const container = await launchContainer({ ...record, image, info, inputs, ephemeral: dataDir.ephemeral, signal })
+  const container = await launchContainer({ ...record, image, info, inputs, binds, ephemeral: dataDir.ephemeral, signal })
   run.defer(() => container.remove())
   tunnel = container.tunnel
   serveHost(tunnel, hostPorts)
@@ -124,7 +133,14 @@ async function start(
   if (options.kubeconfig) await recordMerge(dataDir.path, options.kubeconfig, kubeconfig)
 
   const kubeconfigPath = options.kubeconfig || ownKubeconfig
-  const status = { kubeconfig: kubeconfigPath, dataDir: dataDir.path, pid: process.pid, container: record, ...(etcd && { etcd }) }
+  const status = {
+    kubeconfig: kubeconfigPath,
+    dataDir: dataDir.path,
+    pid: process.pid,
+    container: record,
+    ...publishedPorts,
+    ...(etcd && { etcd }),
+  }
   return {
     ...live,
     name,
@@ -132,7 +148,8 @@ async function start(
     kubeconfigPath,
     dataDir: dataDir.path,
     runtime: { ...runtime, detail: `${runtime.detail}, in a ${engine} container` },
-    container: { ...record, published },
+    ...publishedPorts,
+    container: { ...record, published: published.map((one) => ({ hostPort: one.hostPort, target: clusterSideOf(one) })) },
     routes: (startedAt) => containerRoutes({ agent, ports, status }, startedAt),
     stop: (...args) => run.stop(...args),
   }

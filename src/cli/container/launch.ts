@@ -16,6 +16,8 @@ export interface Launch extends ContainerRecord {
   readonly ephemeral: boolean
   /** What goes into `inputPath`. */
   readonly inputs: FileSet
+  /** Further values of --mount. */
+  readonly binds?: readonly string[]
   readonly signal: AbortSignal | undefined
 }
 
@@ -46,7 +48,10 @@ function hostAddress({ isPodman, hostNetwork }: EngineInfo, interfaces: () => In
     .find(({ family, internal }) => family === 'IPv4' && !internal)?.address
 }
 
-export function createArguments({ name, image, ephemeral, info }: Launch, interfaces: () => Interfaces = networkInterfaces): string[] {
+export function createArguments(
+  { name, image, ephemeral, info, binds = [] }: Launch,
+  interfaces: () => Interfaces = networkInterfaces,
+): string[] {
   const host = hostAddress(info, interfaces)
   return [
     ...['create', '--rm', '--interactive', '--name', name, '--hostname', name, '--pull', 'never'],
@@ -56,6 +61,7 @@ export function createArguments({ name, image, ephemeral, info }: Launch, interf
     // A log would store everything that passes through the tunnel.
     ...['--log-driver', 'none'],
     ...['--mount', `type=volume,${ephemeral ? '' : `src=${name},`}dst=${volumePath}${info.isPodman ? ',suid,dev,exec' : ''}`],
+    ...binds.flatMap((bind) => ['--mount', bind]),
     ...['--env', `NODE_EXTRA_CA_CERTS=${inputPath}/${caBundleName}`],
     ...(host ? ['--add-host', `host.docker.internal:${host}`] : []),
     image,

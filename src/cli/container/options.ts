@@ -1,14 +1,15 @@
 /** Refuses the options of `troupe up` that cannot work in a container. */
+
 import { resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { type ClusterOptions, clusterOptions } from '../../cluster/config/cluster-options.js'
 import { entriesOf, withDefaults } from '../../cluster/config/option-table.js'
-import { checkRanges } from '../../cluster/config/options.js'
+import { checkRanges, resolveOptions } from '../../cluster/config/options.js'
+import { cannotPublish, parsePublish } from '../../cluster/config/published-ports.js'
 import { parseRuntimes } from '../../cluster/config/runtime-preference.js'
 import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
 import { flagCatalog } from '../../flags/catalog.js'
 import { defaultDataDir } from '../registry.js'
-import { parsePublish } from './ports.js'
 import { containerOf } from './record.js'
 
 const oneHost = 'the cluster is reachable only on the loopback of this machine'
@@ -33,7 +34,8 @@ export function checkContainerOptions(options: ClusterOptions): void {
   checkRanges(options)
   const { name: cluster, host, dataDir, container } = withDefaults(clusterOptions, options)
   checkCreation(cluster, dataDir, container?.engine)
-  for (const text of container?.publish ?? []) parsePublish(text)
+  for (const text of options.publish ?? [])
+    if (parsePublish(text).protocol !== 'TCP') throw cannotPublish(text, 'with --in, only TCP ports can be published')
   const isDefault = { host: host === clusterOptions.host.default, dataDir: resolve(dataDir ?? '') === resolve(defaultDataDir(cluster)) }
   for (const [name, reason] of Object.entries(refusedOptions)) {
     const flag = entriesOf(clusterOptions).find(({ path, option }) => path[0] === name && option.flag)?.option.flag
@@ -41,6 +43,8 @@ export function checkContainerOptions(options: ClusterOptions): void {
   }
   const runtimes = parseRuntimes(options.runtime)
   if (runtimes.length > 0 && !runtimes.includes('oci')) throw refusal(`--runtime ${runtimes}`, 'the container runs the oci runtime')
+  // The container would report a mistake with its own ports and paths.
+  if (options.nodeMounts || options.publish?.some((text) => parsePublish(text).node)) resolveOptions({ ...options, runtime: 'oci' })
   for (const component of Object.keys(flagCatalog) as (keyof typeof flagCatalog)[])
     for (const [name, value] of Object.entries(options[component] || {}))
       if (refusedFlags.includes(name) && value !== '-')

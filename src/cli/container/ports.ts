@@ -1,29 +1,21 @@
-/** The ports of the host's loopback that lead into the container. */
+/** The ports of the host that lead into the container. */
+
 import { once } from 'node:events'
-import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from 'node:net'
+import { type AddressInfo, createServer, isIPv6, type Server, type Socket } from 'node:net'
 import { CodedError } from '../../base/errors.js'
+import type { PublishedPort } from '../../base/node-mappings.js'
+import { clusterSideOf } from '../../cluster/config/published-ports.js'
 
-export interface PublishedPort {
-  readonly hostPort: number
-  /** PORT or ADDRESS:PORT on the container's loopback. */
-  readonly target: string
-}
-
-/** Parses one value of `--publish`. Docker's way to name the loopback, 127.0.0.1:HOST_PORT:PORT, works too. Throws 'InvalidOption'. */
-export function parsePublish(text: string): PublishedPort {
-  const invalid = (problem: string) => new CodedError('InvalidOption', `Cannot publish "${text}": ${problem}`)
-  if (/\/(udp|sctp)$/i.test(text)) throw invalid('only TCP ports can be published')
-  const [, bind = '127.0.0.1', hostPort, address, port] =
-    /^(?:(\d+\.[\d.]+):)?(?:(\d+):(?:(127\.[\d.]+):)?)?(\d+)(?:\/tcp)?$/i.exec(text) ?? []
-  const isPort = (digits: string | undefined): boolean => Number(digits) >= 1 && Number(digits) <= 65_535
-  if (!isPort(port) || !isPort(hostPort ?? port) || (address !== undefined && !isIPv4(address)))
-    throw invalid('it must be PORT, HOST_PORT:PORT or HOST_PORT:LOAD_BALANCER_IP:PORT')
-  if (bind !== '127.0.0.1') throw invalid('ports are published only on 127.0.0.1')
-  return { hostPort: Number(hostPort ?? port), target: address ? `${address}:${Number(port)}` : String(Number(port)) }
+/**
+ * The option `publish` of the cluster inside. The agent finds most ports on the container's loopback, but not those of a named node. Once
+ * the cluster publishes a port, it leaves that loopback, so the other entries for its number are needed too.
+ */
+export function publishedInside(ports: readonly PublishedPort[]): string[] {
+  return ports.filter(({ port }) => ports.some((other) => other.node && other.port === port)).map((port) => `0:${clusterSideOf(port)}`)
 }
 
 export class HostPorts {
-  readonly #servers = new Map<number, Server>()
+  readonly #servers = new Map<string, Server>()
   readonly #forward: (socket: Socket, target: string) => void
 
   constructor(forward: (socket: Socket, target: string) => void) {
@@ -31,26 +23,34 @@ export class HostPorts {
   }
 
   /** Resolves with the port. Port 0 picks a free one, and the default target is the same port. Throws 'ListenFailed'. */
-  async open(wanted: number, target?: string): Promise<number> {
+  async open(wanted: number, target?: string, host = '127.0.0.1'): Promise<number> {
     const server = createServer({ allowHalfOpen: true, noDelay: true })
-    await once(server.listen(wanted, '127.0.0.1'), 'listening').catch((error: NodeJS.ErrnoException) => {
+    await once(server.listen({ port: wanted, host, ipv6Only: isIPv6(host) }), 'listening').catch((error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.code === 'EACCES' ? 'permission denied' : error.message
-      throw new CodedError('ListenFailed', `Cannot listen on 127.0.0.1:${wanted}: ${why}`)
+      throw new CodedError('ListenFailed', `Cannot listen on ${host}:${wanted}: ${why}`)
     })
     const { port } = server.address() as AddressInfo
     // An error at accept(), such as too many open files, loses only that connection.
     server.on('connection', (socket) => this.#forward(socket, target ?? String(port))).on('error', () => {})
-    this.#servers.set(port, server)
+    this.#servers.set(`${host}:${port}`, server)
     return port
   }
 
-  /** Stops listening. Open connections end when the container closes them. */
+  /** Resolves with the ports, and a free one in place of each 0. Throws 'ListenFailed'. */
+  async publish(ports: readonly PublishedPort[]): Promise<PublishedPort[]> {
+    const opened: PublishedPort[] = []
+    for (const port of ports) opened.push({ ...port, hostPort: await this.open(port.hostPort, clusterSideOf(port), port.address) })
+    return opened
+  }
+
+  /** Stops listening on 127.0.0.1. Open connections end when the container closes them. */
   close(port: number): void {
-    this.#servers.get(port)?.close()
-    this.#servers.delete(port)
+    this.#servers.get(`127.0.0.1:${port}`)?.close()
+    this.#servers.delete(`127.0.0.1:${port}`)
   }
 
   closeAll(): void {
-    for (const port of this.#servers.keys()) this.close(port)
+    for (const server of this.#servers.values()) server.close()
+    this.#servers.clear()
   }
 }

@@ -1,7 +1,6 @@
 /** The link from a data directory on the host to the cluster's volume. The directory has only this record and the kubeconfig. */
 import { peekState } from '../../cluster/drivers/data-dir.js'
 import { type Engine, removeContainer, runEngine, volumesOf } from './engine.js'
-import type { PublishedPort } from './ports.js'
 
 /** `container` in state.json. */
 export interface ContainerRecord {
@@ -11,13 +10,14 @@ export interface ContainerRecord {
 }
 
 export interface RunningContainer extends ContainerRecord {
-  readonly published: readonly PublishedPort[]
+  /** For readers of `troupe up --json`. `publishedPorts` has the same in more detail. */
+  readonly published: readonly { readonly hostPort: number; readonly target: string }[]
 }
 
 /** Its lines of the start banner. */
 export function containerBanner({ name, published }: RunningContainer): string[] {
-  const ports = published.map(({ hostPort, target }) => `127.0.0.1:${hostPort} -> ${target}`).join(', ')
-  return [`Container    ${name}`, `Published    ${ports || 'none; --publish adds the ports of Ingresses, NodePorts and LoadBalancers'}`]
+  const hint = 'Published    none; --publish adds the ports of Ingresses, NodePorts and LoadBalancers'
+  return [`Container    ${name}`, ...(published.length === 0 ? [hint] : [])]
 }
 
 export const containerOf = (dataDir: string): ContainerRecord | undefined => peekState(dataDir)['container'] as ContainerRecord | undefined

@@ -19,6 +19,8 @@ interface Format {
 
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`)
 const repeated = (text: string, earlier: readonly string[] = []): string[] => collected(text, earlier)
+const repeatedList = (text: string, earlier: readonly string[] = []): string[] => listed(text, earlier)
+const added = (items: readonly string[], fromFile: readonly string[] = []): string[] => [...fromFile, ...items]
 
 const formats: Readonly<Record<FlagFormat, Format>> = {
   text: {},
@@ -31,10 +33,12 @@ const formats: Readonly<Record<FlagFormat, Format>> = {
   switch: { merge: (_: true, fromFile: unknown) => fromFile || true },
   repeated: { parse: repeated },
   list: { parse: (text) => listed(text, []) },
-  addedList: {
-    parse: (text, earlier: readonly string[] = []) => listed(text, earlier),
-    merge: (items: readonly string[], fromFile: readonly string[] = []) => [...fromFile, ...items],
+  addedList: { parse: repeatedList, merge: added },
+  publishedPorts: {
+    parse: repeatedList,
+    merge: async (items, fromFile) => (await import('../../cluster/config/published-ports.js')).mergePublish(items, fromFile),
   },
+  nodeMounts: { parse: repeated, merge: added },
   runtimes: { parse: runtimes },
   etcdUrls: { merge: etcdUrls },
   addonOptions: { parse: repeated, merge: mergeAddonOptions },

@@ -10,9 +10,9 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
   up: {
     'Common options:': 'name nodes runtime addons kubernetes-version manifests kubeconfig config detach ephemeral',
     'Output:': 'json quiet verbose help',
-    'Running in Docker or Podman:': 'in publish base-image',
-    'Nodes and pods:': 'node-names node-label node-taint skip-nodes stand-ins container-runtime-endpoint',
-    'Networking:': 'host port advertise-address tls-san context-name host-loopback-port',
+    'Running in Docker or Podman:': 'in base-image',
+    'Nodes and pods:': 'node-names node-label node-taint node-mount skip-nodes stand-ins container-runtime-endpoint',
+    'Networking:': 'publish host port advertise-address tls-san context-name host-loopback-port',
     'Registries:': 'registry-mirror insecure-registry',
     'Starting and stopping:': 'start-timeout stop-grace-period forget',
     'Data and backups:': 'data-dir restore backup-dir backup-interval backup-keep',

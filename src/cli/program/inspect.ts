@@ -9,6 +9,8 @@ export function addInspect(program: Command, run: Run): void {
     if (verb === 'ps') command.option('-a, --all', 'On a terminal, list dormant actors too; piped output has every actor and column')
     if (verb === 'down') command.addOption(gracePeriod())
     if (verb === 'status') command.option('--check', 'Exit with 1 if there is a problem')
+    if (verb === 'kubeconfig')
+      command.option('--internal', 'Use the address at which pods of any cluster on this machine reach the API server')
     command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
   }
   inspecting('down', 'Stop a cluster and wait for it to exit; succeeds if it is not running')

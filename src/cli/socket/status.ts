@@ -13,6 +13,7 @@ export interface ClusterStatus {
   readonly etcd?: Cluster['etcd']
   /** Present if the cluster runs in a container. */
   readonly container?: ContainerRecord
+  readonly publishedPorts?: Cluster['publishedPorts']
   readonly pid: number
   readonly startedAt: number
   readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant?: number }
@@ -29,6 +30,7 @@ export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number)
     kubeconfig: cluster.kubeconfigPath,
     dataDir: cluster.dataDir,
     ...('etcd' in cluster ? { etcd: cluster.etcd } : {}),
+    ...('publishedPorts' in cluster && { publishedPorts: cluster.publishedPorts }),
     pid: process.pid,
     startedAt,
     actors: {

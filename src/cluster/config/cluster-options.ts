@@ -130,12 +130,8 @@ const containerOptions = {
     flag: '--in <engine>',
     help: 'Run an oci cluster in one container of docker or podman, as on macOS and Windows',
   }),
-  /** TCP ports to publish on the host's 127.0.0.1, each as 'PORT', 'HOST_PORT:PORT' or 'HOST_PORT:LOAD_BALANCER_IP:PORT'. */
-  publish: option(texts, {
-    flag: '--publish <[host-port:]port>',
-    format: 'addedList',
-    help: 'With --in: publish a port of an Ingress, NodePort or LoadBalancer on 127.0.0.1 (repeatable)',
-  }),
+  /** An older name of the cluster's option `publish`. */
+  publish: option(texts),
   /** The image on which the container's image is built. Default: Node 24 on Debian 12. */
   baseImage: option(text, {
     range: where(string, 'the name of an image', (name) => /^\w\S*$/.test(name)),
@@ -188,6 +184,15 @@ export const clusterOptions = {
   nodeLabels: option(texts, { flag: '--node-label <node:key=value>', format: 'repeated', help: 'Label one node (repeatable)' }),
   /** Taints of single nodes, each as 'NODE:KEY[=VALUE]:EFFECT', such as 'node-2:dedicated=db:NoSchedule'. */
   nodeTaints: option(texts, { flag: '--node-taint <node:key=value:effect>', format: 'repeated', help: 'Taint one node (repeatable)' }),
+  /**
+   * Folders and files of this machine that volumes find at another path of a node, each as 'HOST_PATH:NODE_PATH[:ro][@NODE]'. Without a
+   * node, all nodes have it. Needs the oci runtime. See docs/guides/storage.md.
+   */
+  nodeMounts: option(texts, {
+    flag: '--node-mount <host-path:node-path>',
+    format: 'nodeMounts',
+    help: 'Show a folder or file at another path on the nodes; append :ro for read-only, @NODE for one node (repeatable)',
+  }),
   /** Names of nodes that `nodes` covers but that are not started, such as `['node-2']`. `troupe up` sets it for nodes that were removed. */
   skipNodes: option(texts, {
     isOneOff: true,
@@ -281,6 +286,15 @@ export const clusterOptions = {
     flag: '--tls-san <name>',
     format: 'repeated',
     help: "Add a DNS name or IP address to the API server's certificate (repeatable)",
+  }),
+  /**
+   * Ports of this machine that lead to ports of the nodes, each as '[ADDRESS:][HOST_PORT:]PORT[/udp][@NODE]'. The address defaults to
+   * 127.0.0.1. Host port 0 picks a free one, which `cluster.publishedPorts` has. Needs the oci runtime. See docs/guides/networking.md.
+   */
+  publish: option(texts, {
+    flag: '--publish <[host-port:]port>',
+    format: 'publishedPorts',
+    help: 'Publish a hostPort, NodePort, Ingress or LoadBalancer port on 127.0.0.1; in full, [ADDRESS:][HOST_PORT:]PORT[/udp][@NODE] (repeatable)',
   }),
   /**
    * Ports of the host's loopback that pods on the oci runtime reach at `host.troupe.internal`, over TCP and UDP. Pods on the process

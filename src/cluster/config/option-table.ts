@@ -29,6 +29,8 @@ export type FlagFormat =
   | 'repeated'
   | 'list'
   | 'addedList'
+  | 'publishedPorts'
+  | 'nodeMounts'
   | 'runtimes'
   | 'etcdUrls'
   | 'addonOptions'

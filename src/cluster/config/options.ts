@@ -5,6 +5,7 @@ import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, type KubernetesVersion } from '../../base/kubernetes-version.js'
 import { limits } from '../../base/limits.js'
+import type { NodeMount, PublishedPort } from '../../base/node-mappings.js'
 import { integer, matches, type Schema } from '../../base/schema.js'
 import type { ElectionSettings } from '../../client/leadership.js'
 import type { ComponentArguments } from '../../flags/catalog.js'
@@ -14,7 +15,9 @@ import type { KubeletSettings } from './kubelet-settings.js'
 import { requestedVersion } from './kubernetes-version.js'
 import { type NodeConfig, nodeConfigsOf } from './node-config.js'
 import { checkNodeNames, nodeNamesOf } from './node-names.js'
+import { nodeMountsOf } from './node-mounts.js'
 import { entriesOf, valueAt, withDefaults } from './option-table.js'
+import { publishedPortsOf } from './published-ports.js'
 import { parseRuntimes, type RuntimeName } from './runtime-preference.js'
 import type { SchedulerSettings } from './scheduler-configuration.js'
 
@@ -44,6 +47,8 @@ export interface ClusterSettings {
   readonly sharedHost?: { readonly identity: string; readonly nodeDirectory: string }
   readonly tlsSans?: readonly string[]
   readonly hostLoopbackPorts?: readonly number[]
+  readonly publish?: readonly PublishedPort[]
+  readonly nodeMounts?: readonly NodeMount[]
   readonly serviceCidr: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
@@ -165,7 +170,7 @@ export type ClusterErrorCode =
   | 'DataDirInUse'
   /** The data directory is not writable, or contains other data. */
   | 'DataDirUnusable'
-  /** The API server cannot listen on its address. */
+  /** The API server cannot listen on its address, or a port cannot be published. */
   | 'ListenFailed'
   /** The external etcd is unreachable or rejects the connection. */
   | 'StoreUnreachable'
@@ -238,12 +243,27 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     ...(externalEtcd ? { externalEtcd } : {}),
     ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),
     ...(hostLoopbackPorts.length > 0 ? { hostLoopbackPorts } : {}),
+    ...nodeMappingsOf(options, runtime, names),
     ...(isAddonEnabled(options.addons, 'logs') ? { retainsLogs: true } : {}),
     // Pods of the process runtime have no network namespaces, so Service addresses must be on the loopback network.
     serviceCidr: simulated ? '10.96.0.0/16' : '127.96.0.0/16',
     heartbeatMs: raftProfile === 'fast' ? 10 : 50,
     electionMs: raftProfile === 'fast' ? 100 : 500,
   }
+}
+
+function nodeMappingsOf(
+  options: ClusterOptions,
+  runtime: RuntimeName,
+  nodeNames: readonly string[],
+): Pick<ClusterSettings, 'publish' | 'nodeMounts'> {
+  const { publish = [], nodeMounts = [], advertiseAddress, disable = [] } = options
+  if (publish.length + nodeMounts.length === 0) return {}
+  const option = publish.length > 0 ? 'publish' : 'nodeMounts'
+  if (advertiseAddress) refuse(option, options[option], 'omitted with advertiseAddress, where a node has the ports and paths of its host')
+  if (runtime !== 'oci') refuse(option, options[option], `omitted on the ${runtime} runtime. Use --runtime oci, or --in docker`)
+  if (nodeNames.length === 0 || disable.includes('kubelet')) refuse(option, options[option], 'omitted in a cluster without nodes')
+  return { publish: publishedPortsOf(publish, nodeNames), nodeMounts: nodeMountsOf(nodeMounts, nodeNames) }
 }
 
 function externalEtcdOf({ store, replicas, etcdPort, backup, pki, takeOver }: ClusterOptions): ExternalEtcd | undefined {

@@ -18,6 +18,7 @@ export function lastingOptions(options: ConfigFile): ConfigFile {
 
 /** The path of an option from its flag or its name in the file. `FLAG=KEY` is one component flag or add-on option. Throws 'InvalidOption'. */
 export function pathOfOption(text: string): readonly string[] {
+  if (text === 'container.publish') return ['publish']
   const [name = '', key] = text.replace(/^--/, '').split('=')
   const entry = entries.find(({ path, option }) => longFlagOf(option) === `--${name}` || path.join('.') === name)
   if (!entry || (key !== undefined && !isKeyed(entry.option))) {
@@ -98,5 +99,5 @@ function argumentsOf(value: unknown, { format }: Option): string[] {
     return Object.entries(Object(value)).flatMap(([addon, own]) => pairsOf(own).map((pair) => `${addon}.${pair}`))
   if (format === 'duration') return [formatDuration(Number(value))]
   const items = [value].flat().map(textOf)
-  return format === 'repeated' ? items : [`${format === 'etcdUrls' ? 'etcd=' : ''}${items.join(',')}`]
+  return format === 'repeated' || format === 'nodeMounts' ? items : [`${format === 'etcdUrls' ? 'etcd=' : ''}${items.join(',')}`]
 }

@@ -10,7 +10,7 @@ export function probePort(host: string, port: number, { reserves = true } = {}):
     const server = createServer((socket) => socket.destroy())
     server.once('error', (error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.code === 'EACCES' ? 'permission denied' : error.message
-      reject(new CodedError('ListenFailed', `Cannot listen on ${host}:${port}: ${why}`, { details: { host, port } }))
+      reject(new CodedError('ListenFailed', `Cannot listen on ${host}:${port}: ${why}`, { cause: error, details: { host, port } }))
     })
     server.listen(port, host, () => {
       const address = server.address() as AddressInfo

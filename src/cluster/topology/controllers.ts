@@ -8,6 +8,7 @@ import { minorOf, type Versioned } from '../../base/kubernetes-version.js'
 import { controllerCatalog } from '../../controllers/catalog.js'
 import type { ControllerDefinition, PrivateSettings } from '../../controllers/framework/definition.js'
 import type { WorkerSpec } from '../../kernel/supervision/child-spec.js'
+import { holdsVolumes } from '../config/node-mounts.js'
 import type { ClusterSettings } from '../config/options.js'
 import type { ClusterPki } from '../pki/pki.js'
 import { electionOf } from './leader-election.js'
@@ -104,6 +105,7 @@ function privateSettingsOf(settings: ClusterSettings, pki: ClusterPki, directory
     ...(nodeIpam ? { nodeIpam } : {}),
     ...(pair || signing.bySigner ? { signing: { ...pair, ...signing } } : {}),
     volumeDirectory: `${settings.sharedHost?.nodeDirectory ?? directory}/volumes`,
+    localPathDirectory: settings.nodeMounts?.find(holdsVolumes)?.hostPath,
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
   }
 }

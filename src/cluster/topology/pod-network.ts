@@ -1,9 +1,11 @@
 /** The address plan of a cluster that uses the oci runtime or spans hosts, and each component's part of it. */
+
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../../api/validation/ip.js'
 import type { ApiServerConfig } from '../../apiserver/config.js'
 import { engineHostNames, hostName } from '../../base/cluster-names.js'
 import { CodedError } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
+import type { PublishedPort } from '../../base/node-mappings.js'
 import type { PodRoute } from '../../base/pod-route.js'
 import type { ControllerConfig } from '../../controllers/config.js'
 import type { DnsConfig } from '../../node/dns/config.js'
@@ -19,6 +21,7 @@ const gateway = '172.30.0.1'
 interface Endpoints {
   readonly port: number
   readonly morePorts?: readonly number[]
+  readonly published?: readonly PublishedPort[]
   readonly runtimeSocket: string
   readonly nameServer?: NameServer
 }
@@ -98,7 +101,7 @@ export function nodeIpamOf(settings: ClusterSettings): ControllerConfig['nodeIpa
 
 export function podNetworkConfig(
   settings: ClusterSettings,
-  { port, morePorts = [], runtimeSocket, nameServer }: Endpoints,
+  { port, morePorts = [], published = [], runtimeSocket, nameServer }: Endpoints,
 ): PodNetworkConfig {
   const { serviceCidr, nodes, components } = settings
   const host = settings.host === '0.0.0.0' || settings.host === '::' ? '127.0.0.1' : settings.host
@@ -111,6 +114,7 @@ export function podNetworkConfig(
     apiServers: [port, ...morePorts].map((own) => ({ host, port: own })),
     ...(nameServer?.endpoint ? { dns: { ip: nameServer.endpoint, server: { host: nameServer.ip, port: nameServer.port } } } : {}),
     hasProxies: components?.hasProxies !== false,
+    published,
     hostLoopbackPorts: settings.hostLoopbackPorts ?? [],
     ...(settings.hasOwnLoopback && { hasOwnLoopback: true }),
   }
@@ -151,7 +155,7 @@ export function dnsNetwork(settings: ClusterSettings, environment: Endpoints): P
  * number, because nodes are added while the cluster runs.
  */
 export function podNetworkNames({ runtime, advertiseAddress, nodes: first }: ClusterSettings): string[] {
-  if (runtime !== 'oci' || advertiseAddress) return []
+  if (runtime !== 'oci' || advertiseAddress) return [hostName, ...engineHostNames]
   const nodes = Array.from({ length: realNodesMax }, (_, i) => [first[i]?.name ?? `node-${i + 1}`, addressIn(nodeCidr, i + 2)])
   return [gateway, hostName, ...engineHostNames, ...nodes.flat()]
 }

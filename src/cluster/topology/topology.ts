@@ -16,10 +16,14 @@
 import { nodeTtlAnnotation, zeroTtlNodesMax } from '../../api/meta/controller-defaults.js'
 import type { ApiServerConfig } from '../../apiserver/config.js'
 import type { KubeletClientPki } from '../../apiserver/kubelets/protocol.js'
+import { loopbackForPods } from '../../base/cluster-names.js'
 import { limits } from '../../base/limits.js'
+import type { PublishedPort } from '../../base/node-mappings.js'
 import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-spec.js'
+import type { KubeletConfig } from '../../node/kubelet/config.js'
 import type { EtcdListener } from '../../store/config.js'
 import { kubeletLabelsOf } from '../config/node-config.js'
+import { holdsVolumes, mountsOfNode } from '../config/node-mounts.js'
 import type { ClusterSettings, NodeSettings } from '../config/options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from '../pki/pki.js'
 import { controllerAccounts, controllerWorkers, prefillOf } from './controllers.js'
@@ -49,6 +53,8 @@ export interface ClusterEnvironment {
   readonly port: number
   /** The ports of the second and later API servers. */
   readonly morePorts?: readonly number[]
+  /** The option `publish`, with a free port in place of each 0. */
+  readonly published?: readonly PublishedPort[]
   /** Absent: the cluster has no DNS. */
   readonly nameServer?: NameServer
   /** Path of the runtime server's socket; '' where containers are simulated. */
@@ -179,6 +185,8 @@ function apiServers(settings: ClusterSettings, environment: ClusterEnvironment, 
   })
 }
 
+const isLoopbackHost = (host: string): boolean => host.startsWith('127.') || host === 'localhost' || host === '::1'
+
 function apiServerConfig(
   settings: ClusterSettings,
   environment: ClusterEnvironment,
@@ -188,6 +196,7 @@ function apiServerConfig(
   return {
     kubernetesVersion: settings.kubernetesVersion,
     host: settings.host,
+    ...(isLoopbackHost(settings.host) && { secondHost: loopbackForPods }),
     replicas,
     serviceCidr: settings.serviceCidr,
     certificate: pki.serverCertificate,
@@ -218,6 +227,17 @@ export function namesFor(
   return { nameServer: `${ip}:${port}`, ...(isServed ? { clusterDns: service } : {}) }
 }
 
+function mountsFor(
+  { name }: NodeSettings,
+  { nodeMounts = [] }: ClusterSettings,
+  { directory }: ClusterEnvironment,
+): Pick<KubeletConfig, 'mounts' | 'machinePaths'> {
+  const mounts = mountsOfNode(nodeMounts, name)
+  if (mounts.length === 0) return {}
+  const volumes = nodeMounts.find(holdsVolumes)
+  return { mounts, machinePaths: [`${directory}/`, ...(volumes ? [`${volumes.hostPath}/pvc-`] : [])] }
+}
+
 function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
   const { components } = settings
   const own = settings.nodeConfigs?.[node.name]
@@ -236,6 +256,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             directory: `${environment.directory}/nodes/${node.name}`,
             socket: environment.runtimeSocket,
             ...namesFor(settings, environment),
+            ...mountsFor(node, settings, environment),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
             ...(settings.skipsSimulatedWaits ? { skipsSimulatedWaits: true } : {}),

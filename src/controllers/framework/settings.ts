@@ -29,6 +29,8 @@ export interface ControllerSettings extends Versioned {
   readonly legacyTokenUnusedMs?: number
   /** The parent directory of dynamically provisioned volumes. Without it no volume is provisioned. */
   readonly volumeDirectory?: string
+  /** A folder of the user's that gets new volumes instead. It can hold other files too. */
+  readonly localPathDirectory?: string | undefined
   /** Whether nodes can be on different machines, in which case a provisioned volume is tied to one node. */
   readonly nodeLocalVolumes?: boolean
   /** Why the nodes cannot mount power-loss volumes, if so. */

@@ -21,7 +21,7 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
   const fail = (message: string) => kit.events.event(claim, 'Warning', 'ProvisioningFailed', message)
   if (!storageClass) return fail(`storageclass.storage.k8s.io "${classOfClaim(claim)}" not found`)
   const { provisioner } = storageClass
-  const { volumeDirectory, nodeLocalVolumes } = kit.settings
+  const { volumeDirectory, localPathDirectory, nodeLocalVolumes } = kit.settings
   if (provisioner.startsWith('kubernetes.io/') && (provisioner !== hostPathProvisioner || !volumeDirectory))
     return fail(`no volume plugin matched name: ${provisioner}`)
   if (provisioner === hostPathProvisioner && claim.spec?.dataSource)
@@ -44,7 +44,7 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
     )
   const refusal = checkParameters(binder, annotated, storageClass)
   if (refusal) return fail(`The parameter powerLoss of StorageClass "${storageClass.metadata.name}" ${refusal}`)
-  const plain = volumeFor(annotated, storageClass, volumeDirectory ?? '', node)
+  const plain = volumeFor(annotated, storageClass, localPathDirectory ?? volumeDirectory ?? '', node)
   const volume = storageClass.parameters?.['powerLoss'] === 'true' ? withPowerLoss(plain) : plain
   try {
     await kit.client.create(persistentVolumes, volume)

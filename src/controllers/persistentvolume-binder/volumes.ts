@@ -66,9 +66,8 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   // An external provisioner deletes its own volumes.
   if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
   if (policy === 'Recycle') return fail(binder, key, released, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!')
-  const { volumeDirectory = '' } = binder.kit.settings
   const path = volume.spec?.hostPath?.path ?? ''
-  if (volumeDirectory === '' || path !== `${volumeDirectory}/${volume.metadata.name}`) {
+  if (!ownsDirectory(binder, volume)) {
     // Upstream removes a directory under /tmp in the controller manager's own file system, which is seldom the node's. Troupe removes only
     // directories that it made, so only the object goes.
     if (!provisioner && /[/]tmp[/]./.test(path)) return deleteVolume(binder, key, released)
@@ -84,6 +83,12 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
     throw error
   }
   await deleteVolume(binder, key, released)
+}
+
+/** In the user's folder, only a directory that is named after the volume's claim is the provisioner's. */
+function ownsDirectory({ kit: { settings } }: Binder, { metadata: { name }, spec }: PersistentVolume): boolean {
+  const isIn = (directory: string | undefined): boolean => Boolean(directory) && spec?.hostPath?.path === `${directory}/${name}`
+  return isIn(settings.volumeDirectory) || (isIn(settings.localPathDirectory) && name === `pvc-${spec?.claimRef?.uid}`)
 }
 
 async function deleteVolume({ kit, volumes }: Binder, key: string, volume: PersistentVolume): Promise<void> {

@@ -5,7 +5,7 @@
 
 import { setMaxListeners } from 'node:events'
 import { createServer, type Server } from 'node:https'
-import type { Socket } from 'node:net'
+import { createServer as createTcpServer, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAliveIdleMs } from '../../base/keep-alive.js'
@@ -23,6 +23,7 @@ import { createUpgrader } from './upgrade.js'
 
 /** The interval at which idle connections are closed during shutdown. */
 const sweepMs = 20
+const tcpOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveIdleMs }
 
 /** Listens on real ports. Listeners share no state. */
 export const httpListener: Listener = {
@@ -46,9 +47,7 @@ export const httpListener: Listener = {
     }
     const server = createServer({
       ...tlsOptions(options),
-      noDelay: true,
-      keepAlive: true,
-      keepAliveInitialDelay: keepAliveIdleMs,
+      ...tcpOptions,
       maxHeaderSize: httpLimits.headerBytesMax,
       handshakeTimeout: httpLimits.readHeaderTimeoutMs,
       headersTimeout: httpLimits.readHeaderTimeoutMs,
@@ -79,6 +78,7 @@ export const httpListener: Listener = {
     server.on('upgrade', (request, socket, head) => void upgrader.upgrade(request, socket, head))
     server.on('tlsClientError', () => {})
     const port = await bind(server, options)
+    if (options.secondHost) acceptAlsoAt(server, options.secondHost, port, closing.signal)
     return { host: options.host, port, close: closer(server, http2, closing) }
   },
 }
@@ -107,6 +107,13 @@ async function bind(server: Server, { host, port }: ListenOptions): Promise<numb
   })
   const address = server.address()
   return typeof address === 'object' && address ? address.port : port
+}
+
+/** Failure is not an error: macOS has only 127.0.0.1, and no pods that could connect. */
+function acceptAlsoAt(server: Server, host: string, port: number, signal: AbortSignal): void {
+  createTcpServer(tcpOptions, (socket) => server.emit('connection', socket))
+    .on('error', () => {})
+    .listen({ host, port, signal })
 }
 
 function closer(server: Server, http2: Http2Server, closing: AbortController): Listening['close'] {

@@ -2,6 +2,7 @@
 
 import type { Taint } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'
+import type { NodeMount } from '../../base/node-mappings.js'
 import type { StandInsConfig } from '../../stand-ins/config.js'
 import { defaultLogLimits, type LogLimits } from '../runtime/log-limits.js'
 
@@ -15,6 +16,9 @@ export interface KubeletConfig extends Versioned {
   readonly socket?: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
+  readonly mounts?: readonly NodeMount[]
+  /** Prefixes of the paths of volumes that Troupe provisions. They mean this machine's files, even below one of `mounts`. */
+  readonly machinePaths?: readonly string[]
   /** The pod address range, such as 127.244.1.0/24. The first ten addresses are reserved for the node. */
   readonly podCidr: string
   /** The node's InternalIP. Defaults to the first address of podCidr. */

@@ -5,7 +5,7 @@ import { codeOf } from '../../base/errors.js'
 import type { LocalVolume } from '../runtime/runtime.js'
 import { firstUser, VolumeError } from './claims.js'
 import { completeResize } from './expansion.js'
-import { locateOnNode } from './host-paths.js'
+import { locateOnNode, nodePathOf } from './host-paths.js'
 import type { KubeletParts } from './parts.js'
 import { bytesOf } from './pod-resources.js'
 import { type PodState, podReference } from './pod-state.js'
@@ -25,7 +25,9 @@ export async function setUpLocal(
   const block = volumeMode === 'Block'
   if (block && persistent.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === 'kubernetes.io/host-path')
     throw new Error('the provisioner kubernetes.io/host-path makes directories, not block devices. Use a local PersistentVolume')
-  const readOnly = volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
+  const onNode = nodePathOf(config, path)
+  const isInReadOnlyMount = onNode.mounts !== undefined && parts.volumes.locate(onNode).readOnly
+  const readOnly = isInReadOnlyMount || volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
   const request: LocalVolume = {
     name,
     path: locateOnNode(parts, path),
@@ -43,7 +45,8 @@ export async function setUpLocal(
   const warn = (reason: string, message: string) => recorder.event(podReference(state.pod), 'Warning', reason, message)
   if (!block && mountOptions.length > 0 && !mounted)
     warn('UnsupportedField', `Cannot apply the mountOptions of volume "${name}": not supported by the process runtime; use --runtime oci`)
-  if (readOnly) return { hostPath, mounted, readOnly }
+  const source = { hostPath, mounted, ...(onNode.mounts && !mounted && { onNode }) }
+  if (readOnly) return { ...source, readOnly }
   const expand = () => completeResize(parts, state.pod, persistent, 'capacity', async () => runtime.expandLocal?.(request))
   // Changing the group would lock out the pod that came first.
   const first = firstUser(parts, state, volume)
@@ -52,7 +55,7 @@ export async function setUpLocal(
     const has = given === undefined ? 'is used by a pod without one' : `has GID ${given}`
     warn('AlreadyMountedVolume', `The requested fsGroup is ${wanted}, but the volume ${name} ${has}. The volume may not be shareable.`)
   }
-  return { hostPath, mounted, expand, managed: wanted === given, shared: first !== state }
+  return { ...source, expand, managed: wanted === given, shared: first !== state }
 }
 
 /** Throws if the power-loss volume must not be mounted. */

@@ -14,7 +14,7 @@ import { AttachLimitError } from './attachments.js'
 import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
 import { briefWaitMs, runsContainers, skipsWaits } from './config.js'
 import { containerConfig } from './container-config.js'
-import { locateOnNode, setUpHostPath } from './host-paths.js'
+import { locateOnNode, setUpHostPath, withMountedProfile } from './host-paths.js'
 import { ensureImage } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
 import { setUpLocal } from './local-volumes.js'
@@ -208,7 +208,7 @@ export async function startContainer(
     }
     refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
     await widenSandbox(parts, state)
-    const config = await containerConfig(state, spec, given)
+    const config = withMountedProfile(parts, await containerConfig(state, spec, given))
     id = await runtime.createContainer(
       state.sandboxId ?? '',
       (await parts.dra?.addDevices(state.pod, spec, config, (path) => locateOnNode(parts, path))) ?? config,

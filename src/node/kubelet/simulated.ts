@@ -9,7 +9,7 @@ export function createSimulatedVolumes(): Volumes {
   return {
     setUp: async (directory) => directory,
     writeFile: async () => {},
-    locate: ({ path }) => path,
+    locate: ({ path }) => ({ location: path, readOnly: false }),
     link: async () => {},
     readFile: async () => '',
     remove: async () => {},

@@ -10,7 +10,7 @@ import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProject
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { bytesOfBase64 } from '../../base/bytes.js'
-import type { MemoryOptions, NodePath } from '../runtime/runtime.js'
+import type { MemoryOptions, NodeLocation, NodePath } from '../runtime/runtime.js'
 import type { PodCredentials } from './pod-certificates.js'
 import { podLimits, podRequests } from './pod-resources.js'
 import { containerSpec } from './pod-state.js'
@@ -85,7 +85,7 @@ export interface Volumes {
   /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */
   writeFile(path: string, text: string): Promise<void>
   /** Where one of the node's own files is on this machine. Any other path is returned unchanged. */
-  locate(path: NodePath): string
+  locate(path: NodePath): NodeLocation
   /** Creates a symbolic link and its directory. */
   link(path: string, target: string): Promise<void>
   /** Reads a host file. Returns '' if it does not exist. */

@@ -1,4 +1,5 @@
 /** The pod network of the oci runtime: its configuration, and the requests that actors send to its socket. */
+import type { PublishedPort } from '../../base/node-mappings.js'
 import type { NftTable } from './nftables.js'
 
 export interface Address {
@@ -30,6 +31,7 @@ export interface PodNetworkConfig {
   readonly hasProxies: boolean
   /** The only ports of the host's loopback that pods reach. */
   readonly hostLoopbackPorts?: readonly number[]
+  readonly published?: readonly PublishedPort[]
   /** Ports are published in a network namespace of the cluster, instead of on the host. */
   readonly hasOwnLoopback?: boolean
 }
@@ -50,9 +52,12 @@ export interface DialTarget extends Address {
 }
 
 /** A port on the host's loopback that leads into the pod network. */
-export interface PublishedPort extends Address {
+export interface PortClaim extends Address {
   readonly protocol: 'TCP' | 'UDP'
   readonly target: DialTarget
+  readonly node: string
+  /** Set for a load balancer: the port in its Service, which the host may not allow as `port`. */
+  readonly servicePort?: number
   /** `namespace/name` of the Service or pod, for events. */
   readonly object: string
 }
@@ -76,7 +81,7 @@ export interface ServiceRules {
   readonly table: NftTable
   /** The endpoints of each UDP Service address, all as `ip:port`. Flows that lead elsewhere are stale. */
   readonly udp: Readonly<Record<string, readonly string[]>>
-  readonly published: readonly PublishedPort[]
+  readonly published: readonly PortClaim[]
   readonly healthChecks: readonly HealthCheck[]
 }
 

@@ -4,7 +4,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Target } from '../network/forward.js'
 import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
 import { markForMasquerade, type NftChain, type NftTable, protocolNumber } from '../network/nftables.js'
-import type { HealthCheck, NodeAddresses, PublishedPort, ServiceRules } from '../network/protocol.js'
+import type { HealthCheck, NodeAddresses, PortClaim, ServiceRules } from '../network/protocol.js'
 import { affinitySecondsOf, loadBalancerHostPort, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
 
 export interface ServiceInput {
@@ -80,7 +80,7 @@ export function serviceRules({ node, zone, services, slices, onHost }: ServiceIn
 class TableBuilder {
   readonly table: NftTable
   readonly udp: Record<string, readonly string[]> = {}
-  readonly published: PublishedPort[] = []
+  readonly published: PortClaim[] = []
   readonly #node: NodeAddresses
   readonly #nodePortIPs: readonly string[]
   readonly #frontends: Record<string, string> = {}
@@ -144,15 +144,17 @@ class TableBuilder {
       this.#route(frontend, ip, at, this.#firewall(frontend, chain), targets)
       if (at !== port.port) this.#fallbacks.push(() => this.#route(frontend, ip, port.port, this.#firewall(frontend, chain), targets))
       if (ip.startsWith('127.') && hostPort && targets.length > 0)
-        this.#publish(frontend, ip, at, { node: this.#node.name, host: ip, port: at })
+        this.#publish(frontend, { host: ip, port: at, servicePort: port.port, target: { node: this.#node.name, host: ip, port: at } })
     }
     if (!port.nodePort) return
     for (const ip of this.#nodePortIPs) this.#route(frontend, ip, port.nodePort, chain, targets)
-    if (targets.length > 0) this.#publish(frontend, loopback, port.nodePort, { host: this.#node.ip, port: port.nodePort })
+    if (targets.length > 0)
+      this.#publish(frontend, { host: loopback, port: port.nodePort, target: { host: this.#node.ip, port: port.nodePort } })
   }
 
-  #publish({ service, port: { protocol = 'TCP' } }: Frontend, host: string, port: number, target: PublishedPort['target']): void {
-    if (protocol === 'TCP' || protocol === 'UDP') this.published.push({ protocol, host, port, target, object: serviceKey(service) })
+  #publish({ service, port: { protocol = 'TCP' } }: Frontend, claim: Omit<PortClaim, 'protocol' | 'node' | 'object'>): void {
+    if (protocol === 'TCP' || protocol === 'UDP')
+      this.published.push({ ...claim, protocol, node: this.#node.name, object: serviceKey(service) })
   }
 
   /** Puts loadBalancerSourceRanges in front of a chain. */

@@ -16,6 +16,7 @@
  * drivers/catalog.ts selects the implementation.
  */
 
+import type { NodeMount } from '../../base/node-mappings.js'
 import type { Task } from '../../kernel/activity.js'
 import type { LogLimits } from './log-limits.js'
 import type { ContainerMeasurement, FileSystemUsage } from './measurements.js'
@@ -149,6 +150,14 @@ export interface NodePath {
   /** The kubelet's directory. */
   readonly directory: string
   readonly path: string
+  readonly mounts?: readonly NodeMount[]
+}
+
+/** Where a NodePath is on this machine. */
+export interface NodeLocation {
+  readonly location: string
+  /** It lies in a read-only mount of the node. */
+  readonly readOnly: boolean
 }
 
 export interface HostPathOptions {

@@ -1,8 +1,10 @@
 /** Makes the paths in a cluster's options absolute, so that the options mean the same in any working directory. */
+
 import { resolve } from 'node:path'
 import type { ComponentOption } from '../../../flags/catalog.js'
 import { clusterOptions } from '../cluster-options.js'
 import type { ConfigFile } from '../config-file.js'
+import { withHostPath } from '../node-mounts.js'
 import { entriesOf, type Option, valueAt, withValue } from '../option-table.js'
 
 /** Makes the paths in one string absolute. */
@@ -59,6 +61,7 @@ async function resolveComponentFlags(flags: unknown, component: ComponentOption)
 
 async function resolveOption(value: unknown, name: string, { format, isPath }: Option): Promise<unknown> {
   if (isPath || format === 'absolutePath') return resolveStrings(value, resolvePath)
+  if (format === 'nodeMounts') return resolveStrings(value, (mount) => withHostPath(mount, resolvePath))
   if (format === 'addonOptions') return mapValues(value, resolveOptionsOfAddon)
   if (format === 'componentFlags') return resolveComponentFlags(value, name as ComponentOption)
   return value

@@ -1,7 +1,7 @@
 /** Finds the host of the Docker or Podman engine, when Troupe itself runs in a container. */
 import { lookup } from 'node:dns/promises'
 import { existsSync } from 'node:fs'
-import { engineHostNames } from '../../../base/cluster-names.js'
+import { dockerHostNames } from '../../../base/cluster-names.js'
 
 const rememberMs = 30_000
 let known: Promise<string | undefined> | undefined
@@ -17,7 +17,7 @@ export function findEngineHost(): Promise<string | undefined> {
 
 async function lookUpEngineHost(): Promise<string | undefined> {
   if (!isOwnContainer() && !existsSync('/.dockerenv') && !existsSync('/run/.containerenv')) return undefined
-  for (const name of engineHostNames) {
+  for (const name of dockerHostNames) {
     const found = await lookup(name, 4).catch(() => undefined)
     // A container on the host's network may map the name to its loopback, which must stay closed.
     if (found && !/^(127|0)\./.test(found.address)) return found.address

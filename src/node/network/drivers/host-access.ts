@@ -6,7 +6,7 @@
  * source address: a connection to port 8080 (0x1f90) arrives from 255.0.31.144.
  */
 import { networkInterfaces } from 'node:os'
-import { routerAddresses } from '../../../base/cluster-names.js'
+import { loopbackForPods, routerAddresses } from '../../../base/cluster-names.js'
 import { type NftTable, protocolNumber } from '../nftables.js'
 import type { Address } from '../protocol.js'
 import { ip, tableWriter } from './commands.js'
@@ -17,8 +17,6 @@ import { hostSockets, type Relay, type RelayTarget, relayTcp, relayUdp } from '.
 /** Reserved addresses, which no network uses. */
 const encodedRange = '255.0.0.0/16'
 const bytes = Array.from({ length: 256 }, (_, byte) => byte)
-/** Only a server that listens on all addresses answers here. */
-const offlineAddress = '127.0.251.1'
 
 export async function openHostAccess(namespace: string, sockets: NamespaceSockets, loopbackPorts: readonly number[]): Promise<Relay[]> {
   const addresses = [routerAddresses.host, routerAddresses.engineHost]
@@ -77,14 +75,21 @@ async function targetOf(client: Address, address: string, loopbackPorts: readonl
   const engineHost = address === routerAddresses.engineHost || isOwnContainer() ? await findEngineHost() : undefined
   if (engineHost) return { sockets: hostSockets, address: { host: engineHost, port } }
   // Servers such as Redis and PostgreSQL trust clients on 127.0.0.1, so a pod must not appear to be one.
-  const host = ownAddress() ?? offlineAddress
-  return { sockets: hostSockets, address: { host, port }, source: host }
+  const host = ownAddress() ?? loopbackForPods
+  return { sockets: machineSockets, address: { host, port }, source: host }
 }
 
 function ownAddress(): string | undefined {
   return Object.values(networkInterfaces())
     .flat()
     .find((one) => one?.family === 'IPv4' && !one.internal)?.address
+}
+
+/** A port that is closed at the machine's outside address may be that of another cluster's API server. */
+const machineSockets: RelayTarget['sockets'] = {
+  ...hostSockets,
+  connect: (address, source) =>
+    hostSockets.connect(address, source).catch(() => hostSockets.connect({ ...address, host: loopbackForPods }, source)),
 }
 
 /** A server that was told to listen on "localhost" may have only ::1. */

@@ -37,6 +37,10 @@ export class IngressPorts {
     for (const node of nodes()) await this.#replace(node, ports, (relays) => this.#openNode(node, ports, relays))
   })
 
+  serves(port: number): boolean {
+    return this.#ports.some((one) => one.port === port)
+  }
+
   /** Empty if there is no such connection. */
   clientOf(sourcePort: number): string {
     return this.#clients.get(sourcePort) ?? ''

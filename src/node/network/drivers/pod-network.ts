@@ -2,11 +2,13 @@
  * The pod network of the oci runtime. It runs in the runtime server, which has its own mount namespace and stays in the
  * host's network namespace. Traffic therefore keeps flowing while any actor is down. See ../README.md.
  */
+
 import { EventEmitter, once } from 'node:events'
 import { mkdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { hostName } from '../../../base/cluster-names.js'
 import type { MachineWarning } from '../../../base/machine-warning.js'
+import type { PublishedPort } from '../../../base/node-mappings.js'
 import type { SandboxConfig } from '../../runtime/runtime.js'
 import { canonicalIPv4, contains, ipv4Range } from '../ipam.js'
 import { isAnyAddress, podInterface } from '../node-tables.js'
@@ -19,14 +21,16 @@ import type {
   NodeRules,
   PodNetworkConfig,
   PolicyRules,
+  PortClaim,
   PortMapping,
-  PublishedPort,
 } from '../protocol.js'
+import { type ClaimedPorts, createClaimedPorts } from './claimed-ports.js'
 import { IngressPorts } from './ingress-ports.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type NodeNetwork, openNodeNetwork } from './node-network.js'
 import { type OwnLoopback, openOwnLoopback } from './own-loopback.js'
-import { createPublishedPorts, type PublishedPorts } from './published-ports.js'
+import { openPublishedPort } from './published-ports.js'
+import { hostSockets, type Relay } from './relay.js'
 import { openRouter, type Router } from './router.js'
 import { type NetworkHandlers, serveNetwork } from './server.js'
 
@@ -70,7 +74,8 @@ export class PodNetwork {
   readonly #down = new Set<string>()
   readonly #pods = new Map<string, AttachedPod>()
   readonly #loopback: OwnLoopback | undefined
-  readonly #published: PublishedPorts
+  readonly #claimed: ClaimedPorts
+  readonly #published: Relay[] = []
   readonly #ingress: IngressPorts
   readonly #events = new EventEmitter().setMaxListeners(0)
   readonly #handlers: NetworkHandlers = {
@@ -89,11 +94,11 @@ export class PodNetwork {
     this.#config = config
     this.#router = router
     this.#loopback = loopback
-    this.#published = createPublishedPorts((target) => this.#socketsFor(target), loopback?.sockets)
+    this.#claimed = createClaimedPorts((target) => this.#socketsFor(target), config.published ?? [], loopback?.sockets)
     this.#ingress = new IngressPorts({
       router,
       nodes: () => this.nodes(),
-      hasHostNetworkPods: (node) => [...this.#pods.values()].some(({ config }) => config.node === node && config.hostNetwork),
+      hasHostNetworkPods: (node) => this.#hasHostNetworkPods(node),
     })
     const { egressProblem, egressTimedOut: isTimeout, hostProblem } = router
     if (egressProblem)
@@ -103,6 +108,7 @@ export class PodNetwork {
 
   async start(): Promise<void> {
     await Promise.all(this.#config.nodes.map((node) => this.#openNode(node)))
+    for (const port of this.#config.published ?? []) this.#published.push(await this.#publish(port))
     this.#server = await serveNetwork(this.#config.socket, this.#handlers, (target) => this.dial(target))
   }
 
@@ -195,7 +201,21 @@ export class PodNetwork {
     this.#router.close()
     this.#loopback?.close()
     for (const { sockets } of this.#pods.values()) sockets.close()
-    await Promise.all([this.#published, ...this.#nodes.values()].map((part) => part.close()))
+    await Promise.all([this.#claimed, ...this.#published, ...this.#nodes.values()].map((part) => part.close()))
+  }
+
+  #publish(port: PublishedPort): Promise<Relay> {
+    return openPublishedPort(port, this.#loopback?.sockets ?? hostSockets, {
+      claims: () => this.#claimed.list(),
+      nodes: () => [...this.#nodes.values()].map(({ addresses }) => addresses).filter(({ name }) => !this.#down.has(name)),
+      hasHostNetworkPods: (node) => this.#hasHostNetworkPods(node),
+      servesIngress: (number) => this.#ingress.serves(number),
+      socketsFor: (target) => this.#socketsFor(target),
+    })
+  }
+
+  #hasHostNetworkPods(node: string): boolean {
+    return [...this.#pods.values()].some(({ config }) => config.node === node && config.hostNetwork)
   }
 
   #socketsFor({ node, host }: DialTarget): NamespaceSockets {
@@ -225,7 +245,7 @@ export class PodNetwork {
 
   #setDown(node: string): Promise<BindFailure[]> {
     this.#down.add(node)
-    return this.#published.set(`node/${node}`, [])
+    return this.#claimed.set(`node/${node}`, [])
   }
 
   async #openNode({ name, ip, podCidr }: NodeAddresses): Promise<NodeNetwork> {
@@ -264,7 +284,7 @@ export class PodNetwork {
     this.#events.emit('rules')
     // The node may have been powered off while its last rules were applied.
     if (this.#down.has(name)) return failures
-    return [...failures, ...(await this.#published.set(`node/${name}`, rules.services.published))]
+    return [...failures, ...(await this.#claimed.set(`node/${name}`, rules.services.published))]
   }
 
   async #setHostPorts({ uid, mappings }: NetworkRequests['hostPorts']): Promise<BindFailure[]> {
@@ -277,7 +297,7 @@ export class PodNetwork {
     const node = this.#nodes.get(pod.config.node) as NodeNetwork
     const neighbours = [...this.#pods.values()].filter(({ config }) => config.node === pod.config.node && !config.hostNetwork)
     const [failures] = await Promise.all([
-      this.#published.set(`pod/${sandboxId}`, publishedHostPorts(pod)),
+      this.#claimed.set(`pod/${sandboxId}`, publishedHostPorts(pod)),
       node.setHostPorts(neighbours.map((one) => ({ ip: one.config.ip, mappings: one.mappings }))),
     ])
     const foreign = mappings.filter(({ hostIP }) => !loopbackOf(hostIP) && hostIP !== node.addresses.ip)
@@ -297,12 +317,19 @@ function loopbackOf(hostIP: string): string | undefined {
   return hostIP.startsWith('127.') ? canonicalIPv4(hostIP) : undefined
 }
 
-function publishedHostPorts({ config, mappings }: AttachedPod): PublishedPort[] {
+function publishedHostPorts({ config, mappings }: AttachedPod): PortClaim[] {
   return mappings.flatMap(({ protocol, hostIP, hostPort, containerPort }) => {
     const host = loopbackOf(hostIP)
     if (!host || (protocol !== 'TCP' && protocol !== 'UDP')) return []
     return [
-      { protocol, host, port: hostPort, target: { host: config.ip, port: containerPort }, object: `${config.namespace}/${config.name}` },
+      {
+        protocol,
+        host,
+        port: hostPort,
+        target: { host: config.ip, port: containerPort },
+        node: config.node,
+        object: `${config.namespace}/${config.name}`,
+      },
     ]
   })
 }

@@ -1,63 +1,50 @@
-/** NodePorts and hostPorts on the host's loopback. When several nodes or pods claim a port, it leads to the first that still does. */
-import { messageOf } from '../../../base/errors.js'
-import type { BindFailure, DialTarget, PublishedPort } from '../protocol.js'
-import { batched } from './commands.js'
-import type { NamespaceSockets } from './namespace-sockets.js'
-import { hostSockets, type Relay, relayTcp, relayUdp, type Sockets } from './relay.js'
+/** Serves the option `publish`. Its ports stay open for as long as the cluster runs, and each connection finds its own target. */
+import type { Socket } from 'node:net'
+import { routerAddresses } from '../../../base/cluster-names.js'
+import type { PublishedPort } from '../../../base/node-mappings.js'
+import type { DialTarget, NodeAddresses, PortClaim } from '../protocol.js'
+import { type Relay, type RelayTarget, relayTcp, relayUdp, type Sockets } from './relay.js'
 
-export interface PublishedPorts {
-  /** Replaces the ports of one owner. Those that cannot be opened are returned, and retried for as long as they are claimed. */
-  set(owner: string, ports: readonly PublishedPort[]): Promise<BindFailure[]>
-  close(): Promise<void>
+interface Network {
+  claims(): readonly PortClaim[]
+  /** Those that are powered on. */
+  nodes(): readonly NodeAddresses[]
+  hasHostNetworkPods(node: string): boolean
+  servesIngress(port: number): boolean
+  socketsFor(target: DialTarget): Sockets
 }
 
-const retryMs = 2_000
-const addressOf = ({ protocol, host, port }: PublishedPort): string => `${protocol}/${host}:${port}`
-
-export function createPublishedPorts(
-  socketsFor: (target: DialTarget) => NamespaceSockets,
-  loopback: Sockets = hostSockets,
-): PublishedPorts {
-  const claims = new Map<string, readonly PublishedPort[]>()
-  const relays = new Map<string, Relay>()
-  let wanted = new Map<string, PublishedPort>()
-  let retry: NodeJS.Timeout | undefined
-
-  async function open(address: string, port: PublishedPort): Promise<void> {
-    const relay = await (port.protocol === 'TCP' ? relayTcp : relayUdp)(loopback, port, () => {
-      const { target } = wanted.get(address) ?? port
-      return { sockets: socketsFor(target), address: target }
-    })
-    relays.set(address, relay)
-  }
-  const reconcile = batched<void, Map<string, string>>(async () => {
-    clearTimeout(retry)
-    wanted = new Map(
-      [...claims.values()]
-        .flat()
-        .reverse()
-        .map((port) => [addressOf(port), port]),
-    )
-    for (const [address, relay] of relays) if (!wanted.has(address) && relays.delete(address)) relay.close()
-    const errors = new Map<string, string>()
-    for (const [address, port] of wanted)
-      if (!relays.has(address)) await open(address, port).catch((error) => errors.set(address, messageOf(error)))
-    if (errors.size > 0) retry = setTimeout(reconcile, retryMs).unref()
-    return errors
+export function openPublishedPort(published: PublishedPort, machine: Sockets, network: Network): Promise<Relay> {
+  const relay = published.protocol === 'TCP' ? relayTcp : relayUdp
+  return relay(machine, { host: published.address, port: published.hostPort }, (): RelayTarget | undefined => {
+    const targets = targetsOf(published, network)
+    const [first] = targets
+    return first && { address: first, sockets: { ...network.socketsFor(first), connect: () => connectToAny(targets, network) } }
   })
-  return {
-    async set(owner, ports) {
-      if (ports.length > 0) claims.set(owner, ports)
-      else if (!claims.delete(owner)) return []
-      const errors = await reconcile()
-      return ports.flatMap((port) => {
-        const message = errors.get(addressOf(port))
-        return message ? [{ object: port.object, address: addressOf(port), message }] : []
-      })
-    },
-    async close() {
-      claims.clear()
-      await reconcile()
-    },
+}
+
+/** In the order in which TCP tries them. UDP uses the first. */
+function targetsOf({ protocol, port, node, loadBalancer }: PublishedPort, network: Network): DialTarget[] {
+  const nodes = network.nodes().filter(({ name }) => name === (node ?? name))
+  const claims = network.claims().filter((claim) => claim.protocol === protocol && nodes.some(({ name }) => name === claim.node))
+  const balancers = claims.filter(({ servicePort, host }) => servicePort === port && host === (loadBalancer ?? host))
+  const balancer = balancers.slice(0, 1).map(({ target }) => target)
+  if (loadBalancer) return balancer
+  const declared = claims.filter((claim) => claim.servicePort === undefined && claim.port === port)
+  if (declared.length > 0) return declared.map(({ target }) => target)
+  // A hostNetwork pod need not declare its ports.
+  const likely = nodes.filter(({ name }) => network.hasHostNetworkPods(name))
+  const undeclared = [...new Set([...likely, ...nodes])].map(({ ip }) => ({ host: ip, port }))
+  if (protocol === 'UDP') return [...balancer, ...undeclared]
+  const ingress = nodes.slice(0, 1).map(({ name }) => ({ node: name, host: routerAddresses.ingress, port }))
+  return [...undeclared, ...(network.servesIngress(port) ? ingress : []), ...balancer]
+}
+
+async function connectToAny(targets: readonly DialTarget[], network: Network): Promise<Socket> {
+  for (const target of targets) {
+    const sockets = network.socketsFor(target)
+    const socket = await sockets.connect(target).catch(() => undefined)
+    if (socket) return socket
   }
+  throw new Error('Nothing listens on the port')
 }

@@ -2,7 +2,7 @@
 
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, isIPv6, type Socket } from 'node:net'
 import { keepAlive } from '../../../base/keep-alive.js'
 import { resetSocket, wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../protocol.js'
@@ -38,12 +38,12 @@ export const hostSockets: Sockets = {
     return socket
   },
   async listen({ host, port }) {
-    const server = createServer().listen({ host, port })
+    const server = createServer().listen({ host, port, ipv6Only: isIPv6(host) })
     await once(server, 'listening')
     return server.on('error', () => {})
   },
   async bindUdp({ host, port }) {
-    const socket = createSocket('udp4').bind(port, host)
+    const socket = createSocket(isIPv6(host) ? { type: 'udp6', ipv6Only: true } : { type: 'udp4' }).bind(port, host)
     await once(socket, 'listening').catch((error) => {
       socket.close()
       throw error

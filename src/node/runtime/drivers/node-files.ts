@@ -1,15 +1,18 @@
 /**
  * The file system of one node, as hostPath volumes see it. It is the host's, with two exceptions that live in the node's directory: the
- * kubelet's directory and logs, and the paths that this user cannot create on the host.
+ * kubelet's directory and logs, and the paths that this user cannot create on the host. The option `nodeMounts` shows further files of
+ * the host at other paths.
  *
  * A container that mounts a parent of such a path gets further mounts below it. Where the host has no mount point for one, the directory
  * is merged: the node's own copy of it is mounted, and each of the host's entries is mounted on a placeholder in that copy.
  */
+
 import { createHash } from 'node:crypto'
 import { accessSync, constants, existsSync, mkdirSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
+import type { NodeMount } from '../../../base/node-mappings.js'
 import { kubeletPath, logLinksOf, logLinksPath, ownRootOf, podLogsOf, podLogsPath } from '../node-layout.js'
-import type { HostPathOptions, Mount, NodePath } from '../runtime.js'
+import type { HostPathOptions, Mount, NodeLocation, NodePath } from '../runtime.js'
 import { prepareHostPath } from './host-path.js'
 import { isWithin } from './mount-points.js'
 import { entriesOf, isOwnEntry, lookAt, setPlaceholders } from './placeholders.js'
@@ -19,8 +22,9 @@ interface ResolvedPath {
   readonly path: string
   /** On this machine. It need not exist. */
   readonly location: string
-  /** The part of the node's directory that holds `location`. Absent for the host's files. */
+  /** The part of the node's directory, or the source of its mount, that holds `location`. Absent for the host's files. */
   readonly tree?: string | undefined
+  readonly nodeMount?: NodeMount | undefined
 }
 
 const varLog = '/var/log'
@@ -36,22 +40,22 @@ export interface NodeFilesOptions {
 }
 
 /** Implements Runtime.prepareHostPath. */
-export function prepareNodePath({ directory, path }: NodePath, type: HostPathOptions, options: NodeFilesOptions): Promise<string> {
-  return new NodeFiles(directory, options).prepare(path, type)
+export function prepareNodePath(onNode: NodePath, type: HostPathOptions, options: NodeFilesOptions): Promise<string> {
+  return new NodeFiles(onNode, options).prepare(onNode.path, type)
 }
 
 /** Implements Volumes.locate. */
-export function locateNodePath({ directory, path }: NodePath): string {
-  return new NodeFiles(directory, { ownsVarLog: false }).locate(path)
+export function locateNodePath(onNode: NodePath): NodeLocation {
+  return new NodeFiles(onNode, { ownsVarLog: false }).locate(onNode.path)
 }
 
 /** Replaces each mount of a node's path by the mounts that show it. */
 export function expandNodeMounts(mounts: readonly Mount[], options: NodeFilesOptions): Mount[] {
   const taken = [...podFiles, ...mounts.map(({ containerPath }) => resolve(containerPath))]
   return mounts.flatMap((mount) => {
-    // Mounts below a Bidirectional one would propagate to all pods of all nodes.
-    if (!mount.onNode || mount.propagation === 'Bidirectional') return [mount]
-    const files = new NodeFiles(mount.onNode.directory, options)
+    if (!mount.onNode) return [mount]
+    const files = new NodeFiles(mount.onNode, options)
+    if (mount.propagation === 'Bidirectional') return files.mountsOf(mount, mount.onNode.path)
     const at = resolve(mount.containerPath)
     const covers = taken.filter((path) => !isWithin(at, path))
     for (const inner of mount.readOnly ? [] : mounts) {
@@ -63,14 +67,49 @@ export function expandNodeMounts(mounts: readonly Mount[], options: NodeFilesOpt
   })
 }
 
+/** Applying an fsGroup would change the files. */
+const asReadOnly = ({ ownership: _, ...mount }: Mount): Mount => ({ ...mount, readOnly: true })
+
+/** Throws if the path is missing, and must not be created. */
+function checkCreation({ path, location, nodeMount }: ResolvedPath): void {
+  if (nodeMount?.readOnly && !lookAt(location)) throw new Error(`cannot create ${path}: the node mounts ${nodeMount.nodePath} read-only`)
+}
+
+function createMountPoint(location: string, isFile: boolean): void {
+  mkdirSync(isFile ? dirname(location) : location, { recursive: true })
+  if (isFile) writeFileSync(location, '', { flag: 'a' })
+}
+
+function canMount(source: string, mountPoint: string): boolean {
+  const [wanted, there] = [lookAt(source), lookAt(mountPoint)]
+  if (!there || !wanted || there.isSymbolicLink() || wanted.isSymbolicLink()) return false
+  return there.isDirectory() === wanted.isDirectory()
+}
+
+/** As with Docker, the mount point of a nested mount is created in the outer one's folder. */
+function makeRoomFor({ location }: ResolvedPath, mountPoint: ResolvedPath): void {
+  checkCreation(mountPoint)
+  if (!lookAt(mountPoint.location)) createMountPoint(mountPoint.location, !statSync(location).isDirectory())
+  if (!canMount(location, mountPoint.location))
+    throw new Error(`cannot mount ${location} on ${mountPoint.location}: both must exist, and be folders or be files`)
+}
+
+const entryOf = (parent: ResolvedPath, name: string): ResolvedPath => ({
+  ...parent,
+  path: join(parent.path, name),
+  location: join(parent.location, name),
+})
+
 class NodeFiles {
   readonly #directory: string
   readonly #root: string
   readonly #ownsVarLog: boolean
   /** The paths that are always the node's, with their locations. */
   readonly #fixed: ReadonlyMap<string, string>
+  /** By their paths on the node, without symbolic links. */
+  readonly #mounts = new Map<string, NodeMount>()
 
-  constructor(directory: string, { ownsVarLog }: NodeFilesOptions) {
+  constructor({ directory, mounts = [] }: NodePath, { ownsVarLog }: NodeFilesOptions) {
     this.#directory = directory
     this.#root = ownRootOf(directory)
     this.#ownsVarLog = ownsVarLog
@@ -81,16 +120,19 @@ class NodeFiles {
     ])
     for (const [path, location] of this.#fixed)
       for (const each of [location, join(this.#root, path)]) mkdirSync(each, { recursive: true, mode: 0o755 })
+    const parentsFirst = mounts.toSorted((a, b) => a.nodePath.length - b.nodePath.length)
+    for (const mount of parentsFirst) this.#mounts.set(this.#resolve(mount.nodePath).path, mount)
   }
 
-  locate(path: string): string {
-    const { location, tree } = this.#resolve(path)
-    return tree && (tree !== this.#root || lookAt(location)) ? location : path
+  locate(path: string): NodeLocation {
+    const { location, tree, nodeMount } = this.#resolve(path)
+    return { location: tree && (tree !== this.#root || lookAt(location)) ? location : path, readOnly: nodeMount?.readOnly === true }
   }
 
   async prepare(path: string, options: HostPathOptions): Promise<string> {
     if (resolve(path) === machineId && !existsSync(machineId)) this.#writeMachineId()
     const resolved = this.#resolve(path)
+    if (options.type === '' || options.type.endsWith('OrCreate')) checkCreation(resolved)
     // As upstream, FileOrCreate needs the parent to exist. It may so far exist only on the host.
     if (resolved.tree === this.#root && options.type === 'FileOrCreate' && existsSync(this.#resolve(dirname(resolved.path)).location))
       mkdirSync(dirname(resolved.location), { recursive: true })
@@ -110,8 +152,7 @@ class NodeFiles {
     const { tree, location } = this.#resolve(path)
     if (tree !== this.#root || lookAt(location)) return
     const isFile = hostPath !== '' && statSync(join(hostPath, subPath), { throwIfNoEntry: false })?.isDirectory() === false
-    mkdirSync(isFile ? dirname(location) : location, { recursive: true })
-    if (isFile) writeFileSync(location, '')
+    createMountPoint(location, isFile)
   }
 
   /** The mount itself, followed by those below it. */
@@ -121,15 +162,18 @@ class NodeFiles {
     const target = subPath ? this.#resolve(`${volume.path}/${subPath}`) : volume
     // The runtime reports a subPath that leaves the volume.
     if (!isWithin(target.path, volume.path)) return [mount]
-    const [top = target, ...below] = this.#layersOf(target)
+    checkCreation(target)
+    // Mounts below a Bidirectional one would propagate to all pods of all nodes.
+    const [top = target, ...below] = propagation === 'Bidirectional' ? [] : this.#layersOf(target)
     const mountOf = (resolved: ResolvedPath): Mount => ({
       hostPath: resolved.location,
       containerPath: join(containerPath, relative(target.path, resolved.path)),
-      readOnly,
+      readOnly: readOnly || resolved.nodeMount?.readOnly === true,
       ...(recursiveReadOnly ? { recursiveReadOnly } : {}),
-      ...(propagation && !(resolved.tree && isWithin(resolved.path, varLog)) ? { propagation } : {}),
+      ...(propagation && !(resolved.tree && !resolved.nodeMount && isWithin(resolved.path, varLog)) ? { propagation } : {}),
     })
-    if (!top.tree || top.tree === volume.tree) return [mount, ...below.map(mountOf)]
+    const isInVolume = top.tree === volume.tree && top.nodeMount === volume.nodeMount
+    if (!top.tree || isInVolume) return [top.nodeMount?.readOnly ? asReadOnly(mount) : mount, ...below.map(mountOf)]
     // A subPath stays one, so that the runtime creates it and guards it against links.
     const inTree = subPath ? { hostPath: top.tree, subPath: relative(top.tree, top.location) } : {}
     return [{ ...mountOf(top), ...inTree }, ...below.map(mountOf)]
@@ -161,9 +205,23 @@ class NodeFiles {
     const path = join(parent.path, name)
     const fixed = this.#fixed.get(path)
     if (fixed) return { path, location: fixed, tree: fixed }
-    if (parent.tree) return { path, location: join(parent.location, name), tree: parent.tree }
-    const isHosts = isKernelPath(path) || lookAt(path) || (!isOwnEntry(join(this.#root, path)) && this.#createsOnHost(parent.path))
-    return isHosts ? { path, location: path } : this.#own(path)
+    const nodeMount = this.#mounts.get(path)
+    if (nodeMount) return { path, location: nodeMount.hostPath, tree: nodeMount.hostPath, nodeMount }
+    const entry = entryOf(parent, name)
+    if (isKernelPath(path) || lookAt(entry.location)) return entry
+    // The parents of a mount exist on the node.
+    if (this.#namesToMounts(path).length > 0) {
+      const created = parent.tree ? entry : this.#own(path)
+      if (!parent.nodeMount?.readOnly) mkdirSync(created.location, { recursive: true, mode: 0o755 })
+      return created
+    }
+    return parent.tree || (!isOwnEntry(join(this.#root, path)) && this.#createsOnHost(parent.path)) ? entry : this.#own(path)
+  }
+
+  /** The entries of a directory that are, or lead to, a mount of the node. */
+  #namesToMounts(directory: string): string[] {
+    const below = [...this.#mounts.keys()].filter((path) => path !== directory && isWithin(path, directory))
+    return below.map((path) => relative(directory, path).split('/')[0] ?? '')
   }
 
   #own(path: string): ResolvedPath {
@@ -186,21 +244,23 @@ class NodeFiles {
   #layersOf(resolved: ResolvedPath): ResolvedPath[] {
     const { path, tree } = resolved
     const hasFixedPaths = [...this.#fixed.keys()].some((fixed) => fixed !== path && isWithin(fixed, path))
-    if ((tree && !hasFixedPaths) || !lookAt(resolved.location)?.isDirectory()) return [resolved]
+    const toMounts = this.#namesToMounts(path)
+    if ((tree && !hasFixedPaths && toMounts.length === 0) || !lookAt(resolved.location)?.isDirectory()) return [resolved]
     const own = this.#own(path)
     const ownNames = entriesOf(own.location).filter((name) => isOwnEntry(join(own.location, name), join(path, name)))
     const needsMountPoints = path === varLog || ownNames.some((name) => !lookAt(join(path, name)))
+    const hidesMount = toMounts.some((name) => !canMount(this.#child(resolved, name).location, join(path, name)))
     // A copy of /dev would miss new devices.
-    const merges = !tree && needsMountPoints && !this.#createsOnHost(path) && !isWithin(path, '/dev')
+    const merges = !tree && (hidesMount || (needsMountPoints && !this.#createsOnHost(path))) && !isWithin(path, '/dev')
     const top = merges ? own : resolved
-    const names = new Set([...ownNames, ...(merges ? setPlaceholders(path, own.location) : [])])
+    if (top.tree) for (const name of toMounts) makeRoomFor(this.#child(resolved, name), entryOf(top, name))
+    const names = new Set([...ownNames, ...toMounts, ...(merges ? setPlaceholders(path, own.location) : [])])
     const below = [...names].flatMap((name) => {
       const child = this.#child(resolved, name)
       const mountPoint = join(top.location, name)
-      if (this.#fixed.has(child.path) && path === varLog) mkdirSync(mountPoint, { recursive: true })
-      const [there, wanted] = [lookAt(mountPoint), lookAt(child.location)]
-      if (!there || !wanted || there.isSymbolicLink() || wanted.isSymbolicLink() || there.isDirectory() !== wanted.isDirectory()) return []
-      return this.#layersOf(child).filter((layer) => layer.location !== mountPoint)
+      if (this.#fixed.has(child.path) && path === varLog && !top.nodeMount?.readOnly) mkdirSync(mountPoint, { recursive: true })
+      if (!canMount(child.location, mountPoint)) return []
+      return this.#layersOf(child).filter((layer) => layer.location !== mountPoint || layer.nodeMount !== top.nodeMount)
     })
     return [top, ...below]
   }
