@@ -2,8 +2,8 @@
 import { CodedError } from '../../base/errors.js'
 import { isAtOrBelow, type NodeMount } from '../../base/node-mappings.js'
 
-/** HOST_PATH may contain colons, as on Windows. */
-const pattern = /^(.+):(\/[^:]*?)(?::([^:@/]+))?(?:@([^/@]+)(?<!:r[ow]|[:,]rslave|,r[ow]))?$/s
+/** HOST_PATH may contain colons, as on Windows. k3d's `@server:0` is read as a node's name, for the error. */
+const pattern = /^(.+):(\/[^:]*?)(?::([a-z,]+))?(?:@([^/@:]+(?::[\d*]+)?))?$/is
 const kubeletPaths = ['/var/lib/kubelet', '/var/log/pods', '/var/log/containers']
 const seccompPath = '/var/lib/kubelet/seccomp'
 /** Where kind and k3s keep the volumes of their default StorageClass. */
@@ -41,6 +41,7 @@ function obstacleTo(mount: NodeMount, nodeNames: readonly string[]): string | un
   const { hostPath, nodePath, node, readOnly } = mount
   const ofKubelet = kubeletPaths.find((path) => isAtOrBelow(nodePath, path))
   if (node && !nodeNames.includes(node)) return `"${node}" is not among the cluster's nodes: ${nodeNames.join(', ')}`
+  if (!node && nodeNames.some((name) => nodePath.endsWith(`@${name}`))) return '@NODE must come after the options'
   if (nodePath === '/') return "a node's root cannot be replaced"
   if (isKernelPath(nodePath) && hostPath.replace(/\/$/, '') !== nodePath) return '/proc and /sys belong to the kernel'
   if (ofKubelet && !isAtOrBelow(nodePath, seccompPath))
