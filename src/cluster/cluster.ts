@@ -122,9 +122,10 @@ function versionOf(options: ClusterOptions): KubernetesVersion {
 async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
   if (!saysComponents(options)) return settings
   const { componentSettings } = await import('./config/settings.js')
+  const { withNodeKubelets } = await import('./config/node-kubelets.js')
   const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
   const around = { read: readArgumentFile, simulated, controllers: controllerNames, kubernetesVersion: settings.kubernetesVersion }
-  return withComponents(settings, componentSettings(options, around))
+  return withComponents(settings, withNodeKubelets(componentSettings(options, around), options, settings))
 }
 
 function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>, isOfHunt: boolean): Cluster {

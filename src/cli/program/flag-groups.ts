@@ -11,7 +11,8 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Common options:': 'name nodes runtime addons kubernetes-version manifests kubeconfig config detach ephemeral',
     'Output:': 'json quiet verbose help',
     'Running in Docker or Podman:': 'in base-image',
-    'Nodes and pods:': 'node-names node-label node-taint node-mount skip-nodes stand-ins container-runtime-endpoint',
+    'Nodes and pods:':
+      'node-names node-label node-taint node-capacity node-kubelet-arg node-mount skip-nodes stand-ins container-runtime-endpoint',
     'Networking:': 'publish host port advertise-address tls-san context-name host-loopback-port',
     'Registries:': 'registry-mirror insecure-registry',
     'Starting and stopping:': 'start-timeout stop-grace-period forget',

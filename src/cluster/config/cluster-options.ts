@@ -193,6 +193,21 @@ export const clusterOptions = {
     format: 'nodeMounts',
     help: 'Show a folder or file at another path on the nodes; append :ro for read-only, @NODE for one node (repeatable)',
   }),
+  /**
+   * Sizes of all nodes or of one, each as '[NODE:]RESOURCE=QUANTITY', such as 'cpu=4' or 'node-2:example.com/gpu=2'. Default: the
+   * machine's size, or 8 CPUs and 32 GiB with the 'sim' runtime. See docs/reference/node-resources.md.
+   */
+  nodeCapacity: option(texts, {
+    flag: '--node-capacity <[node:]name=amount>',
+    format: 'repeated',
+    help: 'Capacity of all nodes or of one, such as cpu=4 or node-2:memory=8Gi (repeatable)',
+  }),
+  /** Kubelet flags of single nodes, each as 'NODE:NAME=VALUE', such as 'node-2:max-pods=20'. Each replaces that flag of `kubelet`. */
+  nodeKubeletArgs: option(texts, {
+    flag: '--node-kubelet-arg <node:name=value>',
+    format: 'repeated',
+    help: 'Set a kubelet flag on one node (repeatable)',
+  }),
   /** Names of nodes that `nodes` covers but that are not started, such as `['node-2']`. `troupe up` sets it for nodes that were removed. */
   skipNodes: option(texts, {
     isOneOff: true,

@@ -1,12 +1,14 @@
 /** Converts the kubelet's flags and KubeletConfiguration file to the settings of src/node/kubelet/config.ts. */
 import { parseInterval } from '../../api/meta/duration.js'
 import { Quantity } from '../../api/meta/quantity.js'
+import { parseIp } from '../../api/validation/ip.js'
 import { besideFile } from '../../base/host-paths.js'
 import { anyObject, anything, convert, list, object, oneOf, required, string, wholeNumber } from '../../base/schema.js'
 import { nullable, type ReadFile, readConfiguration } from '../../flags/document.js'
 import { type KubeletValues, maxPids } from '../../flags/kubelet.js'
 import { refuse } from '../../flags/parse.js'
 import { GateReader } from './feature-gates.js'
+import { checkReserved, readThresholds } from './node-resources.js'
 
 interface TaintSettings {
   readonly key: string
@@ -16,6 +18,10 @@ interface TaintSettings {
 
 export interface KubeletSettings {
   readonly maxPods?: number
+  readonly podsPerCore?: number
+  readonly capacity?: Readonly<Record<string, string>>
+  readonly systemReserved?: Readonly<Record<string, string>>
+  readonly kubeReserved?: Readonly<Record<string, string>>
   readonly podPidsLimit?: number
   readonly logFileBytesMax?: number
   readonly logFilesMax?: number
@@ -49,7 +55,11 @@ function logSizeOf(text: string, fail: (problem: string) => never): number {
 const fileSchema = object({
   containerLogMaxSize: convert(string, logSizeOf),
   containerLogMaxFiles: wholeNumber(2),
-  maxPods: wholeNumber(),
+  // In the file, 0 stands for the default.
+  maxPods: convert(wholeNumber(), (count) => count || undefined),
+  podsPerCore: wholeNumber(),
+  systemReserved: nullable(stringMap),
+  kubeReserved: nullable(stringMap),
   podPidsLimit: convert(wholeNumber(-1), (limit, fail) => (limit > maxPids ? fail(`it must be at most ${maxPids}`) : limit)),
   registerWithTaints: list(object({ key: required(string), value: string, effect: required(oneOf(...effects)) })),
   clusterDNS: convert(list(string), (addresses, fail) => (addresses.length > 1 ? fail('it must have one address') : addresses)),
@@ -67,16 +77,26 @@ const fileSchema = object({
 export function kubeletSettings(values: KubeletValues, read: ReadFile, reader = new GateReader()): KubeletSettings {
   const { gates, ...file } =
     values.config === undefined ? {} : readKubeletConfiguration(values.config, read("kubelet's --config", values.config))
+  const settings = { ...file, ...flagSettings(values), ...reader.read('kubelet', { ...gates, ...values['feature-gates'] }) }
+  if (settings.clusterDns && !parseIp(settings.clusterDns))
+    refuse('cluster-dns', `kubelet's --cluster-dns or clusterDNS is "${settings.clusterDns}", it must be an IP address`)
+  return settings
+}
+
+/** The settings of all flags but --config and --feature-gates. Throws 'InvalidOption'. */
+export function flagSettings(values: KubeletValues): KubeletSettings {
   const dns = values['cluster-dns']
   if (dns && dns.length > 1) refuse('cluster-dns', `kubelet's --cluster-dns has ${dns.length} addresses, it must have one`)
   const { 'container-log-max-size': logSize, 'container-log-max-files': logFilesMax } = values
   const refuseSize = (problem: string): never =>
     refuse('container-log-max-size', `kubelet's --container-log-max-size is "${logSize}", ${problem}`)
   return {
-    ...file,
     ...(logSize === undefined ? {} : { logFileBytesMax: logSizeOf(logSize, refuseSize) }),
     ...(logFilesMax === undefined ? {} : { logFilesMax }),
     ...(values['max-pods'] === undefined ? {} : { maxPods: values['max-pods'] }),
+    ...(values['pods-per-core'] === undefined ? {} : { podsPerCore: values['pods-per-core'] }),
+    ...(values['system-reserved'] ? { systemReserved: checkReserved("kubelet's --system-reserved", values['system-reserved']) } : {}),
+    ...(values['kube-reserved'] ? { kubeReserved: checkReserved("kubelet's --kube-reserved", values['kube-reserved']) } : {}),
     ...(values['pod-max-pids'] === undefined ? {} : { podPidsLimit: values['pod-max-pids'] }),
     ...(values['node-labels'] ? { labels: checkLabels(values['node-labels']) } : {}),
     ...(values['register-with-taints'] ? { taints: values['register-with-taints'].map(readTaint) } : {}),
@@ -88,7 +108,6 @@ export function kubeletSettings(values: KubeletValues, read: ReadFile, reader = 
     ...(values['allowed-unsafe-sysctls']
       ? { allowedUnsafeSysctls: checkSysctls("kubelet's --allowed-unsafe-sysctls", values['allowed-unsafe-sysctls']) }
       : {}),
-    ...reader.read('kubelet', { ...gates, ...values['feature-gates'] }),
   }
 }
 
@@ -137,27 +156,18 @@ function readKubeletConfiguration(file: string, text: string): KubeletSettings &
   const maxRestartDelayMs = fields.crashLoopBackOff?.maxContainerRestartPeriod
   const thresholds = Object.entries(fields.evictionHard ?? {}).map((pair) => pair.join('<'))
   const sysctls = fields.allowedUnsafeSysctls ?? []
-  const { podPidsLimit, containerLogMaxSize: logFileBytesMax, containerLogMaxFiles: logFilesMax } = fields
-  const limits = { maxPods, podPidsLimit, logFileBytesMax, logFilesMax }
+  const { podsPerCore, podPidsLimit, containerLogMaxSize: logFileBytesMax, containerLogMaxFiles: logFilesMax } = fields
+  const limits = { maxPods, podsPerCore, podPidsLimit, logFileBytesMax, logFilesMax }
   const plain = Object.entries({ ...limits, taints, clusterDns, clusterDomain, providerId, gates, maxRestartDelayMs })
   return {
     ...Object.fromEntries(plain.filter(([, value]) => value !== undefined)),
     // As upstream, a relative path starts at the configuration file's directory.
     ...(path ? { staticPodPath: besideFile(file, path) } : {}),
+    ...(fields.systemReserved ? { systemReserved: checkReserved(`systemReserved in ${file}`, fields.systemReserved) } : {}),
+    ...(fields.kubeReserved ? { kubeReserved: checkReserved(`kubeReserved in ${file}`, fields.kubeReserved) } : {}),
     ...(thresholds.length ? { evictionHard: readThresholds(`evictionHard in ${file}`, thresholds) } : {}),
     ...(sysctls.length ? { allowedUnsafeSysctls: checkSysctls(`allowedUnsafeSysctls in ${file}`, sysctls) } : {}),
   }
-}
-
-function readThresholds(source: string, texts: readonly string[]): Record<string, string> {
-  const read = (text: string): [string, string] => {
-    const [, signal, amount] =
-      /^((?:memory|nodefs)\.available)<(100%|\d\d?(?:\.\d+)?%|\d+(?:\.\d+)?(?:[KMGTP]i|[kMGTP])?)$/.exec(text) ?? []
-    if (!signal || !amount)
-      refuse(source, `${source} has "${text}", expected memory.available<N or nodefs.available<N, where N is a quantity or a percentage`)
-    return [signal, amount]
-  }
-  return Object.fromEntries(texts.map(read))
 }
 
 /** A sysctl that belongs to no namespace would change the whole machine. */

@@ -1,4 +1,4 @@
-/** The labels and taints of single nodes: the options `nodeLabels` and `nodeTaints`. */
+/** The options that name single nodes, and the labels and taints that they give. */
 import type { Taint } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
 import type { ClusterOptions } from './cluster-options.js'
@@ -16,23 +16,28 @@ export function taintOf(taint: Taint | string): Taint {
   return { key, ...(value && { value }), effect } as Taint
 }
 
-/** The syntax of each option's items. A pattern captures the node's name, and then its label or taint. */
+/** The syntax of each option's items. A pattern captures the node's name, and then its setting. */
 const itemForms = {
   nodeLabels: { syntax: 'NODE:KEY=VALUE', pattern: /^([^:=]+):([^=]+=[^=]*)$/ },
   nodeTaints: { syntax: 'NODE:KEY[=VALUE]:EFFECT', pattern: /^([^:=]+):([^:=][^:]*:\w+)$/ },
+  nodeCapacity: { syntax: '[NODE:]RESOURCE=QUANTITY', pattern: /^(?:([^:=]+):)?([^:=]+=[^=]*)$/ },
+  nodeKubeletArgs: { syntax: 'NODE:NAME=VALUE', pattern: /^([^:=]+):(.+)$/ },
 }
 
+/** The key of the items that name no node. */
+export const allNodes = ''
+
 /** Groups an option's items by node: 'node-2:tier=db' becomes 'tier=db' under 'node-2'. Throws 'InvalidOption'. */
-function itemsByNode(options: ClusterOptions, option: keyof typeof itemForms, nodeNames: readonly string[]): Map<string, string[]> {
+export function itemsByNode(options: ClusterOptions, option: keyof typeof itemForms, nodeNames: readonly string[]): Map<string, string[]> {
   const { syntax, pattern } = itemForms[option]
   const byNode = new Map<string, string[]>()
   for (const item of options[option] ?? []) {
     const invalid = (problem: string): CodedError =>
       new CodedError('InvalidOption', `Cannot start a cluster: ${option} has "${item}", ${problem}`, { details: { option } })
-    const [, node, labelOrTaint] = pattern.exec(item) ?? []
-    if (!node || !labelOrTaint) throw invalid(`it must be ${syntax}`)
-    if (!nodeNames.includes(node)) throw invalid(`but "${node}" is not among the cluster's ${nodeNames.length} nodes`)
-    byNode.set(node, [...(byNode.get(node) ?? []), labelOrTaint])
+    const [, node = allNodes, setting] = pattern.exec(item) ?? []
+    if (!setting) throw invalid(`it must be ${syntax}`)
+    if (node !== allNodes && !nodeNames.includes(node)) throw invalid(`but "${node}" is not among the cluster's ${nodeNames.length} nodes`)
+    byNode.set(node, [...(byNode.get(node) ?? []), setting])
   }
   return byNode
 }

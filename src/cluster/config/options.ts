@@ -8,7 +8,6 @@ import { limits } from '../../base/limits.js'
 import type { NodeMount, PublishedPort } from '../../base/node-mappings.js'
 import { integer, matches, type Schema } from '../../base/schema.js'
 import type { ElectionSettings } from '../../client/leadership.js'
-import type { ComponentArguments } from '../../flags/catalog.js'
 import type { StandInsConfig } from '../../stand-ins/config.js'
 import { type ClusterOptions, clusterOptions, type ExternalEtcd } from './cluster-options.js'
 import type { KubeletSettings } from './kubelet-settings.js'
@@ -138,6 +137,8 @@ export interface ComponentSettings {
   readonly workers: Readonly<Record<string, number>>
   readonly scheduler: SchedulerSettings
   readonly kubelet: KubeletSettings
+  /** What single nodes have in place of those settings, by node name. */
+  readonly nodeKubelets?: Readonly<Record<string, KubeletSettings>>
   /** Leader election settings, by upstream's component name. */
   readonly elections?: Readonly<Record<string, ElectionSettings>>
 }
@@ -284,8 +285,9 @@ function nodeSettings(name: string, number: number, simulated: boolean): NodeSet
   return { name, podCidr: `10.${244 + (number >> 8)}.${number & 255}.0/24`, ip: `172.30.${host >> 8}.${host & 255}` }
 }
 
-/** Whether any component flag is set, or any component is disabled. */
-export function saysComponents(options: ComponentArguments): boolean {
+/** Whether any component flag or node size is set, or any component is disabled. */
+export function saysComponents(options: ClusterOptions): boolean {
+  if (options.nodeCapacity?.length || options.nodeKubeletArgs?.length) return true
   const { kubeApiServer, kubeControllerManager, kubeScheduler, kubelet, kubeProxy, disable = [] } = options
   return disable.length > 0 || [kubeApiServer, kubeControllerManager, kubeScheduler, kubelet, kubeProxy].some((one) => one !== undefined)
 }
@@ -294,7 +296,8 @@ export function saysComponents(options: ComponentArguments): boolean {
 export function withComponents(settings: ClusterSettings, components: ComponentSettings): ClusterSettings {
   if (components.apiServer.secondaryServiceCidr && settings.runtime !== 'sim')
     refuse('runtime', settings.runtime, "sim when kube-apiserver's --service-cluster-ip-range has an IPv6 range")
-  if (settings.runtime === 'sim' && (components.kubelet.logFileBytesMax ?? components.kubelet.logFilesMax) !== undefined)
+  const kubelets = [components.kubelet, ...Object.values(components.nodeKubelets ?? {})]
+  if (settings.runtime === 'sim' && kubelets.some((kubelet) => (kubelet.logFileBytesMax ?? kubelet.logFilesMax) !== undefined))
     refuse(
       'runtime',
       settings.runtime,

@@ -166,7 +166,8 @@ export class NodePool {
     const tree = withPlacement(topology(settings, environment), settings, options)
     const nodes = tree.children.find((child) => child.type === 'supervisor' && child.name === 'nodes') as SupervisorSpec
     const spec = nodes.children.at(-1) as SupervisorSpec
-    const children = spec.children.map((child) => (child.type === 'worker' ? extendConfig(child, 'kubelet', () => kubelet ?? {}) : child))
+    const own = kubelet && { ...kubelet, capacity: { ...settings.components?.kubelet.capacity, ...kubelet.capacity } }
+    const children = spec.children.map((child) => (child.type === 'worker' ? extendConfig(child, 'kubelet', () => own ?? {}) : child))
     return { ...spec, children }
   }
 

@@ -18,6 +18,7 @@ import { InjectedFaults } from './injected-faults.js'
 import { Keyspace } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import { NodePool } from './node-pool.js'
+import { applyNodeSizes } from './node-sizes.js'
 import { createNodes } from './nodes.js'
 import type { CallOptions, ManifestSource } from './options.js'
 import { createPods } from './pods.js'
@@ -47,6 +48,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
   await pool.resume()
+  await connection.call('size the nodes', atStart, (signal) => applyNodeSizes(cluster, connection, pool, signal))
   await connection.call('label and taint the nodes', atStart, (signal) => configureNodes(cluster, connection, signal))
   const cloud = await createCloud(cluster, { connection, pool, settings, clock })
   cluster.nodeControl.usePool(pool)

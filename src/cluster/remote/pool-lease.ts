@@ -20,6 +20,8 @@ const portableOptions: readonly string[] = [
     'nodeNames',
     'nodeLabels',
     'nodeTaints',
+    'nodeCapacity',
+    'nodeKubeletArgs',
     'skipNodes',
     'runtime',
     'apiServers',

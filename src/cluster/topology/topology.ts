@@ -263,6 +263,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environme
             ...(settings.standIns ? { standIns: settings.standIns } : {}),
             ...(hasZeroTtl ? { annotations: { [nodeTtlAnnotation]: '0' } } : {}),
             ...components?.kubelet,
+            ...components?.nodeKubelets?.[node.name],
             ...(own ? { labels: kubeletLabelsOf(own.labels, components?.kubelet.labels) } : {}),
           }),
         ]

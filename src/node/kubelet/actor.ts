@@ -21,6 +21,7 @@ import type { ResetPhase } from '../../kernel/resets.js'
 import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, ipv4Range } from '../network/ipam.js'
 import type { Runtime, RuntimeEvent, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
+import { capacityOf, reservationProblem } from './allocatable.js'
 import { Attachments } from './attachments.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
 import type { CsiHost } from './csi/host.js'
@@ -43,7 +44,7 @@ import { isStaticPod, type PodState } from './pod-state.js'
 import type { PodWorker } from './pod-worker.js'
 import { powerOff } from './power-off.js'
 import type { Prober } from './probes.js'
-import type { KubeletProtocol } from './protocol.js'
+import type { KubeletProtocol, SizeReport } from './protocol.js'
 import { RetainedLogs } from './retained-logs.js'
 import { type KubeletInstance, type Listen, withServer } from './server.js'
 import { shutDownPods } from './shutdown.js'
@@ -201,6 +202,7 @@ class Kubelet {
           running: (await runtime.list()).containers.flatMap(({ id, state }) => (state.type === 'running' ? id : [])),
           isHeld: this.#manager?.isHeld === true,
         }),
+        sizeReport: () => this.#sizeReport(),
         changeContainer: async ({ podUid, id, change }) => ({ changed: this.#manager?.workers.get(podUid)?.change(id, change) ?? false }),
       },
       streams: kubeletStreams(streamParts),
@@ -218,6 +220,13 @@ class Kubelet {
     return this.#workers().map(({ state }) => state)
   }
 
+  async #sizeReport(): Promise<SizeReport> {
+    const { config, context, runtime } = this.#parts
+    await this.#registration.registered
+    const { info } = await untilListed(context, runtime)
+    return { resources: Object.keys(capacityOf(config, info)), problem: reservationProblem(config, info) }
+  }
+
   #onRuntimeEvent(event: RuntimeEvent): void {
     if (event.type === 'container') return this.#manager?.workers.get(event.container.podUid)?.observe(event.container)
     this.#registration.refresh()
@@ -233,6 +242,7 @@ class Kubelet {
     recorder.event(nodeReference(config), 'Normal', 'Starting', 'Starting kubelet.')
     const listed = await untilListed(context, runtime)
     if (this.#isOff) return
+    reportReservations(parts, listed.info)
     this.#manager = new PodManager({ parts, ...listed, admit: this.#eviction.admit, rereadNode: this.#registration.reread })
     this.#staticPods = createStaticPods(parts, this.#manager, this.#readManifests)
     if (this.#serviceInformer) await unlessStopped(this.#serviceInformer.synced(), context)
@@ -342,6 +352,14 @@ class Kubelet {
     this.#parts.runtime.close()
     await this.#parts.hostPorts.terminate()
   }
+}
+
+/** A cluster refuses to start with this problem, but a node that is added or joins can have it. */
+function reportReservations({ context, config, recorder }: KubeletParts, info: RuntimeInfo): void {
+  const problem = reservationProblem(config, info)
+  if (!problem) return
+  context.problem?.('allocatable', problem)
+  recorder.event(nodeReference(config), 'Warning', 'InvalidNodeAllocatable', problem)
 }
 
 /** Returns a pod's entry in the actor's inspect() output. */

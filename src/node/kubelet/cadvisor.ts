@@ -1,7 +1,9 @@
 /** /metrics/cadvisor, with the series names and labels of cAdvisor's metrics/prometheus.go. What is not measured has no series. */
+import { Quantity } from '../../api/meta/quantity.js'
 import { createMetrics, type Labels, type Metrics } from '../../base/metrics.js'
 import { qualifiedImage } from '../runtime/images.js'
 import type { ContainerMeasurement, Counters, DiskCounters, Traffic } from '../runtime/measurements.js'
+import { capacityOf } from './allocatable.js'
 import type { KubeletParts } from './parts.js'
 import { runtimeResources, withPodLimits } from './pod-resources.js'
 import type { PodState } from './pod-state.js'
@@ -76,8 +78,9 @@ export async function cadvisorMetrics(parts: KubeletParts, node: NodeUsage): Pro
   const now = runtime.now?.() ?? node.at
   const metrics = createMetrics()
   const machine = { boot_id: info.bootId, machine_id: info.machineId, system_uuid: '' }
-  metrics.gauge('machine_cpu_cores', 'Number of logical CPU cores').set(info.cpus, machine)
-  metrics.gauge('machine_memory_bytes', 'Installed memory').set(info.memoryBytes, machine)
+  const capacity = capacityOf(config, info)
+  metrics.gauge('machine_cpu_cores', 'Number of logical CPU cores').set(Quantity.parse(capacity['cpu'] ?? 0).toNumber(), machine)
+  metrics.gauge('machine_memory_bytes', 'Installed memory').set(Quantity.parse(capacity['memory'] ?? 0).toNumber(), machine)
   const addDisk = (usedBytes: number | undefined, labels: Labels) => {
     if (!disk) return
     add(metrics, 'fs_usage_bytes', 'Bytes in use on the file system', usedBytes, { ...labels, device: disk.device })

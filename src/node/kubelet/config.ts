@@ -38,12 +38,17 @@ export interface KubeletConfig extends Versioned {
   readonly server?: KubeletServerConfig
   /** The maximum number of pods. Default 110. */
   readonly maxPods?: number
+  /** Lowers maxPods on a node with few CPUs. 0 means no such limit. */
+  readonly podsPerCore?: number
   /** The most processes and threads in a pod. 0 and -1 mean no limit. See pidsLimitOf() for the default. */
   readonly podPidsLimit?: number
   readonly logFileBytesMax?: number
   readonly logFilesMax?: number
   /** Overrides the capacity that the runtime reports. */
   readonly capacity?: Readonly<Record<string, string>>
+  /** Both are subtracted from the capacity, to give the allocatable resources. */
+  readonly systemReserved?: Readonly<Record<string, string>>
+  readonly kubeReserved?: Readonly<Record<string, string>>
   /** The node's spec.providerID. */
   readonly providerId?: string
   /** A pod manifest, or a directory of them, to run as static pods. */

@@ -1,10 +1,11 @@
 /**
  * The eviction manager (pkg/kubelet/eviction). It evicts pods that exceed their local storage limits and, where thresholds are
- * configured, one pod at a time while the machine is short of memory or disk space.
+ * configured, one pod at a time while the node or its machine is short of memory or disk space.
  */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import { type Rejection, toleratesTaint } from './admission.js'
+import { capacityOf, evictionSignals, reservedOf, thresholdOf } from './allocatable.js'
 import type { KubeletConfig } from './config.js'
 import type { KubeletParts } from './parts.js'
 import { logDirectory, podDirectory } from './pod-actions.js'
@@ -12,6 +13,7 @@ import { bytesOf, podLimits, podRequests } from './pod-resources.js'
 import { containerSpec, isStaticPod, type PodState, podReference } from './pod-state.js'
 import type { PodWorker } from './pod-worker.js'
 import { qosClassOf } from './status.js'
+import { type NodeUsage, UsageMeter } from './usage-meter.js'
 
 export interface EvictionManager {
   /** Measures usage once and evicts what has to go. */
@@ -33,6 +35,7 @@ const criticalPriority = 2_000_000_000
 
 export function createEvictionManager(parts: KubeletParts): EvictionManager {
   const { clock } = parts.context
+  const meter = new UsageMeter(parts, parts.pods)
   const lastSeen = new Map<string, number>()
   const pressure = () => [...lastSeen].filter(([, at]) => clock.monotonic() - at < transitionMs).map(([condition]) => condition)
   function evict(worker: PodWorker, message: string, disruption: boolean): void {
@@ -48,13 +51,14 @@ export function createEvictionManager(parts: KubeletParts): EvictionManager {
         if (message) evict(worker, message, false)
       }
       if (!parts.config.evictionHard) return
-      const found = shortages(parts.config.evictionHard, await parts.runtime.info())
+      const usage = parts.config.evictionHard['memory.available'] ? await meter.measure() : undefined
+      const found = shortages(parts.config, await parts.runtime.info(), usage?.memoryBytes ?? 0)
       for (const { condition } of found) lastSeen.set(condition, clock.monotonic())
       if (!found[0]) return
-      const victim = await chooseVictim(parts, workers.filter(isEvictable), found[0].resource)
+      const victim = await chooseVictim(parts, workers.filter(isEvictable), found[0].resource, usage)
       if (!victim) return
       evict(victim, found[0].message, true)
-      const labels = { eviction_signal: found[0].resource === 'memory' ? 'memory.available' : 'nodefs.available' }
+      const labels = { eviction_signal: evictionSignals[found[0].resource] }
       parts.context.metrics.counter('kubelet_evictions', 'Pods evicted under node pressure').add(1, labels)
     },
     admit(pod) {
@@ -115,16 +119,21 @@ export async function storageUsage(parts: KubeletParts, state: PodState) {
   }
 }
 
-function shortages(thresholds: NonNullable<KubeletConfig['evictionHard']>, info: RuntimeInfo): Shortage[] {
-  const signals = [
-    ['memory', 'MemoryPressure', thresholds['memory.available'], info.memoryBytes, info.availableMemoryBytes],
-    ['ephemeral-storage', 'DiskPressure', thresholds['nodefs.available'], info.ephemeralBytes, info.availableEphemeralBytes],
+/** A threshold applies to the machine, and to the part of the node that is not reserved (upstream's allocatableMemory.available). */
+function shortages(config: KubeletConfig, info: RuntimeInfo, podsMemoryBytes: number): Shortage[] {
+  const size = capacityOf(config, info)
+  const [memory, disk] = [bytesOf(size['memory']), bytesOf(size['ephemeral-storage'])]
+  const observations = [
+    ['memory', 'MemoryPressure', info.memoryBytes, info.availableMemoryBytes],
+    ['memory', 'MemoryPressure', memory, Math.max(0, memory - reservedOf(config, 'memory').toNumber() - podsMemoryBytes)],
+    ['ephemeral-storage', 'DiskPressure', info.ephemeralBytes, info.availableEphemeralBytes],
+    ['ephemeral-storage', 'DiskPressure', disk, disk],
   ] as const
-  return signals.flatMap(([resource, condition, threshold, capacity, available = capacity]) => {
-    // As upstream, 100% turns a threshold off.
-    const minimum = threshold?.endsWith('%') ? (capacity * (Number.parseFloat(threshold) % 100)) / 100 : bytesOf(threshold)
+  return observations.flatMap(([resource, condition, capacity, available]) => {
+    const threshold = thresholdOf(config, resource, capacity)
+    if (available === undefined || available >= threshold.toNumber()) return []
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${threshold}, available: ${Math.floor(available / 1024)}Ki. `
-    return available < minimum ? [{ resource, condition, message }] : []
+    return [{ resource, condition, message }]
   })
 }
 
@@ -133,14 +142,15 @@ async function chooseVictim(
   parts: KubeletParts,
   workers: readonly PodWorker[],
   resource: Shortage['resource'],
+  usage: NodeUsage | undefined,
 ): Promise<PodWorker | undefined> {
-  const stats = resource === 'memory' ? await parts.runtime.stats() : undefined
   const ranked = []
   for (const worker of workers) {
     const { pod } = worker.state
     const used =
-      stats?.reduce((sum, each) => sum + (each.podUid === worker.uid ? each.memoryBytes : 0), 0) ??
-      (await storageUsage(parts, worker.state)).total
+      resource === 'memory'
+        ? (usage?.pods.find(({ state }) => state === worker.state)?.memoryBytes ?? 0)
+        : (await storageUsage(parts, worker.state)).total
     ranked.push({ worker, priority: pod.spec?.priority ?? 0, excess: used - Number(podRequests(pod)[resource]?.value() ?? 0) })
   }
   return ranked.sort((a, b) => Number(b.excess > 0) - Number(a.excess > 0) || a.priority - b.priority || b.excess - a.excess)[0]?.worker

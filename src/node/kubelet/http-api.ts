@@ -1,9 +1,10 @@
 /** The read-only paths of the kubelet API (pkg/kubelet/server). Logs, exec and port-forward are streams (protocol.ts). */
+import { formatDuration } from '../../api/meta/duration.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { metricsContentType } from '../../base/metrics.js'
 import { cadvisorMetrics } from './cadvisor.js'
-import { logLimitsOf, pidsLimitOf } from './config.js'
+import { type KubeletConfig, logLimitsOf, pidsLimitOf } from './config.js'
 import { nodeLogs } from './node-logs.js'
 import { podMetrics, probeMetrics } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
@@ -41,24 +42,8 @@ export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWo
         return json(listOf(pods()))
       case '/runningpods':
         return json(listOf(running()))
-      case '/configz': {
-        const { node, runtime, podCidr, maxPods = 110, clusterDomain = 'cluster.local', gatesOn = [], gatesOff } = config
-        const podPidsLimit = pidsLimitOf(config) ?? -1
-        return json({
-          kubeletconfig: {
-            node,
-            runtime,
-            podCIDR: podCidr,
-            maxPods,
-            podPidsLimit,
-            containerLogMaxSize: String(Quantity.of(logLimitsOf(config).fileBytesMax, 'BinarySI')),
-            containerLogMaxFiles: logLimitsOf(config).filesMax,
-            clusterDomain,
-            featureGates: gatesOn,
-            featureGatesOff: gatesOff,
-          },
-        })
-      }
+      case '/configz':
+        return json({ kubeletconfig: configurationOf(config) })
       case '/metrics':
         return ok(metricsContentType, context.metrics.text() + (await podMetrics(parts, workers())))
       case '/metrics/probes':
@@ -74,6 +59,26 @@ export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWo
       default:
         return notFound
     }
+  }
+}
+
+/** The settings in effect, under the names of a KubeletConfiguration. */
+function configurationOf(config: KubeletConfig): object {
+  const { node, runtime, maxPods = 110, clusterDomain = 'cluster.local', maxRestartDelayMs = 300_000 } = config
+  const { podsPerCore, systemReserved, kubeReserved, evictionHard, staticPodPath, allowedUnsafeSysctls } = config
+  return {
+    ...{ node, runtime, maxPods, clusterDomain },
+    ...{ podsPerCore, systemReserved, kubeReserved, evictionHard, staticPodPath, allowedUnsafeSysctls },
+    podCIDR: config.podCidr,
+    providerID: config.providerId,
+    clusterDNS: config.clusterDns && [config.clusterDns],
+    registerWithTaints: config.taints,
+    podPidsLimit: pidsLimitOf(config) ?? -1,
+    containerLogMaxSize: String(Quantity.of(logLimitsOf(config).fileBytesMax, 'BinarySI')),
+    containerLogMaxFiles: logLimitsOf(config).filesMax,
+    crashLoopBackOff: { maxContainerRestartPeriod: formatDuration(maxRestartDelayMs) },
+    featureGates: config.gatesOn ?? [],
+    featureGatesOff: config.gatesOff,
   }
 }
 

@@ -2,12 +2,12 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { transportAnnotation } from '../../api/meta/joined-nodes.js'
-import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { getOwn } from '../../base/records.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
+import { allocatableOf, capacityOf } from './allocatable.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'
 
@@ -102,7 +102,7 @@ export function nodeStatus(
     ],
     capacity,
     // Extended resources that someone has added to the capacity become allocatable.
-    allocatable: { ...previous?.capacity, ...capacity },
+    allocatable: { ...previous?.capacity, ...allocatableOf(config, capacity) },
     ...(declaredFeatures.length > 0 ? { declaredFeatures } : {}),
     ...(info ? runtimeFeatures(info, config) : {}),
     ...(images ? { images } : {}),
@@ -168,15 +168,4 @@ function contains(actual: unknown, wanted: unknown): boolean {
   const fields = (actual ?? {}) as Record<string, unknown>
   if (Array.isArray(wanted) && wanted.length !== (fields['length'] ?? 0)) return false
   return Object.entries(wanted).every(([key, value]) => contains(fields[key], value))
-}
-
-function capacityOf(config: KubeletConfig, info: RuntimeInfo | undefined): Record<string, string> {
-  const ki = (bytes: number) => Quantity.of(BigInt(Math.floor(bytes / 1024)) * 1024n, 'BinarySI').toString()
-  return {
-    cpu: String(info?.cpus ?? 1),
-    'ephemeral-storage': ki(info?.ephemeralBytes ?? 0),
-    memory: ki(info?.memoryBytes ?? 0),
-    pods: String(config.maxPods ?? 110),
-    ...Object.fromEntries(Object.entries(config.capacity ?? {}).map(([name, text]) => [name, Quantity.parse(text).toString()])),
-  }
 }

@@ -11,6 +11,8 @@ export interface KubeletProtocol extends KubeletApiProtocol {
       params: { readonly podUid?: string | undefined; readonly ids: readonly string[] }
       result: { readonly killed: number }
     }
+    /** Returns once this kubelet has reported its node's status. */
+    sizeReport: { params: Record<never, never>; result: SizeReport }
     resetReport: { params: Record<never, never>; result: ResetReport }
     /** Changes a container of a simulated node. `changed` is false unless it is running, and for readiness also started. */
     changeContainer: {
@@ -22,6 +24,13 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     /** Kills all containers without reporting it, as in power-off.ts. The caller then stops the kubelet. Throws 'PowerOffFailed'. */
     powerOff: { params: { readonly losesUnsynced: boolean }; result: { readonly volumesCut: number } }
   }
+}
+
+export interface SizeReport {
+  /** The resources whose capacity comes from the machine or the configuration. */
+  readonly resources: readonly string[]
+  /** Present if the reservations exceed the capacity. */
+  readonly problem: string | undefined
 }
 
 /** What a reset needs to know before it rewrites the node's pods. */

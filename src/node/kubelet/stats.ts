@@ -3,9 +3,11 @@
 import { createMetrics, type Labels, type Metrics } from '../../base/metrics.js'
 import { formatTime } from '../../client/time.js'
 import type { ContainerMeasurement, InterfaceCounters } from '../runtime/measurements.js'
+import { capacityOf } from './allocatable.js'
 import { storageUsage } from './eviction.js'
 import { claimUsage } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
+import { bytesOf } from './pod-resources.js'
 import type { PodWorker } from './pod-worker.js'
 import type { ContainerUsage, NodeUsage, PodUsage, Usage } from './usage-meter.js'
 
@@ -82,6 +84,7 @@ export async function statsSummary(parts: KubeletParts, node: NodeUsage, workers
       process_stats: processStats(measured),
     }
   }
+  const unusedBytes = Math.max(0, bytesOf(capacityOf(config, info)['memory']) - node.memoryBytes)
   const startTime = formatTime(node.startedAt)
   const { inodes, inodesFree, inodesUsed } = nodeDisk ?? {}
   return {
@@ -89,7 +92,7 @@ export async function statsSummary(parts: KubeletParts, node: NodeUsage, workers
       nodeName: config.node,
       systemContainers: [{ name: 'pods', startTime, ...cpuAndMemory(node) }],
       startTime,
-      ...cpuAndMemory(node, { availableBytes: info.availableMemoryBytes ?? Math.max(0, info.memoryBytes - node.memoryBytes) }),
+      ...cpuAndMemory(node, { availableBytes: Math.min(unusedBytes, info.availableMemoryBytes ?? unusedBytes) }),
       fs: isFull ? { ...disk(capacityBytes - availableBytes), inodes, inodesFree, inodesUsed } : undefined,
     },
     pods: await Promise.all(node.pods.map(podStats)),

@@ -153,6 +153,33 @@ t.test('memory pressure evicts the pod of lowest priority and rejects BestEffort
   t.equal(status('high').phase, 'Running')
 })
 
+t.test('reservations and thresholds lower the allocatable resources, in one status write', async (t) => {
+  const settings = kubeletSettings({
+    'system-reserved': { cpu: '500m', memory: '1Gi' },
+    'kube-reserved': { cpu: '1', memory: '100M' },
+    'eviction-hard': ['memory.available<0.1Gi', 'nodefs.available<10%', 'imagefs.available<0%'],
+  })
+  const { harness, api, add } = await startNode(t, settings)
+  await harness.run(60_000)
+  const allocatable = { cpu: '6500m', memory: '33078622361600m', 'ephemeral-storage': '96636764k', pods: '110' }
+  t.strictSame(api.get('nodes', 'n1').status.allocatable, allocatable)
+  t.equal(api.writes.filter((write) => write.includes('nodes/status')).length, 1)
+  t.equal((await add('large', { resources: { requests: { cpu: '7' } } })).reason, 'OutOfcpu')
+})
+
+t.test('pods are evicted when they use more than the allocatable memory of a sized node', async (t) => {
+  const config = { capacity: { memory: '64Gi' }, systemReserved: { memory: '20Gi' }, evictionHard: { 'memory.available': '40Gi' } }
+  const { harness, api, status } = await startNode(t, config)
+  const use = (name: string, memory: string) => {
+    const metadata = { name, namespace: 'default', annotations: { 'troupe.dev/memory-usage': memory } }
+    api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'n1', containers: [{ name: 'c', image: 'app' }] } })
+    return harness.run(30_000)
+  }
+  await use('small', '2Gi')
+  await use('large', '3Gi')
+  t.strictSame([status('small').phase, status('large').reason], ['Running', 'Evicted'])
+})
+
 t.test('kubelet configuration is read and checked', async (t) => {
   const read = (fields: Loose) =>
     kubeletSettings({ config: '/etc/k/config' }, () =>
