@@ -15,7 +15,7 @@ export interface Schema<T> {
   readonly implementation: { readonly '~types'?: { readonly output: T } | undefined }
 }
 
-type Output<S> = S extends Schema<infer T> ? T : never
+export type Output<S> = S extends Schema<infer T> ? T : never
 export type FieldSchemas = Readonly<Record<string, Schema<unknown>>>
 type IsRequired = { readonly required: true }
 export type ObjectOf<F> = { [K in keyof F as F[K] extends IsRequired ? K : never]: Output<F[K]> } & {

@@ -33,13 +33,19 @@ async function openLog(path: string): Promise<number> {
   }
 }
 
-/** Runs this command again in its own session. Resolves when its cluster is up, or with an exit code after printing why it is not. */
-export async function startDetached(name: string, logPath: string): Promise<Registration | number> {
+/**
+ * Runs this command again in its own session, with `input` on its standard input. Resolves when its cluster is up, or with an exit code
+ * after printing why it is not.
+ */
+export async function startDetached(name: string, logPath: string, input?: string): Promise<Registration | number> {
   const log = await openLog(logPath)
   const { signal } = onInterrupt()
   const env = { ...allocation, ...process.env, [detachedVariable]: '1' }
-  const child = spawn(process.execPath, process.argv.slice(1), { detached: true, stdio: ['ignore', log, log, 'ipc'], env })
+  const stdin = input === undefined ? 'ignore' : 'pipe'
+  const child = spawn(process.execPath, process.argv.slice(1), { detached: true, stdio: [stdin, log, log, 'ipc'], env })
   closeSync(log)
+  // If the process ends before it has read this, its exit is reported below.
+  child.stdin?.on('error', () => {}).end(input)
   signal.addEventListener('abort', () => child.kill('SIGTERM'))
   let exitCode: number | undefined
   let cause: string | undefined
@@ -74,9 +80,12 @@ export interface Launcher {
   failed(cause: string): Promise<void>
 }
 
+/** True only until launcherOfThisProcess() is called. */
+export const isBackgroundProcess = (): boolean => process.env[detachedVariable] !== undefined
+
 /** Undefined unless this is the background process. A launcher that dies during the start takes this process with it. */
 export function launcherOfThisProcess(): Launcher | undefined {
-  if (process.env[detachedVariable] === undefined) return undefined
+  if (!isBackgroundProcess()) return undefined
   delete process.env[detachedVariable]
   // A log that cannot be written must not end the cluster.
   for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {})

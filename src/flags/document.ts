@@ -1,5 +1,5 @@
 /** Reads YAML configuration files strictly. An unknown field, a value of the wrong type or a wrong kind is an error that has its path. */
-import { parseYamlDocuments } from '../api/codec/yaml.js'
+import { parseYamlDocuments, type YamlRules } from '../api/codec/yaml.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import {
   anyObject,
@@ -42,10 +42,10 @@ function describe(problem: Problem): string {
   return `${found}it ${problem.message}`
 }
 
-function firstDocument(file: string, text: string, allowsMore: boolean): Fields {
+function firstDocument(file: string, text: string, allowsMore: boolean, rules: YamlRules = 'specification'): Fields {
   let documents: ReturnType<typeof parseYamlDocuments>
   try {
-    documents = parseYamlDocuments(text, 'specification')
+    documents = parseYamlDocuments(text, rules)
   } catch (error) {
     throw error instanceof CodedError ? error : fileError(file, messageOf(error))
   }
@@ -56,7 +56,7 @@ function firstDocument(file: string, text: string, allowsMore: boolean): Fields 
 }
 
 /** The fields of a file with one document. An empty file has none. Throws 'FileUnusable'. */
-export const readDocument = (file: string, text: string): Fields => firstDocument(file, text, false)
+export const readDocument = (file: string, text: string, rules?: YamlRules): Fields => firstDocument(file, text, false, rules)
 
 interface Header {
   readonly apiVersions: readonly string[]
@@ -80,9 +80,11 @@ export function readConfiguration<T>(file: string, text: string, header: Header,
 /** A field that may be left without a value. */
 export const nullable = <T>(schema: Schema<T>): Schema<T> => unsetBy([null], schema)
 
-/** An object whose optional fields may be left without a value, as in a Go struct. */
-export function struct<F extends FieldSchemas>(fields: F): Schema<ObjectOf<F>> {
-  return object(Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field.required ? field : nullable(field)])) as F)
+/** An object whose optional fields may be left without a value, as in a Go struct. `unset` lists the values that count as none. */
+export function struct<F extends FieldSchemas>(fields: F, unset: readonly unknown[] = [null]): Schema<ObjectOf<F>> {
+  return object(
+    Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field.required ? field : unsetBy(unset, field)])) as F,
+  )
 }
 
 /** Decodes to a string with one character per byte. */

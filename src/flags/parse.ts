@@ -1,15 +1,19 @@
 /** Parses and validates component flags. An error names the flag, and for an unknown flag suggests the nearest known one. */
 
 import { parseInterval } from '../api/meta/duration.js'
-import { CodedError } from '../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import { nearest } from '../base/nearest.js'
 import { isRecord } from '../base/records.js'
 import type { Component, FlagValues, SupportedFlag, ValuesOf } from './flag.js'
 
 /** Throws code 'InvalidOption', details {option}. */
 export function refuse(option: string, text: string): never {
-  throw new CodedError('InvalidOption', `Cannot start a cluster: ${text}`, { details: { option } })
+  throw new CodedError('InvalidOption', `Cannot start a cluster: ${text}`, { cause: text, details: { option } })
 }
+
+/** The text that refuse() was given, or the message of another error. */
+export const reasonOf = (error: unknown): string =>
+  error instanceof Error && typeof error.cause === 'string' ? error.cause : messageOf(error)
 
 /**
  * Splits 'NAME=VALUE' arguments as k3s does: leading dashes are optional, and a name alone means 'true'. If a flag is repeated, lists and
@@ -58,7 +62,7 @@ function checkFixedOrUnsupported(component: Component, name: string, value: unkn
   refuse(flag, `${component.name} has no flag --${name}${hint}`)
 }
 
-function namesOf({ acts, agrees, refused }: Component): string[] {
+export function namesOf({ acts, agrees, refused }: Component): string[] {
   return [...Object.keys(acts), ...Object.keys(agrees), ...Object.keys(refused)]
 }
 

@@ -314,6 +314,7 @@ export const packages: Readonly<Record<string, string>> = {
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
+  'smol-toml': '^src/cli/kind/containerd[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   koffi: '^src/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',

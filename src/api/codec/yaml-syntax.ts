@@ -10,8 +10,9 @@ export class YamlError extends Error {
 /**
  * What decides where go-yaml and the YAML specification give one text two meanings. With `kubectl`, a merge key overrides the keys
  * before it, and the colon in `[a:]` is part of the string. Plans, workloads and configuration files use `specification`.
+ * `text` is the same, but keeps numbers and booleans as they are written, for a reader that knows each field's type.
  */
-export type YamlRules = 'kubectl' | 'specification'
+export type YamlRules = 'kubectl' | 'specification' | 'text'
 
 /**
  * Nesting of a document. Composing recurses, and where V8 compiles a regular expression with no stack left it does not

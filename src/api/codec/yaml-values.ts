@@ -115,7 +115,7 @@ export class ValueReader {
   /** The entries that a merge key adds. In a list of mappings, the first one wins. */
   #merged(value: unknown, depth: number): Map<string, unknown> {
     const entries = new Map<string, unknown>()
-    const list = this.#source.rules === 'specification' && isAlias(value) ? this.#targets.get(value) : value
+    const list = this.#source.rules !== 'kubectl' && isAlias(value) ? this.#targets.get(value) : value
     for (const item of isSeq(list) ? list.items : [value])
       if (!isMap(isAlias(item) ? this.#targets.get(item) : item))
         throw this.#source.error(offsetOf(value), 'map merge requires map or sequence of maps as the value')
@@ -135,6 +135,7 @@ export class ValueReader {
 
   #scalar(node: Scalar): PlainValue {
     const text = this.#text(node)
+    if (this.#source.rules === 'text' && resolvePlain(text) !== null) return text
     if (node.tag === undefined) return node.type === 'PLAIN' ? resolvePlain(text) : text
     const tag = node.tag.startsWith(standardTag) ? node.tag.slice(standardTag.length) : ''
     if (tag === 'binary') return this.#binary(text, node)
@@ -142,7 +143,7 @@ export class ValueReader {
     const value = resolvePlain(text)
     const found = typeOf(value)
     if (tag === 'float' && typeof value === 'bigint' && value < 2n ** 63n) return Number(value)
-    if (tag === found || this.#source.rules === 'specification') return tag === found ? value : text
+    if (tag === found || this.#source.rules !== 'kubectl') return tag === found ? value : text
     throw this.#source.error(offsetOf(node), `cannot decode !!${found} \`${text}\` as a !!${tag}`)
   }
 

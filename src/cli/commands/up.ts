@@ -11,13 +11,13 @@ import { shellOf } from '../../base/shell.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.js'
-import { readArgumentFile } from '../../cluster/config/drivers/argument-files.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
 import { checkRanges } from '../../cluster/config/options.js'
 import { describePorts } from '../../cluster/config/published-ports.js'
 import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { spawnCommand, spawnProblem } from '../../kernel/drivers/spawn-command.js'
+import type { Config } from '../config.js'
 import type { ContainerCluster } from '../container/cluster.js'
 import { containerBanner, containerOf } from '../container/record.js'
 import { detachedLogOf, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
@@ -73,7 +73,9 @@ interface UpOptions extends UpFlags {
 
 /** Resolves with the exit code. `flags` also has the values of the cluster flags. */
 export async function up(flags: UpFlags, command: readonly string[]): Promise<number> {
-  const options = await readOptions(flags, command)
+  const config: Config<UpFlags> =
+    flags.config === undefined ? { file: {}, flags } : await (await import('../config.js')).readConfig(flags.config, flags)
+  const options = await readOptions(config, command)
   checkCombinations(options, command)
   if (options.cluster.container) (await import('../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
   if (command.length > 0) return runCommand(options, command)
@@ -98,8 +100,8 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
     const { replicas } = withDefaults(clusterOptions, options.cluster)
     await restoreFile(options.restore, { dataDir: options.cluster.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
-  if (!launcher) return options.detach ? detach(options) : foregroundOrBeside(flags, options)
-  return foregroundOrBeside(flags, options, launcher).catch(async (error: unknown) => {
+  if (!launcher) return options.detach ? detach(options, config.text) : foregroundOrBeside(config, options)
+  return foregroundOrBeside(config, options, launcher).catch(async (error: unknown) => {
     await launcher.failed(messageOf(error))
     throw error
   })
@@ -124,13 +126,7 @@ async function mergeRunning(running: Registration, path: string): Promise<void> 
     process.stderr.write(`Warning: the cluster was not started with "${path}", so its entries stay there when it stops\n`)
 }
 
-async function readConfig(path: string): Promise<ConfigFile> {
-  const { readConfigFile } = await import('../../cluster/config/config-file.js')
-  return readConfigFile(path, readArgumentFile('--config', path))
-}
-
-async function readOptions(flags: UpFlags, command: readonly string[]): Promise<UpOptions> {
-  const file: ConfigFile = flags.config === undefined ? {} : await readConfig(flags.config)
+async function readOptions({ file, flags }: Config<UpFlags>, command: readonly string[]): Promise<UpOptions> {
   const { name, dataDir, ephemeral: isEphemeral } = withDefaults(clusterOptions, { ...file, ...flags } as ConfigFile)
   while (command.length === 0 && findStarting(name)?.step === stoppingStep) await sleep(50)
   const startsFromDisk = command.length === 0 && !isEphemeral && !(await find(name))
@@ -206,14 +202,14 @@ async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: UpC
 }
 
 /** If the default data directory belongs to a runtime that is not wanted or does not work, starts in a directory beside it. */
-function foregroundOrBeside(flags: UpFlags, options: UpOptions, launcher?: Launcher): Promise<number> {
+function foregroundOrBeside({ file, flags }: Config<UpFlags>, options: UpOptions, launcher?: Launcher): Promise<number> {
   return foreground(options, launcher).catch(async (error: unknown) => {
     const { dataDir, runtime, store } = options.cluster
     const isDefault = flags.dataDir === undefined && dataDir === defaultDataDir(options.name)
     const beside = isDefault && !store && dataDirBeside(dataDir, error)
     if (!beside) throw error
     const changed = { ...flags, dataDir: beside, runtime: String(runtime) }
-    return foreground(await readOptions(changed, []), launcher)
+    return foreground(await readOptions({ file, flags: changed }, []), launcher)
   })
 }
 
@@ -288,13 +284,13 @@ function announce(registration: Registration, options: UpOptions): void {
   )
 }
 
-async function detach(options: UpOptions): Promise<number> {
+async function detach(options: UpOptions, configText: string | undefined): Promise<number> {
   const { container } = options.cluster
   // A build can take minutes, so its output belongs here and not in the log.
   if (container)
     await (await import('../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
   const view = createProgressView(process.stderr, options.quiet === true)
-  const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir))
+  const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir), configText)
   if (typeof outcome === 'number') return outcome
   view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)
   announce(outcome, options)

@@ -90,6 +90,21 @@ export async function applyClusterFlags(file: ConfigFile, values: OptionValues):
   return options
 }
 
+/** The options of the flags alone. It leaves out groups, whose other fields may be remembered. Throws 'InvalidOption'. */
+export function topLevelOptionsOf(values: OptionValues): Promise<ConfigFile> {
+  const nested = entries.filter(({ path }) => path.length > 1).map(({ flag }) => [flag.attributeName(), undefined])
+  return applyClusterFlags({}, { ...values, ...Object.fromEntries(nested) })
+}
+
+/** Puts the file's items before those of each repeatable flag, which then adds to the file's list instead of replacing it. */
+export function withListsOf<Values extends OptionValues>(file: ConfigFile, values: Values): Values {
+  const lists = entries.flatMap(({ path, option, flag }) => {
+    const given = option.format === 'repeated' && values[flag.attributeName()]
+    return given ? [[flag.attributeName(), [valueAt(file, path) ?? [], given].flat()]] : []
+  })
+  return { ...values, ...Object.fromEntries(lists) }
+}
+
 /** The options whose remembered values the given flags replace as a whole. */
 export const pathsReplacedBy = (values: OptionValues): (readonly string[])[] =>
   entries.flatMap(({ path, option, flag }) =>

@@ -6,7 +6,7 @@ import { clusterFlags } from './cluster-flags.js'
 export function addUp(program: Command, run: Run): void {
   const up = program.command('up').description('Start a cluster, or run a command given after -- against a temporary cluster')
   for (const flag of clusterFlags) up.addOption(flag)
-  up.option('--config <file>', 'Configuration file (YAML); command-line options override it')
+  up.option('--config <file>', 'Configuration file of Troupe or kind, or - for standard input; flags override it')
     .option(
       '--forget <options>',
       'Remembered options to drop, separated by commas: flag names such as addons or kubelet-arg=max-pods, or all',

@@ -60,6 +60,13 @@ export class GateReader {
     return { ...(gatesOn.length > 0 ? { gatesOn } : {}), ...(gatesOff.length > 0 ? { gatesOff } : {}) }
   }
 
+  /** Checks one gate, but not those that it depends on. `source` names what sets it. Throws 'InvalidOption'. */
+  check(source: string, name: string, on: boolean): void {
+    if (Object.hasOwn(groups, name)) return
+    this.#checkSettable(source, name, on)
+    if (on && isGateName(name) && !this.#defaultOf(name)) this.#checkImplemented(source, [name], new Map([[name, on]]))
+  }
+
   /** Names each gate that changes nothing in any of the components that it was given to. */
   warnings(): string[] {
     return [...this.#named].flatMap(([name, given]) => {

@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { ComponentOption } from '../../../flags/catalog.js'
+import type { Component } from '../../../flags/flag.js'
 import { clusterOptions } from '../cluster-options.js'
 import type { ConfigFile } from '../config-file.js'
 import { withHostPath } from '../node-mounts.js'
@@ -14,24 +15,19 @@ type Resolver = (text: string) => string
 const resolvePath: Resolver = (path) => (path === '' ? path : resolve(path))
 
 /** For 'PATH,PATH'. */
-function resolvePathList(list: string): string {
-  const paths = list.split(',').map((path) => resolvePath(path.trim()))
+function mapPathList(list: string, change: Resolver): string {
+  const paths = list.split(',').map((path) => change(path.trim()))
   return paths.join(',')
 }
 
-/** Each line is 'CERTIFICATE,KEY[:NAMES]'. Only the part before the colon has paths. */
-function resolveSniCertificates(text: string): string {
-  const lines = text.split('\n').map((line) => line.replace(/^[^:]*/, resolvePathList))
-  return lines.join('\n')
-}
-
-/** Component flags that hold paths, although their form in the flag catalog is not 'file'. */
-const resolversByFlag: Readonly<Record<string, Resolver>> = {
+/** Changes each path in the value of a component flag. Some flags hold paths although their form in the catalog is not 'file'. */
+export function mapFlagPaths({ acts }: Component, flag: string, value: string, change: Resolver): string {
+  if (acts[flag]?.form === 'file' || flag === 'cert-dir') return change(value)
   // '-' is standard output.
-  'audit-log-path': (path) => (path === '-' ? path : resolvePath(path)),
-  'cert-dir': resolvePath,
-  'service-account-key-file': resolvePathList,
-  'tls-sni-cert-key': resolveSniCertificates,
+  if (flag === 'audit-log-path') return value === '-' ? value : change(value)
+  if (flag === 'service-account-key-file') return mapPathList(value, change)
+  // Each line is 'CERTIFICATE,KEY[:NAMES]'.
+  return flag === 'tls-sni-cert-key' ? value.replace(/^[^:\n]*/gm, (pair) => mapPathList(pair, change)) : value
 }
 
 function mapValues(record: unknown, change: (value: unknown, name: string) => unknown): unknown {
@@ -51,12 +47,7 @@ function resolveOptionsOfAddon(options: unknown): unknown {
 
 async function resolveComponentFlags(flags: unknown, component: ComponentOption): Promise<unknown> {
   const { flagCatalog } = await import('../../../flags/catalog.js')
-  const supportedFlags = flagCatalog[component].acts
-  return mapValues(flags, (value, flag) => {
-    const isFile = valueAt(supportedFlags, [flag, 'form']) === 'file'
-    const resolver = isFile ? resolvePath : resolversByFlag[flag]
-    return resolver ? resolveStrings(value, resolver) : value
-  })
+  return mapValues(flags, (value, flag) => resolveStrings(value, (text) => mapFlagPaths(flagCatalog[component], flag, text, resolvePath)))
 }
 
 async function resolveOption(value: unknown, name: string, { format, isPath }: Option): Promise<unknown> {

@@ -1,0 +1,28 @@
+/** Reads `troupe up --config`: Troupe's own file or kind's, from a path or from standard input. */
+import { readTextFile, readTextStream } from '../client/drivers/user-file.js'
+import { type ConfigFile, readConfigFile } from '../cluster/config/config-file.js'
+import { fileError, readDocument } from '../flags/document.js'
+import { isBackgroundProcess } from './detach.js'
+import { topLevelOptionsOf, withListsOf } from './program/cluster-flags.js'
+
+export interface Config<Flags> {
+  readonly file: ConfigFile
+  readonly flags: Flags
+  /** A pipe can be read only once, so the background process gets this on its standard input. */
+  readonly text?: string
+}
+
+/** Prints the file's warnings. Throws 'FileUnusable'. */
+export async function readConfig<Flags extends object>(path: string, flags: Flags): Promise<Config<Flags>> {
+  const name = path === '-' ? 'standard input' : path
+  const isPiped = path === '-' || isBackgroundProcess()
+  const text = isPiped ? await readTextStream(name, process.stdin, 16) : readTextFile(path, { role: '--config' })
+  // The command before the pipe has probably failed.
+  if (path === '-' && text.trim() === '') throw fileError(name, 'it is empty')
+  const fields = readDocument(name, text, 'text')
+  if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
+  const { translateKindFile } = await import('./kind/translate.js')
+  const { options, warnings } = translateKindFile(name, text, await topLevelOptionsOf(flags))
+  if (!isBackgroundProcess()) for (const warning of warnings) process.stderr.write(`Warning: ${warning}\n`)
+  return { file: options, flags: withListsOf(options, flags), text }
+}
