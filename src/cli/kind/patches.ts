@@ -32,7 +32,10 @@ export const pairsOf = (map: Fields = {}, separator = '='): string =>
     .map((pair) => pair.join(separator))
     .join(',')
 
-/** The documents that kubeadm reads on a node before any patch, by kind. They have the parts of kind's template that patches refer to. */
+/**
+ * The documents that kubeadm reads on a node before any patch, by kind. They have the parts of kind's template that patches refer to, and
+ * some settings that always hold in Troupe.
+ */
 export function templateOf({ networking = {}, featureGates = {}, runtimeConfig }: KindCluster, node: KindNode): Fields {
   const kubeletExtraArgs = { 'node-ip': '', 'provider-id': '', 'node-labels': pairsOf(node.labels) }
   const own = { nodeRegistration: { criSocket: 'unix:///run/containerd/containerd.sock', kubeletExtraArgs } }
@@ -49,6 +52,8 @@ export function templateOf({ networking = {}, featureGates = {}, runtimeConfig }
     },
     KubeletConfiguration: {
       cgroupDriver: 'systemd',
+      failCgroupV1: false,
+      serverTLSBootstrap: false,
       cgroupRoot: '/kubelet',
       imageGCHighThresholdPercent: 100,
       evictionHard: {},

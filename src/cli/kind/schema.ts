@@ -95,7 +95,8 @@ export const kindCluster = struct({
     kubeProxyMode: oneOf('iptables', 'ipvs', 'nftables', 'none'),
     dnsSearch: list(string),
   }),
-  featureGates: mapOf(boolean),
+  // That gate only lets kind's kubelet run without root, which Troupe's always can.
+  featureGates: convert(mapOf(boolean), ({ KubeletInUserNamespace: _, ...gates }) => gates),
   runtimeConfig: mapOf(text),
   ...patches,
   containerdConfigPatches: list(string),
