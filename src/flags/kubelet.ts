@@ -38,7 +38,7 @@ export const kubelet = component(
       'local kubelets do not listen on a port, and `troupe join` sets up the server and credentials of a joined one',
       'address port anonymous-auth authentication-token-webhook authentication-token-webhook-cache-ttl authorization-mode authorization-webhook-cache-authorized-ttl authorization-webhook-cache-unauthorized-ttl client-ca-file enable-debugging-handlers event-burst event-qps healthz-bind-address healthz-port streaming-connection-idle-timeout tls-cert-file tls-cipher-suites tls-min-version tls-private-key-file cert-dir bootstrap-kubeconfig rotate-certificates rotate-server-certificates',
     ],
-    ['Troupe assigns node names (node-1, node-2, ...), addresses and directories', 'hostname-override node-ip pod-cidr root-dir runonce'],
+    ['Troupe assigns addresses and directories, and --node-names sets the names', 'hostname-override node-ip pod-cidr root-dir runonce'],
     [
       'the runtime is chosen with --runtime',
       'container-runtime-endpoint image-service-endpoint containerized max-open-files pod-infra-container-image runtime-cgroups runtime-request-timeout seccomp-default serialize-image-pulls registry-burst registry-qps image-credential-provider-bin-dir image-credential-provider-config image-gc-high-threshold image-gc-low-threshold minimum-image-ttl-duration maximum-image-ttl-duration minimum-container-ttl-duration maximum-dead-containers maximum-dead-containers-per-container',

@@ -174,6 +174,8 @@ t.test('all fields that cannot be honoured are listed together', async (t) => {
     'nodes[0].extraPortMappings[0].protocol',
   ])
   t.strictSame(refusedFields({ node: [], nodes: [{ role: 'master' }] }), ['node', 'nodes[0].role'])
+  const oneDomain = { nodes: [kubeletArgs('InitConfiguration', { 'cluster-domain': 'a' }), worker] }
+  t.strictSame(refusedFields(oneDomain), ['nodeRegistration.kubeletExtraArgs.cluster-domain'])
   t.strictSame(refusedFields({ nodes: [worker] }), ['nodes'])
 })
 

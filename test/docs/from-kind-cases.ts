@@ -73,5 +73,5 @@ await t.test('patches on standard input outlast a restart in another directory',
   t.match((await sh('kubectl get pod pulled -o wide')).stdout, /192\.168\.\S+ +ci-worker /)
   t.match(readFileSync(logs[0], 'utf8'), '"name":"pulled"')
   await sh('troupe delete --name ci')
-  t.match((await sh('troupe up --config - -d < /dev/null', 2)).stderr, '"standard input": it is empty')
+  t.match((await sh('troupe up --config - -d < /dev/null', 8)).stderr, '"standard input": it is empty')
 })

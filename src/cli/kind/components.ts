@@ -7,6 +7,7 @@ import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { mapFlagPaths } from '../../cluster/config/drivers/absolute-paths.js'
 import { GateReader } from '../../cluster/config/feature-gates.js'
+import { clusterWideFlags } from '../../cluster/config/node-kubelets.js'
 import { valueAt } from '../../cluster/config/option-table.js'
 import { servedApis } from '../../cluster/config/runtime-config.js'
 import { type ComponentOption, flagCatalog } from '../../flags/catalog.js'
@@ -128,7 +129,7 @@ function unmounted(path: string, { field, name }: Argument, { file, overrides, r
 
 /** A flag that all nodes share also applies to nodes that are added later. */
 function kubeletOptions(translation: Translation, domain: Argument): Pick<ConfigFile, 'kubelet' | 'nodeKubeletArgs'> {
-  const { nodes, first, kubelet, mounts } = translation
+  const { nodes, first, kubelet, mounts, report } = translation
   const configured = [domain, ...kubeletArguments(kubelet)]
   const flagsOn = (node: PatchedNode): Flags => {
     const own = extraArgs(node.kubeadm, 'nodeRegistration', 'kubeletExtraArgs').map((one) => withGatesOf(configured, one))
@@ -137,6 +138,9 @@ function kubeletOptions(translation: Translation, domain: Argument): Pick<Config
   }
   const byNode = nodes.map((node) => ({ node: node.name, flags: flagsOn(node) }))
   const isShared = ([name, value]: [string, string]): boolean => byNode.every(({ flags }) => flags[name] === value)
+  for (const name of clusterWideFlags)
+    if (new Set(byNode.map(({ flags }) => flags[name])).size > 1)
+      report.refuse(`nodeRegistration.kubeletExtraArgs.${name}`, `all nodes must have the same value. Use --kubelet-arg ${name}=VALUE`)
   return {
     kubelet: Object.fromEntries(Object.entries(flagsOn(first)).filter(isShared)),
     nodeKubeletArgs: byNode.flatMap(({ node, flags }) =>

@@ -1,5 +1,6 @@
 /** The nodes' extraMounts. Troupe's components run on this machine, so a node's path in their settings is traced back through the mounts. */
 import { posix, resolve } from 'node:path'
+import { nodeMountsOf } from '../../cluster/config/node-mounts.js'
 import type { Alternatives } from './document.js'
 import type { Report } from './report.js'
 import type { KindNode, Mount } from './schema.js'
@@ -16,7 +17,7 @@ const systemPaths: Alternatives = [
   [/^\/var\/lib\/containerd\//, 'images are kept in a store that outlasts clusters. Remove the mount; TROUPE_IMAGE_DIR moves the store'],
   [/^\/var\/lib\/etcd\//, 'the store is in the data directory. Use --data-dir instead'],
   [/^\/(etc|opt)\/cni\//, 'nodes run no CNI plugins. Remove the mount'],
-  [/^\/etc\/kubernetes\/manifests\//, 'use --node-kubelet-arg NODE:pod-manifest-path=DIR for static pods'],
+  [/^\/etc\/kubernetes\/manifests\//, 'use --kubelet-arg pod-manifest-path=DIR for static pods'],
   [
     /^\/etc\/kubernetes\/pki\/((ca|sa|apiserver|front-proxy-ca)\.\w+\/)?$/,
     "the cluster makes its own keys. Name yours in kube-apiserver's flags, such as client-ca-file",
@@ -60,18 +61,18 @@ export class Mounts {
   /** The option `nodeMounts`. Call it after every hostPathOf(). */
   toOption(nodes: readonly KindNode[], report: Report): string[] {
     return nodes.flatMap(({ name, field, extraMounts = [] }) =>
-      extraMounts.map((mount, i) => {
-        const { hostPath, containerPath, readOnly, propagation = 'None' } = mount
-        this.#check(mount, `${field}.extraMounts[${i}]`, report)
-        return `${resolve(hostPath)}:${containerPath}:${readOnly ? 'ro' : 'rw'}${propagations[propagation]}@${name}`
-      }),
+      extraMounts.map((mount, i) => this.#itemOf(mount, name, `${field}.extraMounts[${i}]`, report)),
     )
   }
 
-  #check({ containerPath, selinuxRelabel }: Mount, field: string, report: Report): void {
+  #itemOf(mount: Mount, node: string, field: string, report: Report): string {
+    const { hostPath, containerPath, readOnly, selinuxRelabel, propagation = 'None' } = mount
     if (selinuxRelabel)
       report.warn(`${field}.selinuxRelabel`, 'the files keep their labels, because containers get no SELinux label of their own')
+    const item = `${resolve(hostPath)}:${containerPath}:${readOnly ? 'ro' : 'rw'}${propagations[propagation]}`
     const [, obstacle] = systemPaths.find(([pattern]) => pattern.test(asDirectory(containerPath))) ?? []
     if (obstacle && !this.#used.has(containerPath)) report.refuse(field, `${containerPath} would have no effect: ${obstacle}`)
+    else report.attempt(field, () => nodeMountsOf([item], []))
+    return `${item}@${node}`
   }
 }

@@ -8,7 +8,7 @@ import { readCapacity } from './node-resources.js'
 import type { ClusterSettings, ComponentSettings } from './options.js'
 
 /** Other components depend on these flags, or the flags name files. */
-const clusterWideFlags = ['cluster-dns', 'cluster-domain', 'config', 'feature-gates', 'pod-manifest-path']
+export const clusterWideFlags: readonly string[] = ['cluster-dns', 'cluster-domain', 'config', 'feature-gates', 'pod-manifest-path']
 
 /** Throws 'InvalidOption'. */
 export function withNodeKubelets(components: ComponentSettings, options: ClusterOptions, cluster: ClusterSettings): ComponentSettings {
