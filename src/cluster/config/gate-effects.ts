@@ -45,7 +45,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     EnvFiles ExecProbeTimeout HostnameOverride ImageVolume InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
     InPlacePodVerticalScalingInitContainers KubeletCrashLoopBackOffMax KubeletFineGrainedAuthz NodeDeclaredFeatures PodLevelResources
     PodObservedGenerationTracking PodReadyToStartContainersCondition RestartAllContainersOnContainerExits SupplementalGroupsPolicy
-    KubeletInUserNamespace UserNamespacesSupport`,
+    KubeletInUserNamespace ResourceHealthStatus UserNamespacesSupport`,
   proxy: 'AllowServiceExternalIPs PreferSameTrafficDistribution',
 }
 
@@ -98,8 +98,8 @@ export const notImplemented: Readonly<Record<string, string>> = {
     KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods PodsAPI`,
   'images are removed only by `troupe image rm` and `prune`': 'ImageMaximumGCAge KubeletSeparateDiskGC',
   'any pod may use an image that is already in the store': 'KubeletEnsureSecretPulledImages',
-  'there are no credential provider or device plugins': `KubeletServiceAccountTokenForCredentialProviders ResourceHealthStatus
-    ResourceHealthStatusMessage`,
+  'there are no credential provider plugins': 'KubeletServiceAccountTokenForCredentialProviders',
+  'the health of DRA devices is not reported': 'ResourceHealthStatusMessage',
   'client certificates do not carry a user uid': 'AllowParsingUserUIDFromCertAuth',
   "a TokenRequest's own uid is not checked": 'TokenRequestServiceAccountUIDValidation',
   'every request takes one seat': 'SizeBasedListCostEstimate',

@@ -13,17 +13,17 @@ type ResourcesByNode = Record<string, readonly string[]>
 
 const sizeSettings: (keyof KubeletSettings)[] = ['capacity', 'systemReserved', 'kubeReserved', 'evictionHard', 'maxPods', 'podsPerCore']
 
-/** Also removes the resources that an earlier start set and this one does not. Throws 'InvalidOption' if a node reserves too much. */
+/** Also removes the resources that only an earlier start set. Throws 'InvalidOption' if an initial node reserves too much. */
 export async function applyNodeSizes(cluster: Started, { client }: Connection, pool: NodePool, signal: AbortSignal): Promise<void> {
   const { settings, options, dataDir, context, supervisor, startTimeoutMs: timeoutMs } = cluster
   const earlier = options.dataDir ? ((await dataDir.readState())['nodeResources'] as ResourcesByNode | undefined) : undefined
   const hasSizes = settings.components?.nodeKubelets || sizeSettings.some((name) => settings.components?.kubelet[name] !== undefined)
   if (!hasSizes && !earlier) return
   const current: ResourcesByNode = {}
-  for (const { name } of pool.list()) {
+  for (const { name, kubelet: added } of pool.list().filter(({ running }) => running)) {
     await supervisor.incarnation(`kubelet-${name}`)?.ready
     const { resources, problem } = await context.actor<KubeletProtocol>(`kubelet-${name}`).call('sizeReport', {}, { timeoutMs, signal })
-    if (problem) throw new CodedError('InvalidOption', `${name}: ${problem}`, { details: { option: 'kubelet' } })
+    if (problem && !added) throw new CodedError('InvalidOption', `${name}: ${problem}`, { details: { option: 'kubelet' } })
     current[name] = resources
     const dropped = getOwn(earlier, name)?.filter((resource) => !resources.includes(resource)) ?? []
     if (dropped.length === 0) continue

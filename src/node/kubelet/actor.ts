@@ -26,6 +26,8 @@ import { Attachments } from './attachments.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
 import type { CsiHost } from './csi/host.js'
 import { CsiMounts } from './csi/mounts.js'
+import type { DevicePluginHost } from './device-plugins/host.js'
+import { DeviceManager } from './device-plugins/manager.js'
 import { PreparedClaims } from './dra/prepared-claims.js'
 import { createEvictionManager, type EvictionManager } from './eviction.js'
 import { whileResizing } from './expansion.js'
@@ -63,6 +65,8 @@ export interface KubeletPorts {
   forwarder(config: KubeletConfig, context: Context): Forwarder
   /** Returns undefined if the node cannot run CSI and DRA drivers. */
   csi?(config: KubeletConfig): CsiHost | undefined
+  /** Used only on a node that has `csi`. */
+  devicePlugins?(config: KubeletConfig, context: Context): DevicePluginHost
   /** Generates keys for podCertificate volumes. If absent, these volumes are unsupported. */
   readonly createPodKey?: CreatePodKey
   /** If absent, static pods are unsupported. */
@@ -100,7 +104,7 @@ export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPort
 interface KubeletOptions extends Pick<KubeletParts, 'context' | 'config' | 'runtime' | 'volumes' | 'prober'> {
   readonly transport: Transport
   readonly forwarder: Forwarder
-  readonly ports: Pick<KubeletPorts, 'csi' | 'createPodKey' | 'readManifests'>
+  readonly ports: Pick<KubeletPorts, 'csi' | 'devicePlugins' | 'createPodKey' | 'readManifests'>
 }
 
 /** One incarnation of the kubelet. The constructor starts node registration, and start() begins to manage pods. */
@@ -138,6 +142,7 @@ class Kubelet {
       runtime,
       config,
       nodeIp,
+      devices: (capacity) => this.#parts.devices?.plugins.report(capacity),
       pressure: () => this.#eviction.pressure(),
       volumesInUse: (current) => attachments.report(current),
     })
@@ -147,10 +152,12 @@ class Kubelet {
     const addresses = createAddressPool(range, reservedAddresses)
     const objects = createObjectCache(client, clock, context.resets)
     const tokens = createTokenSource(client, clock)
-    const shared = { context, config, client, objects, tokens, attachments, recorder, node }
+    const shared = { context, config, client, objects, tokens, attachments, recorder, node, pods: () => this.#states() }
     const csiHost = ports.csi?.(config)
     const plugins = csiHost && new PluginRegistry(context, csiHost)
     this.#plugins = plugins
+    const deviceHost = plugins && ports.devicePlugins?.(config, context)
+    const deviceParts = { ...shared, isActive: (uid: string) => this.#isActive(uid), changed: () => this.#onDevicesChanged() }
     this.#parts = {
       ...shared,
       runtime,
@@ -160,7 +167,7 @@ class Kubelet {
       addresses,
       csi: plugins && new CsiMounts(shared, csiHost, plugins),
       dra: plugins && new PreparedClaims({ ...shared, volumes }, csiHost, plugins),
-      pods: () => this.#states(),
+      devices: deviceHost && new DeviceManager(deviceParts, deviceHost, plugins),
       hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober, recorder }),
       retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, runtime, volumes }) : undefined,
       certificates: createPodCertificates({ context, client, objects, recorder, node, config, createKey: ports.createPodKey ?? noKeys }),
@@ -227,6 +234,16 @@ class Kubelet {
     return { resources: Object.keys(capacityOf(config, info)), problem: reservationProblem(config, info) }
   }
 
+  #isActive(uid: string): boolean {
+    const worker = this.#manager?.workers.get(uid)
+    return worker ? !worker.state.terminal : this.#isOff || this.#staticPods?.has(uid) === true
+  }
+
+  #onDevicesChanged(): void {
+    this.#registration.refresh()
+    for (const worker of this.#workers()) if (this.#parts.devices?.holds(worker.uid)) worker.dispatch({ type: 'timer' })
+  }
+
   #onRuntimeEvent(event: RuntimeEvent): void {
     if (event.type === 'container') return this.#manager?.workers.get(event.container.podUid)?.observe(event.container)
     this.#registration.refresh()
@@ -267,7 +284,7 @@ class Kubelet {
   }
 
   #startPeriodicTasks(): void {
-    const { context, config, csi, dra, runtime } = this.#parts
+    const { context, config, runtime } = this.#parts
     const isSimulated = config.runtime === 'sim'
     const simulatedPeriodMs = config.skipsHeartbeats ? quietPeriodMs : simulatedMs
     const relist = timeRelists(context, () => this.#relist())
@@ -284,19 +301,25 @@ class Kubelet {
     }
     const resizing = isSimulated ? asHeartbeat : whileResizing(this.#parts, () => this.#states().map(({ pod }) => pod))
     if (!isSimulated) repeat(context, 'resizes', volumeRefreshMs, resize, () => resizing)
-    if (csi && dra) {
-      const scan = async (): Promise<void> => {
-        await this.#plugins?.scan()
-        await Promise.all([csi.plugins.synchronize(), dra.plugins.removeStaleSlices()])
-      }
-      const wiping = asCheck("removing a driver's ResourceSlices", () => dra.plugins.hasStaleSlices())
-      const refreshCsi = (): Promise<void> => csi.refresh()
-      repeat(context, 'plugins', pluginsMs, scan, () => wiping)
-      repeat(context, 'CSI volumes', volumeRefreshMs, refreshCsi, () => resizing)
-    }
+    this.#startPluginTasks(resizing)
     const evict = (): Promise<void> => this.#eviction.synchronize(this.#workers())
     const underPressure = asCheck('evicting pods under node pressure', () => this.#eviction.pressure().length > 0)
     if (runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, evict, () => underPressure)
+  }
+
+  #startPluginTasks(resizing: TimerPurpose): void {
+    const { context, csi, dra, devices } = this.#parts
+    if (!csi || !dra) return
+    if (devices) context.spawn('device plugins', () => devices.serve())
+    const scan = async (): Promise<void> => {
+      await this.#plugins?.scan()
+      await Promise.all([csi.plugins.synchronize(), dra.plugins.removeStaleSlices(), devices?.synchronize()])
+    }
+    const hasStaleDevices = (): boolean => dra.plugins.hasStaleSlices() || devices?.plugins.hasStaleDevices() === true
+    const wiping = asCheck('removing the devices of a plugin that has gone', hasStaleDevices)
+    const refreshCsi = (): Promise<void> => csi.refresh()
+    repeat(context, 'plugins', pluginsMs, scan, () => wiping)
+    repeat(context, 'CSI volumes', volumeRefreshMs, refreshCsi, () => resizing)
   }
 
   /** The purpose of the refresh of volumes at `refreshAt`. A certificate can be issued in the meantime. */
@@ -349,6 +372,7 @@ class Kubelet {
 
   async #terminate(): Promise<void> {
     for (const worker of this.#workers()) worker.stop()
+    this.#parts.devices?.plugins.close()
     this.#parts.runtime.close()
     await this.#parts.hostPorts.terminate()
   }

@@ -18,6 +18,8 @@ export interface ContainerParts {
   /** The pod's volumes by name. */
   readonly volumes: ReadonlyMap<string, MountedVolume>
   readonly sources: EnvironmentSources
+  /** From device plugins. The container's own variables override them. */
+  readonly deviceEnv?: ContainerConfig['env']
   readonly image: PulledImage
   readonly config: KubeletConfig
   readonly info: RuntimeInfo
@@ -44,7 +46,7 @@ export async function containerConfig(state: PodState, container: Container, par
   checkNonRoot(pod, container, security, parts.image.user)
   const declared = await environmentOf(container, parts.sources)
   const given = new Set(declared.map(({ name }) => name))
-  const implicit = runsContainers(parts.config) ? [] : networkEnvironment(parts.sources.podIp)
+  const implicit = runsContainers(parts.config) ? (parts.deviceEnv ?? []) : networkEnvironment(parts.sources.podIp)
   const env = [...declared, ...implicit.filter(({ name }) => !given.has(name))]
   const values = new Map(env.map(({ name, value }) => [name, value]))
   return {

@@ -50,6 +50,7 @@ export interface RegistrationParts {
   readonly config: KubeletConfig
   readonly nodeIp: string
   readonly recorder: EventRecorder
+  devices(capacity: NodeStatus['capacity']): NodeHealth['devices']
   pressure(): readonly string[]
   volumesInUse(current: readonly string[] | undefined): string[]
 }
@@ -92,7 +93,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         if (isLost) context.problem?.('node', undefined)
         isLost = false
         const before = node.status
-        health = { problem, images, pressure: parts.pressure() }
+        health = { problem, images, pressure: parts.pressure(), devices: parts.devices(before?.capacity) }
         volumesInUse = parts.volumesInUse(before?.volumesInUse)
         const wanted = statusOf(node)
         const status = statusPatch(wanted, before, context.clock.monotonic() - reportedAt >= reportMs)

@@ -9,6 +9,7 @@ import { getOwn } from '../../base/records.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import { allocatableOf, capacityOf } from './allocatable.js'
 import type { KubeletConfig } from './config.js'
+import type { DeviceCounts } from './device-plugins/plugins.js'
 import { hasFeature } from './pod-fields.js'
 
 /**
@@ -27,6 +28,7 @@ export interface NodeHealth {
   /** The pressure conditions that are true. */
   readonly pressure: readonly string[]
   readonly images: NodeStatus['images']
+  readonly devices?: DeviceCounts | undefined
 }
 
 /** The ObjectReference of a node's events. As upstream, the uid is the name. */
@@ -78,7 +80,7 @@ export function nodeStatus(
   nodeIp: string,
   previous: NodeStatus | undefined,
   now: number,
-  { problem, pressure, images }: NodeHealth,
+  { problem, pressure, images, devices }: NodeHealth,
 ): NodeStatus {
   const condition = (type: string, status: boolean, reason: string, message: string): NodeCondition => {
     const known = previous?.conditions?.find((each) => each.type === type)
@@ -100,9 +102,9 @@ export function nodeStatus(
       { type: 'InternalIP', address: nodeIp },
       { type: 'Hostname', address: config.node },
     ],
-    capacity,
+    capacity: { ...capacity, ...devices?.capacity },
     // Extended resources that someone has added to the capacity become allocatable.
-    allocatable: { ...previous?.capacity, ...allocatableOf(config, capacity) },
+    allocatable: { ...previous?.capacity, ...allocatableOf(config, capacity), ...devices?.allocatable },
     ...(declaredFeatures.length > 0 ? { declaredFeatures } : {}),
     ...(info ? runtimeFeatures(info, config) : {}),
     ...(images ? { images } : {}),

@@ -8,6 +8,7 @@ import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { Attachments } from './attachments.js'
 import type { KubeletConfig } from './config.js'
 import type { CsiMounts } from './csi/mounts.js'
+import type { DeviceManager } from './device-plugins/manager.js'
 import type { PreparedClaims } from './dra/prepared-claims.js'
 import type { HostPorts } from './host-ports.js'
 import type { ObjectCache } from './object-cache.js'
@@ -25,9 +26,10 @@ export interface KubeletParts {
   readonly runtime: Runtime
   readonly volumes: Volumes
   readonly attachments: Attachments
-  /** Both are present on nodes that can run drivers. */
+  /** These three are present on nodes that can run drivers. */
   readonly csi: CsiMounts | undefined
   readonly dra: PreparedClaims | undefined
+  readonly devices: DeviceManager | undefined
   /** Present when the cluster runs the logs add-on. */
   readonly retainedLogs: RetainedLogs | undefined
   readonly prober: Prober

@@ -9,11 +9,12 @@ import { codeOf, messageOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
 import { podLogsOf } from '../runtime/node-layout.js'
-import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
+import type { ContainerConfig, PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
 import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
 import { briefWaitMs, runsContainers, skipsWaits } from './config.js'
-import { containerConfig } from './container-config.js'
+import { type ContainerParts, containerConfig } from './container-config.js'
+import { variablesOf } from './device-plugins/container-edits.js'
 import { locateOnNode, setUpHostPath, withMountedProfile } from './host-paths.js'
 import { ensureImage } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
@@ -208,11 +209,7 @@ export async function startContainer(
     }
     refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
     await widenSandbox(parts, state)
-    const config = withMountedProfile(parts, await containerConfig(state, spec, given))
-    id = await runtime.createContainer(
-      state.sandboxId ?? '',
-      (await parts.dra?.addDevices(state.pod, spec, config, (path) => locateOnNode(parts, path))) ?? config,
-    )
+    id = await runtime.createContainer(state.sandboxId ?? '', await configWithDevices(parts, state, setup, spec, given))
   } catch (error) {
     return failed(
       error instanceof ConfigError || codeOf(error) === 'CreateContainerConfig' ? 'CreateContainerConfigError' : 'CreateContainerError',
@@ -226,6 +223,23 @@ export async function startContainer(
   recordEvent('Created', namesContainers(parts) ? `Created container: ${name}` : 'Container created')
   await removeOldRuns(runtime, runs)
   return runContainer(parts, state, setup, spec, { id, attempt }, dispatch)
+}
+
+async function configWithDevices(
+  parts: KubeletParts,
+  state: PodState,
+  setup: PodSetup,
+  spec: Container,
+  given: ContainerParts,
+): Promise<ContainerConfig> {
+  const { devices, dra } = parts
+  const locate = (path: string): string => locateOnNode(parts, path)
+  const prepare = (path: string) => setUpHostPath(parts, state, { type: 'host', path, hostType: '' }, false)
+  const edits = devices ? await untilEnding(setup, devices.preStart(state.pod, spec.name, setup.removed)) : []
+  if (!edits) throw new ConfigError('the pod is terminating')
+  const plain = withMountedProfile(parts, await containerConfig(state, spec, { ...given, deviceEnv: variablesOf(edits) }))
+  const config = devices ? await devices.addDevices(plain, edits, { locate, prepare }) : plain
+  return dra ? dra.addDevices(state.pod, spec, config, locate) : config
 }
 
 async function runContainer(
@@ -302,7 +316,7 @@ async function pullImages(
 }
 
 /** The result of `work`, or undefined as soon as the pod begins to terminate. */
-function untilEnding<T>({ onEnding }: PodSetup, work: Promise<T>): Promise<T | undefined> {
+export function untilEnding<T>({ onEnding }: PodSetup, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const abandon = () => resolve(undefined)
     onEnding.add(abandon)

@@ -100,6 +100,9 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
           : ['FailedPrepareDynamicResources', 'prepare dynamic resources']
       return void actions.push({ type: 'event', level: 'Warning', reason, message: `Failed to ${what}: ${event.message}` })
     }
+    case 'sandbox-abandoned':
+      state.sandbox = 'none'
+      return
     case 'sandbox-lost':
       if (!event.hasSurvivors) return applySandboxLoss(state, now, actions)
       state.isSandboxDead = state.sandbox === 'ready'

@@ -1,7 +1,7 @@
 /** The pods of one node: admits new pods and resizes, and keeps a worker for each pod. */
 
 import { formatTime, parseTime } from '../../api/meta/time.js'
-import type { Pod } from '../../api/types/core-v1.js'
+import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { admitPod, checkResizeFits, type Rejection } from './admission.js'
 import { gatedRejection, gatedResize, visiblePod } from './gated-features.js'
@@ -73,6 +73,7 @@ export class PodManager {
 
   hold(): void {
     this.#isHeld = true
+    this.#options.parts.devices?.plugins.hold()
     this.#restored = undefined
   }
 
@@ -125,13 +126,21 @@ export class PodManager {
       checkResizeFits(
         one.pod,
         [...counted].flatMap(([other, pod]) => (other === one ? [] : [pod])),
-        this.#options.parts.node(),
+        this.#node(),
       )
     const ahead = [...counted.keys()].filter(
       (other) => other.resize?.refusal?.reason === 'Deferred' && compareResizes(other.pod, state.pod) < 0,
     )
     for (const other of ahead.sort((a, b) => compareResizes(a.pod, b.pod))) if (!check(other)) counted.set(other, other.pod)
     return check(state)
+  }
+
+  /** The Node without the resources of device plugins, which are checked when they are allocated. */
+  #node(): Node {
+    const { node, devices } = this.#options.parts
+    if (!devices) return node()
+    const allocatable = Object.entries(node().status?.allocatable ?? {}).filter(([resource]) => !devices.manages(resource))
+    return { ...node(), status: { ...node().status, allocatable: Object.fromEntries(allocatable) } }
   }
 
   #active(): PodState[] {
@@ -144,7 +153,7 @@ export class PodManager {
     const hasStarted =
       (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
     if (hasStarted || deletionTimestamp) return undefined
-    return admit(pod) ?? gatedRejection(pod, parts.config) ?? admitPod(pod, this.#active().map(allocatedPod), parts.node(), parts.config)
+    return admit(pod) ?? gatedRejection(pod, parts.config) ?? admitPod(pod, this.#active().map(allocatedPod), this.#node(), parts.config)
   }
 
   #startRestored(): void {
@@ -152,6 +161,7 @@ export class PodManager {
     const { parts } = this.#options
     const pods = this.#restored().map((pod) => visiblePod(pod, parts.config))
     this.#restored = undefined
+    parts.devices?.restore()
     // Pods that resume take their addresses before any is allocated.
     for (const pod of pods)
       if (pod.status?.phase === 'Running' && !this.workers.has(pod.metadata.uid ?? ''))

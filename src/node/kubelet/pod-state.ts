@@ -203,6 +203,8 @@ export type PodEvent =
     }
   | { readonly type: 'sandbox-resized'; readonly message?: string }
   | { readonly type: 'cleaned' }
+  /** The pod began to terminate before its sandbox was requested. */
+  | { readonly type: 'sandbox-abandoned' }
   | { readonly type: 'timer' }
 
 export type PodAction =

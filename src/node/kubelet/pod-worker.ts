@@ -17,7 +17,7 @@ import { VolumeError } from './claims.js'
 import { followClockSteps, inKubeletTime } from './clock-step.js'
 import { reservedClaims } from './dra/reserved-claims.js'
 import type { KubeletParts } from './parts.js'
-import { cleanUp, type PodSetup, removePodRemains, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
+import { cleanUp, type PodSetup, removePodRemains, setUpVolumes, startContainer, stopContainer, untilEnding } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
 import { advance, repeatInitContainers } from './pod-lifecycle.js'
@@ -70,6 +70,8 @@ export class PodWorker {
   /** The earliest 'wake' action of the current step. */
   #wakeAt = Number.POSITIVE_INFINITY
   #stopped = false
+  /** Devices are allocated, or checked again after a reboot, before the pod's first sandbox under this kubelet. */
+  #needsDevices: boolean
   /** The number of actions in progress. */
   #actions = 0
   readonly #removed = new AbortController()
@@ -101,6 +103,7 @@ export class PodWorker {
     this.#adjustDeadlines = followClockSteps(clock, state)
     this.#forgotten = options.forgotten
     this.#status = pod.status ?? {}
+    this.#needsDevices = parts.devices !== undefined && state.sandbox !== 'ready'
     if (state.sandbox === 'ready' && state.ip && !state.terminal)
       completeSandbox(parts, state, state.ip).catch((error: unknown) => log.warn('hosts file not written', { error: messageOf(error) }))
   }
@@ -123,7 +126,8 @@ export class PodWorker {
     this.#wakeAt = Number.POSITIVE_INFINITY
     // Push the status before the actions run, because 'delete-object' waits for the last status to be sent.
     const before = this.#status.phase
-    this.#status = podStatus(this.state, this.#parts.nodeIp, now, this.#status)
+    const status = podStatus(this.state, this.#parts.nodeIp, now, this.#status)
+    this.#status = this.#parts.devices?.withHealth(this.state.pod, status) ?? status
     if (before === 'Pending' && this.#status.phase === 'Running') observePodStart(this.#parts.context, this.#setup.arrivedAt)
     if (!this.state.gone) this.#statusSync.push(this.#status)
     for (const action of actions) this.#execute(action)
@@ -337,8 +341,24 @@ export class PodWorker {
     return secret ? `. If a simulated program would create it, run: ${create}` : ''
   }
 
+  async #allocateDevices(): Promise<void> {
+    const { devices, recorder } = this.#parts
+    this.#needsDevices = false
+    try {
+      if (devices) await untilEnding(this.#setup, devices.allocate(this.state.pod, this.#removed.signal))
+    } catch (error) {
+      const [reason, message] = ['UnexpectedAdmissionError', `Allocate failed due to ${messageOf(error)}, which is unexpected`]
+      recorder.event(podReference(this.state.pod), 'Warning', reason, message)
+      this.dispatch({ type: 'fail', reason, message: `Pod was rejected: ${message}` })
+    }
+  }
+
   async #runSandbox(attempt: number): Promise<PodEvent> {
     const [parts, state, setup] = [this.#parts, this.state, this.#setup]
+    if (this.#needsDevices) {
+      await this.#allocateDevices()
+      if (state.ending || this.#stopped) return { type: 'sandbox-abandoned' }
+    }
     try {
       await (parts.dra ? parts.dra.prepare(state.pod) : reservedClaims(parts, state.pod))
     } catch (error) {

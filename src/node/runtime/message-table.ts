@@ -48,3 +48,14 @@ export type Call<S extends ServiceTable> = <M extends keyof S['methods'] & strin
   request: Sent<S['methods'][M][0]>,
   timeoutMs?: number,
 ) => Promise<Received<S['methods'][M][1]>>
+
+type Handlers<S extends ServiceTable> = {
+  readonly [M in keyof S['methods']]: (request: Received<S['methods'][M][0]>) => Promise<Sent<S['methods'][M][1]>>
+}
+
+/** A service with a handler for each method. */
+export interface ServedService extends ServiceTable {
+  readonly handlers: Readonly<Record<string, (request: never) => Promise<unknown>>>
+}
+
+export const implement = <S extends ServiceTable>(service: S, handlers: Handlers<S>): ServedService => ({ ...service, handlers })

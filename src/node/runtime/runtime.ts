@@ -292,7 +292,9 @@ export interface ContainerConfig extends ContainerResources {
   readonly security: ContainerSecurity
   /** The container whose PID namespace this one joins (an ephemeral container's target). */
   readonly targetContainerId?: string
-  /** Raw block volumes, and the devices of ResourceClaims. */
+  /** From device plugins, for the runtime and its hooks. */
+  readonly annotations?: Readonly<Record<string, string>>
+  /** Raw block volumes, and the devices of ResourceClaims and device plugins. A directory stands for the devices in it. */
   readonly devices?: readonly { readonly hostPath: string; readonly containerPath: string; readonly readOnly: boolean }[]
   /** From -997 to 1000, by QoS class. A runtime that is not allowed to lower the score uses its own. */
   readonly oomScoreAdj?: number

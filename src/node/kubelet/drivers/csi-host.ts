@@ -2,12 +2,12 @@
 
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { lstat, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises'
+import { lstat, mkdir, readdir, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { writeAtomically } from '../../../kernel/drivers/atomic-write.js'
 import type { Call, ServiceTable } from '../../runtime/message-table.js'
 import type { CsiHost } from '../csi/host.js'
+import { openSocketAlias } from './socket-alias.js'
 
 const directoryOptions = { recursive: true, mode: 0o750 }
 
@@ -49,18 +49,15 @@ async function findSockets(directory: string): ReturnType<CsiHost['sockets']> {
 function connect<S extends ServiceTable>(socket: string, service: S): Call<S> {
   return async (method, request, timeoutMs) => {
     const { GrpcChannel } = await import('../../runtime/drivers/grpc.js')
-    // A socket's address holds only 107 bytes, which a path in the data directory can exceed.
-    const parent = await open(dirname(socket))
-    const alias = `/proc/self/fd/${parent.fd}/${basename(socket)}`
-    const channel = new GrpcChannel(alias)
+    const alias = await openSocketAlias(socket)
+    const channel = new GrpcChannel(alias.path)
     try {
       return await channel.service(service)(method, request, timeoutMs)
     } catch (error) {
-      const code = codeOf(error) ?? 'Unknown'
-      throw new CodedError(code, `${method}: rpc error: code = ${code} desc = ${messageOf(error).replace(alias, () => socket)}`)
+      throw alias.rpcError(error, `${method}: `)
     } finally {
       channel.close()
-      await parent.close()
+      await alias.close()
     }
   }
 }

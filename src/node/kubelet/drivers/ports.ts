@@ -11,6 +11,7 @@ import type { KubeletPorts } from '../actor.js'
 import { runsContainers } from '../config.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
 import { createCsiHost } from './csi-host.js'
+import { createDevicePluginHost } from './device-plugin-host.js'
 import { readManifests } from './manifests.js'
 import { withPortMap } from './mapped-runtime.js'
 import { withMounts } from './mounted-volumes.js'
@@ -34,6 +35,7 @@ export const kubeletPorts: KubeletPorts = {
   },
   transport: nodeTransport,
   csi: (config) => (runsContainers(config) ? createCsiHost(config.directory) : undefined),
+  devicePlugins: ({ directory }, context) => createDevicePluginHost(directory, context),
   createPodKey,
   readManifests,
   listen: async (...parameters) => (await import('./listen.js')).listen(...parameters),

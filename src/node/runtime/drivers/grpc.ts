@@ -1,8 +1,9 @@
-/** A gRPC client for the unix sockets of container runtimes and CSI drivers. */
-import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js'
+/** gRPC on the unix sockets of container runtimes and kubelet plugins. */
+import type { Duplex } from 'node:stream'
+import { Client, credentials, type handleUnaryCall, Server, ServerCredentials, type ServiceError, status } from '@grpc/grpc-js'
 import protobuf from 'protobufjs/light.js'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
-import type { Call, MessageTable, Received, Sent, ServiceTable } from '../message-table.js'
+import type { Call, MessageTable, Received, Sent, ServedService, ServiceTable } from '../message-table.js'
 
 /** Upstream's kubelet uses this for both CRI and CSI. */
 export const requestTimeoutMs = 120_000
@@ -92,4 +93,20 @@ export class GrpcChannel {
     for (const stream of this.#streams) stream.cancel()
     this.#client.close()
   }
+}
+
+/** Serves unary methods until `signal`. Returns the function that takes accepted connections. */
+export function serveGrpc(services: readonly ServedService[], signal: AbortSignal): (connection: Duplex) => void {
+  const server = new Server({ 'grpc.enable_channelz': 0 })
+  for (const { name, methods, handlers } of services)
+    for (const [method, [received, sent]] of Object.entries(methods)) {
+      const respond: handleUnaryCall<unknown, unknown> = ({ request }, done) =>
+        handlers[method]?.(request as never).then(
+          (response) => done(null, response),
+          (error: unknown) => done({ code: status.UNKNOWN, details: messageOf(error) }),
+        )
+      server.register(`/${name}/${method}`, respond, encoderOf(sent), decoderOf(received), 'unary')
+    }
+  signal.addEventListener('abort', () => server.forceShutdown(), { once: true })
+  return server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection
 }

@@ -89,7 +89,7 @@ export class CriContainers {
       const { id } = await this.#cri.call('CreateContainer', {
         sandboxId: sandbox.id,
         sandboxConfig: sandboxRequest(sandbox.config, info),
-        config: { ...config, annotations: { [recordAnnotation]: JSON.stringify(record) } },
+        config: { ...config, annotations: { ...given.annotations, [recordAnnotation]: JSON.stringify(record) } },
       })
       return id
     } catch (error) {

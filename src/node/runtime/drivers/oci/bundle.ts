@@ -1,6 +1,7 @@
 /** The files of one container: its OCI bundle, its writable layer, and the images and subPaths that it keeps in use. */
+
 import { chownSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import type { LayeredImageStore, LayerLease } from '../../../../images/types.js'
 import type { ContainerConfig, Mount } from '../../runtime.js'
@@ -10,6 +11,7 @@ import { applyOwnership, directoryBytes } from '../volume-files.js'
 import { shellWords } from './engine.js'
 import type { Host } from './host.js'
 import { type ImageLayers, resolveInImage } from './image-files.js'
+import { hostDevices } from './mounts.js'
 import type { PodUsers } from './pod-users.js'
 import { mountReadOnlyDevice } from './read-only-device.js'
 import { shiftOwners } from './shifted-files.js'
@@ -130,7 +132,7 @@ export class Bundle {
   /** Returns the container's devices, each with the hostPath to bind. */
   async prepareDevices({ devices = [] }: ContainerConfig): Promise<typeof devices> {
     const prepared = []
-    for (const device of devices) {
+    for (const device of devices.flatMap(devicesAt)) {
       const stats = statSync(device.hostPath)
       if (!stats.isBlockDevice() && !stats.isCharacterDevice()) throw new Error(`"${device.hostPath}" is not a device`)
       prepared.push(device.readOnly ? { ...device, hostPath: await this.#protect(device.hostPath) } : device)
@@ -161,4 +163,11 @@ export class Bundle {
     await Promise.all(this.#releases.map((release) => release()))
     rmSync(this.path, { recursive: true, force: true })
   }
+}
+
+/** The devices below a directory such as /dev/snd, or else the given one. */
+function devicesAt<T extends { readonly hostPath: string; readonly containerPath: string }>(device: T): T[] {
+  const found = hostDevices(device.hostPath)
+  if (found.length === 0) return [device]
+  return found.map((hostPath) => ({ ...device, hostPath, containerPath: join(device.containerPath, relative(device.hostPath, hostPath)) }))
 }

@@ -47,7 +47,7 @@ function bind(host: Host, current: readonly HostMount[], mount: Mount, privilege
 }
 
 /** The host's device nodes, without its consoles: an init system in a container would take those over. */
-function hostDevices(directory: string): string[] {
+export function hostDevices(directory: string): string[] {
   try {
     return readdirSync(directory, { withFileTypes: true }).flatMap(({ name }) => {
       const path = join(directory, name)

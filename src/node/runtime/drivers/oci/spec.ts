@@ -83,6 +83,7 @@ export function containerSpec(
     root: { path: 'rootfs', readonly: security.readOnlyRootFilesystem },
     process: withTerminal(process, config.tty),
     mounts,
+    ...(config.annotations ? { annotations: config.annotations } : {}),
     linux: {
       namespaces,
       ...idMappings(ids),
