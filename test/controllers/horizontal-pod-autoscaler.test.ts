@@ -4,7 +4,7 @@ import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, MetricSpec }
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { events, horizontalPodAutoscalers, pods, replicaSets } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
-import { normalizeReplicas, type ScaleHistory } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
+import { normalizeReplicas, type ScaleHistory, withScaleEvent } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
 import { meanOf, propose } from '../../src/controllers/horizontal-pod-autoscaler/calculator.js'
 import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'
 
@@ -77,6 +77,18 @@ t.test('replica counts are stabilized and limited by the scaling policies', asyn
   ])
   const slow = { scaleUp: { ...rule('Pods', 9), stabilizationWindowSeconds: 60 }, scaleDown: rule('Pods', 9) }
   t.same(size(slow, history([[30, 4]]), 4, 9), [4, 'ScaleUpStabilized', 'DesiredWithinRange'])
+})
+
+t.test('the scale events that count against a policy', async (t) => {
+  const rule = (periodSeconds) => ({ policies: [{ type: 'Pods', value: 1, periodSeconds }] })
+  const behavior = { scaleUp: rule(15), scaleDown: rule(1800) }
+  const kept = (behavior, ...events) =>
+    events
+      .reduce((history, [seconds, by]) => withScaleEvent(history, behavior, seconds * 1000, by), { proposals: [], changes: [] })
+      .changes.map(({ by }) => by)
+  t.strictSame(kept(undefined, [0, 2]), [], 'none from before spec.behavior was set')
+  t.strictSame(kept(behavior, [0, 1], [10, 2], [20, -1], [60, -2]), [1, 2, -1, -2])
+  t.strictSame(kept(behavior, [0, 1], [10, 2], [20, -1], [60, 3]), [1, 3, -1], 'an event replaces one outdated event of its direction')
 })
 
 const autoscaler = (...metrics: MetricSpec[]): HorizontalPodAutoscaler => ({

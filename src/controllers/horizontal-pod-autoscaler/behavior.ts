@@ -5,7 +5,7 @@
 import type { HorizontalPodAutoscalerSpec, HPAScalingRules } from '../../api/types/autoscaling-v2.js'
 
 const downscaleWindowDefaultMs = 300_000
-/** The maximum of stabilizationWindowSeconds and periodSeconds, so older history is never needed. */
+/** The maximum of stabilizationWindowSeconds, so older proposals are never needed. */
 const historyRetentionMs = 3_600_000
 
 /** The recent proposals and scale events of one autoscaler. */
@@ -15,10 +15,28 @@ export interface ScaleHistory {
   readonly changes: readonly { readonly at: number; readonly by: number }[]
 }
 
-export const appendHistory = ({ proposals, changes }: ScaleHistory, now: number, more: Partial<ScaleHistory>): ScaleHistory => ({
-  proposals: [...proposals.filter(({ at }) => now - at <= historyRetentionMs), ...(more.proposals ?? [])],
-  changes: [...changes.filter(({ at }) => now - at <= historyRetentionMs), ...(more.changes ?? [])],
+export const withProposal = (history: ScaleHistory, now: number, replicas: number): ScaleHistory => ({
+  ...history,
+  proposals: [...history.proposals.filter(({ at }) => now - at <= historyRetentionMs), { at: now, replicas }],
 })
+
+/**
+ * As upstream's storeScaleEvent, this records nothing without spec.behavior, and replaces one event that is too old for the policies of its
+ * own direction. That event then no longer counts for a longer policy of the other direction.
+ */
+export function withScaleEvent(
+  history: ScaleHistory,
+  behavior: HorizontalPodAutoscalerSpec['behavior'],
+  now: number,
+  by: number,
+): ScaleHistory {
+  if (!behavior) return history
+  const { policies = [] } = (by > 0 ? behavior.scaleUp : behavior.scaleDown) ?? {}
+  const longestMs = 1000 * Math.max(0, ...policies.map(({ periodSeconds }) => periodSeconds))
+  const outdated = history.changes.findLastIndex((old) => Math.sign(old.by) === Math.sign(by) && old.at < now - longestMs)
+  const event = { at: now, by }
+  return { ...history, changes: outdated < 0 ? [...history.changes, event] : history.changes.with(outdated, event) }
+}
 
 export interface ConditionUpdate {
   readonly status: 'True' | 'False'

@@ -31,7 +31,7 @@ import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { resourceOfKind } from '../framework/scale-target.js'
-import { appendHistory, type ConditionUpdate, normalizeReplicas, type ScaleHistory } from './behavior.js'
+import { type ConditionUpdate, normalizeReplicas, type ScaleHistory, withProposal, withScaleEvent } from './behavior.js'
 import { horizontalPodAutoscalerDefinition } from './definition.js'
 import { proposeFromAll } from './proposals.js'
 
@@ -150,7 +150,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
       return { ...status, currentReplicas: current, currentMetrics }
     }
     const size = normalizeReplicas(spec, history, current, result.replicas, now, kit.settings.autoscaling?.downscaleWindowMs)
-    state.histories.set(key, appendHistory(history, now, { proposals: [{ at: now, replicas: result.replicas }] }))
+    state.histories.set(key, withProposal(history, now, result.replicas))
     putCondition('AbleToScale', size.able)
     putCondition('ScalingLimited', size.limited)
     desired = size.replicas
@@ -172,7 +172,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   const done = `the HPA controller was able to update the target scale to ${desired}`
   putCondition('AbleToScale', { status: 'True', reason: 'SucceededRescale', message: done })
   if (scalesToZero) putCondition('ScaledToZero', desired === 0 ? scaledToZero : notScaledToZero)
-  state.histories.set(key, appendHistory(state.histories.get(key) ?? history, now, { changes: [{ at: now, by: desired - current }] }))
+  state.histories.set(key, withScaleEvent(state.histories.get(key) ?? history, spec.behavior, now, desired - current))
   return { ...status, lastScaleTime: formatTime(now) }
 }
 
