@@ -87,6 +87,24 @@ t.test('ReadWriteMany attaches to every node, and attachRequired: false to none'
   t.same([(await attachedNodes('many')).length, await attachedNodes('nfs')], [2, []])
 })
 
+t.test('a volume stays attached for its pod when the binding breaks', async (t) => {
+  await createVolume('unbound')
+  // Without a kubelet, volumesInUse does not hold the volume.
+  const { annotations } = (await client.get('node/node-1')).metadata
+  await client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'silent', annotations } })
+  await cluster.apply(pod('unbound', 'unbound', 'silent'))
+  await cluster.waitFor(attachment('unbound', 'silent'), Boolean)
+  await client.delete('pvc/unbound')
+  await client.patch('pvc/unbound', { metadata: { finalizers: null } })
+  await cluster.waitFor('pv/unbound', ({ status }) => status.phase === 'Released')
+  await respond('unbound', 'silent')
+  await cluster.waitFor('node/silent', ({ status }) => status.volumesAttached?.length === 1)
+  await client.delete('pod/unbound', { gracePeriodSeconds: 0 })
+  await cluster.waitFor(attachment('unbound', 'silent'), 'deleted')
+  t.equal((await client.get('node/silent')).status.volumesAttached, undefined)
+  await client.delete('node/silent')
+})
+
 t.test('a volume in use on a Ready node is never forced off', async (t) => {
   await createVolume('held')
   await run('held', 'held', 'node-1')

@@ -25,7 +25,9 @@ export class VolumeCaches {
 
   constructor(kit: ControllerKit) {
     this.nodes = kit.watch(api.nodes, { indexes: { volume: reportedVolumes } })
-    this.attachments = kit.watch(api.volumeAttachments, { indexes: { source: ({ spec }) => [spec.source.persistentVolumeName ?? ''] } })
+    this.attachments = kit.watch(api.volumeAttachments, {
+      indexes: { source: ({ spec }) => [spec.source.persistentVolumeName ?? ''], node: ({ spec }) => [spec.nodeName] },
+    })
     this.#volumes = kit.watch(api.persistentVolumes, { indexes: { volume: keysOfVolume } })
     this.#claims = kit.watch(api.persistentVolumeClaims)
     this.#drivers = kit.watch(api.csiDrivers)
@@ -34,10 +36,15 @@ export class VolumeCaches {
     const ofName = (name = '') => keysOfVolume(this.#volumes.cache.get(name))
     const ofClaim = (claim: PersistentVolumeClaim | undefined) => ofName(claim?.spec?.volumeName)
     const ofPod = (pod: Pod) => claimNames(pod).flatMap((name) => ofClaim(this.#claims.cache.get(`${pod.metadata.namespace}/${name}`)))
+    const ofNode = (name = '') => [
+      ...this.attachments.cache.byIndex('node', name).flatMap(({ spec }) => ofName(spec.source.persistentVolumeName)),
+      ...reportedVolumes(this.nodes.cache.get(name)),
+    ]
     const all = () => this.#volumes.cache.list().flatMap(keysOfVolume)
     enqueueKeys(kit, this.#volumes, keysOfVolume)
     enqueueKeys(kit, this.#claims, ofClaim)
-    enqueueKeys(kit, this.#pods, ofPod)
+    // A pod's claim may be gone, so the volumes of its node are checked too.
+    enqueueKeys(kit, this.#pods, (pod) => (claimNames(pod).length > 0 ? [...ofPod(pod), ...ofNode(pod.spec?.nodeName)] : []))
     enqueueKeys(kit, this.#drivers, all)
     enqueueKeys(kit, this.attachments, ({ spec }) => [
       ...ofName(spec.source.persistentVolumeName),
@@ -52,11 +59,12 @@ export class VolumeCaches {
     return this.#volumes.cache.byIndex('volume', uniqueVolumeName(id))
   }
 
-  /** The pods that need the volume attached, by node. */
-  users(id: CsiVolumeId): Map<string, Pod[]> {
+  /** The pods that need the volume attached, by node. As upstream, the `earlier` users keep it even if their claim has lost its binding. */
+  users(id: CsiVolumeId, earlier: readonly Pod[] = []): Map<string, Pod[]> {
     const byNode = new Map<string, Pod[]>()
     if (this.#drivers.cache.get(id.driver)?.spec.attachRequired === false) return byNode
-    for (const pod of this.persistentVolumes(id).flatMap((volume) => this.#podsOf(volume))) {
+    const bound = this.persistentVolumes(id).flatMap((volume) => this.#podsOf(volume))
+    for (const pod of new Set([...bound, ...earlier.flatMap((old) => this.#latest(old) ?? [])])) {
       const node = pod.spec?.nodeName ?? ''
       const isManaged = this.nodes.cache.get(node)?.metadata.annotations?.[managedAnnotation] !== undefined
       if (isManaged && pod.status?.phase !== 'Succeeded' && pod.status?.phase !== 'Failed')
@@ -72,6 +80,11 @@ export class VolumeCaches {
       .filter(({ metadata, spec }) => metadata.name === attachmentName(id, spec.nodeName))
     const reporting = this.nodes.cache.byIndex('volume', uniqueVolumeName(id))
     return new Set([...requested.map(({ spec }) => spec.nodeName), ...reporting.map(({ metadata }) => metadata.name)])
+  }
+
+  #latest(old: Pod): Pod | undefined {
+    const pod = this.#pods.cache.get(api.keyOf(old))
+    return pod?.metadata.uid === old.metadata.uid ? pod : undefined
   }
 
   #podsOf({ metadata, spec }: PersistentVolume): Pod[] {

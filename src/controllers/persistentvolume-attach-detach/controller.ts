@@ -42,6 +42,7 @@ class VolumeReconciler {
   readonly #unwantedSince = new Map<string, number>()
   /** The last warning for each cached pod. */
   readonly #warned = new WeakMap<Pod, string>()
+  #users: readonly Pod[] = []
 
   constructor(kit: ControllerKit, caches: VolumeCaches, key: string, id: CsiVolumeId) {
     this.#kit = kit
@@ -52,7 +53,8 @@ class VolumeReconciler {
 
   async reconcile(): Promise<ReconcileResult> {
     const [volume] = this.#caches.persistentVolumes(this.#id)
-    const users = this.#caches.users(this.#id)
+    const users = this.#caches.users(this.#id, this.#users)
+    this.#users = [...users.values()].flat()
     const holders = this.#caches.holders(this.#id)
     for (const node of this.#unwantedSince.keys()) if (users.has(node) || !holders.has(node)) this.#unwantedSince.delete(node)
     let requeueAfterMs = Infinity
