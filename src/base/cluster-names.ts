@@ -50,6 +50,7 @@ export const stockCorefile = (domain: string): string => `.:53 {
     forward . /etc/resolv.conf
     loop
     reload
+    loadbalance
 }
 import /etc/coredns/custom/*.server
 `

@@ -72,7 +72,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   node: {
     may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api', 'stand-ins'],
     parts: {
-      zone: ['dns/zone', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'],
+      zone: ['dns/zone', 'dns/targets', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'],
       endpoints: ['proxy/endpoints'],
       simulated: ['kubelet/simulated', 'runtime/simulated', 'network/forwarder'],
       launchers: ['runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'],

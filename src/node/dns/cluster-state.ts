@@ -9,7 +9,7 @@ import type { Context } from '../../kernel/context.js'
 import { canonicalAddress } from './addresses.js'
 import { configMapNames } from './corefile/files.js'
 import { ingressHosts, type MachineSource, nodeKeys } from './machine-names.js'
-import { serviceNameLabel, type ZoneSource } from './zone.js'
+import { serviceNameLabel, type ZoneSource } from './targets.js'
 
 export interface ClusterState {
   readonly zone: ZoneSource

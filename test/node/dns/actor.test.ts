@@ -109,9 +109,9 @@ t.test('large responses are truncated over UDP and complete over TCP', { skip },
   const ip = '127.244.9.54'
   const { api, resolver } = await start(t, ip)
   api.put('services', service('many', { clusterIP: 'None', clusterIPs: ['None'] }))
-  api.put('endpointslices.discovery.k8s.io', headless('many', 200))
+  api.put('endpointslices.discovery.k8s.io', headless('many', 256))
   const name = `many.default.${local}`
-  t.equal((await until('all', () => resolver.resolve4(name).catch(() => undefined))).length, 200)
+  t.equal((await until('all', () => resolver.resolve4(name).catch(() => undefined))).length, 256)
   for (const [bytes, additionals] of [
     [512, []],
     [512, [option(100)]],
@@ -120,7 +120,7 @@ t.test('large responses are truncated over UDP and complete over TCP', { skip },
     const response = (await exchange(ip, query(name, { additionals: [...additionals] }))) as Buffer
     const { flag_tc, answers = [] } = packet.decode(response)
     t.ok(flag_tc && response.length <= bytes && response.length > bytes - 100, `${response.length} of ${bytes} bytes`)
-    t.ok(answers.length > 0 && answers.length < 200)
+    t.ok(answers.length > bytes / 20, 'names are compressed')
   }
   const whole = (await exchange(ip, query(name, { additionals: [option(65_000)] }))) as Buffer
   t.ok(whole.length <= 4_096, 'UDP responses are capped, whatever size the client advertises')
@@ -140,7 +140,7 @@ t.test('large responses are truncated over UDP and complete over TCP', { skip },
       resolve([got, got.subarray(length)].map((one) => packet.streamDecode(one).answers?.length ?? 0))
     })
   })
-  t.same(both, [200, 200])
+  t.same(both, [256, 256])
 })
 
 t.test('invalid queries get an error code or are ignored', { skip }, async (t) => {
@@ -183,7 +183,7 @@ t.test('other names are forwarded to the host resolvers', { skip }, async (t) =>
   t.same(await resolver.resolveCname(`alias.default.${local}`), ['www.example.com'])
   for (const name of ['alias', 'twice']) t.same(await resolver.resolve4(`${name}.default.${local}`), ['192.0.2.53'], name)
   t.same(await resolver.resolve4(`inner.default.${local}`), ['10.3.0.1'])
-  await t.rejects(resolver.resolve4(`circle.default.${local}`), { code: 'ESERVFAIL' })
+  await t.rejects(resolver.resolve4(`circle.default.${local}`), { code: 'ENODATA' })
 })
 
 t.test('a restarted actor binds the address as soon as it is free', { skip }, async (t) => {

@@ -3,7 +3,8 @@ import t from 'tap'
 import type { Service } from '../../../src/api/types/core-v1.js'
 import type { EndpointSlice } from '../../../src/api/types/discovery-v1.js'
 import type { DnsResponse } from '../../../src/node/dns/message.js'
-import { lookUp, type ZoneSource } from '../../../src/node/dns/zone.js'
+import type { ZoneSource } from '../../../src/node/dns/targets.js'
+import { lookUp } from '../../../src/node/dns/zone.js'
 
 const service = (name: string, spec: object): Service => ({
   apiVersion: 'v1',
@@ -70,7 +71,7 @@ const local = 'svc.cluster.local'
 
 t.test('2.2 schema version', async (t) => {
   t.same(records('dns-version.cluster.local', 'TXT'), ['TXT 1.1.0'])
-  t.same(records('dns-version.cluster.local', 'A'), 'NODATA')
+  t.same(records('dns-version.cluster.local', 'A'), 'NXDOMAIN')
 })
 
 t.test('2.3 a Service with a cluster IP', async (t) => {
@@ -83,6 +84,7 @@ t.test('2.3 a Service with a cluster IP', async (t) => {
   t.same([records(`both.default.${local}`, 'A'), records(`both.default.${local}`, 'AAAA')], [['A 10.3.0.2'], ['AAAA fd00::2']])
   t.same(records(`2.${'0.'.repeat(29)}d.f.ip6.arpa`, 'PTR'), [`PTR both.default.${local}`])
   t.same(records(`one.kubernetes.default.${local}`, 'A'), ['A 10.3.0.105'], 'its endpoints have names too')
+  t.same(records('105.0.3.10.in-addr.arpa', 'PTR'), [`PTR one.kubernetes.default.${local}`])
 })
 
 t.test('2.4 a headless Service', async (t) => {
@@ -96,7 +98,13 @@ t.test('2.4 a headless Service', async (t) => {
   ])
   t.same(records('100.0.3.10.in-addr.arpa', 'PTR'), [`PTR my-pet.headless.default.${local}`])
   t.same(records(`silent.default.${local}`, 'A'), 'NXDOMAIN', 'no endpoint is ready')
-  t.same(records(`soon.early.default.${local}`, 'A'), ['A 10.3.0.104'], 'publishNotReadyAddresses includes unready endpoints')
+  t.same(records(`soon.early.default.${local}`, 'A'), 'NXDOMAIN', 'only the slice says what is ready')
+})
+
+t.test("SRV records of a Service's own name list every port, named or not", async (t) => {
+  const [headless, plain] = [`headless.default.${local}`, `kubernetes.default.${local}`]
+  t.strictSame(records(headless, 'SRV'), [`SRV 0 50 8443 my-pet.${headless}`, `SRV 0 50 8443 10-3-0-101.${headless}`])
+  t.strictSame(records(plain, 'SRV'), [`SRV 0 50 443 ${plain}`, `SRV 0 50 80 ${plain}`])
 })
 
 t.test('2.5 an ExternalName Service', async (t) => {
@@ -117,7 +125,7 @@ t.test('names are case-insensitive, and the response keeps the case of the query
 })
 
 t.test('an existing name without matching records gets NODATA, and a missing name NXDOMAIN', async (t) => {
-  const empty = ['cluster.local', local, `default.${local}`, 'default.pod.cluster.local', `_tcp.kubernetes.default.${local}`]
+  const empty = ['cluster.local', local, `default.${local}`, 'default.pod.cluster.local']
   for (const name of [...empty, `kubernetes.default.${local}`]) t.same(records(name, 'AAAA'), 'NODATA', name)
   const absent = ['x.cluster.local', `nowhere.${local}`, `x.default.${local}`, `_http._tcp.kubernetes.default.${local}`]
   for (const name of [...absent, `_udp.kubernetes.default.${local}`, `a.b.kubernetes.default.${local}`])

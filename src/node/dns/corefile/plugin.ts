@@ -3,7 +3,7 @@ import { parseCidr } from '../../../api/validation/ip.js'
 import type { Random } from '../../../base/random.js'
 import { type DnsResponse, emptyResponse, type Question } from '../message.js'
 import type { NameSockets, Query } from '../sockets.js'
-import type { ZoneSource } from '../zone.js'
+import type { ZoneSource } from '../targets.js'
 import type { ConfigFiles } from './files.js'
 import { CorefileError, type Directive, type Origin } from './syntax.js'
 

@@ -55,41 +55,56 @@ export function writeResponse(query: ReadQuery, response: DnsResponse, protocol:
   const { id, flags, question, datagramBytes } = query
   const limit =
     protocol === 'tcp' ? messageBytesMax : Math.min(datagramBytesMax, Math.max(datagramBytesMin, datagramBytes ?? datagramBytesMin))
-  const option = datagramBytes === undefined ? [] : [optionRecord]
+  const option = datagramBytes === undefined ? undefined : encodeRecord(optionRecord)
   const questions = question ? [{ name: question.name || '.', type: question.type as packet.RecordType }] : []
-  let left = limit - packet.encodingLength({ questions, additionals: option })
-  /** Returns as many records as still fit. */
-  const fitting = (records: readonly DnsRecord[]): packet.Answer[] => {
-    const chosen: packet.Answer[] = []
-    for (const record of records) {
-      const one = toPacket(record)
-      left -= packet.encodingLength({ answers: [one] }) - headerBytes
-      if (left < 0) break
-      chosen.push(one)
-    }
-    return chosen
-  }
-  const answers = fitting(response.answers)
-  const authorities = fitting(response.authorities)
-  const isTruncated = answers.length < response.answers.length || authorities.length < response.authorities.length
-  return packet.encode({
+  const head = packet.encode({
     type: 'response',
     id,
     flags:
       responseCodes.indexOf(response.code) |
       (flags & packet.RECURSION_DESIRED) |
       packet.RECURSION_AVAILABLE |
-      (response.authoritative ? packet.AUTHORITATIVE_ANSWER : 0) |
-      (isTruncated ? packet.TRUNCATED_RESPONSE : 0),
+      (response.authoritative ? packet.AUTHORITATIVE_ANSWER : 0),
     questions,
-    answers,
-    authorities,
-    // Dropping additional records does not count as truncation.
-    additionals: [...fitting(response.additionals), ...option],
   })
+  const message = Buffer.alloc(limit)
+  let length = head.copy(message)
+  const append = (section: Section, record: Buffer): void => {
+    length += record.copy(message, length)
+    message.writeUInt16BE(message.readUInt16BE(countOffsets[section]) + 1, countOffsets[section])
+  }
+  for (const { section, record } of sections.flatMap((section) => response[section].map((record) => ({ section, record })))) {
+    const bytes = compressed(encodeRecord(toPacket(record)), message.subarray(0, length))
+    if (length + bytes.length + (option?.length ?? 0) > limit) {
+      message.writeUInt16BE(message.readUInt16BE(2) | packet.TRUNCATED_RESPONSE, 2)
+      break
+    }
+    append(section, bytes)
+  }
+  if (option) append('additionals', option)
+  return message.subarray(0, length)
 }
 
 const headerBytes = 12
+const sections = ['answers', 'authorities', 'additionals'] as const
+type Section = (typeof sections)[number]
+/** Where the header counts each section's records. */
+const countOffsets = { answers: 6, authorities: 8, additionals: 10 }
+const pointerOffsetMax = 0x3fff
+
+const encodeRecord = (record: packet.Answer): Buffer => packet.encode({ answers: [record] }).subarray(headerBytes)
+
+/**
+ * Replaces the record's name with a pointer to an earlier copy (RFC 1035, 4.1.4), which dns-packet cannot do. A datagram then holds three
+ * times as many addresses, and some resolvers never retry over TCP.
+ */
+function compressed(record: Buffer, before: Buffer): Buffer {
+  const name = record.subarray(0, record.indexOf(0) + 1)
+  const offset = before.subarray(0, pointerOffsetMax).indexOf(name, headerBytes)
+  if (offset < 0 || name.length === 1) return record
+  return Buffer.concat([Uint8Array.of(0xc0 | (offset >> 8), offset & 0xff), record.subarray(name.length)])
+}
+
 const optionRecord: packet.Answer = {
   type: 'OPT',
   name: '.',

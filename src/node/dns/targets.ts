@@ -1,0 +1,95 @@
+/** Finds the addresses and ports behind a name in the cluster's domain, and the names of an address. */
+import type { Service } from '../../api/types/core-v1.js'
+import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import { canonicalAddress } from './addresses.js'
+
+/** The cluster state behind the zone. Names are in lower case, and addresses are in canonical form. */
+export interface ZoneSource {
+  hasNamespace(name: string): boolean
+  service(namespace: string, name: string): Service | undefined
+  /** The slices of a Service. */
+  slices(namespace: string, service: string): readonly EndpointSlice[]
+  /** Services with this cluster IP. */
+  servicesAt(address: string): readonly Service[]
+  /** Slices with an endpoint at this address. */
+  slicesAt(address: string): readonly EndpointSlice[]
+}
+
+interface Port {
+  readonly name?: string | undefined
+  readonly protocol?: string | undefined
+  readonly port?: number | undefined
+}
+
+/** One port at one address. */
+export interface Target {
+  /** Relative to the domain, such as `db-0.db.default.svc`. */
+  readonly host: string
+  /** An IP address, or the name to which an ExternalName Service or an FQDN endpoint refers. */
+  readonly address: string
+  readonly port?: Port
+}
+
+export const serviceNameLabel = 'kubernetes.io/service-name'
+
+/** `name` is relative to the domain, and in lower case. Returns undefined if it does not exist. */
+export function targetsOf(source: ZoneSource, name: string): Target[] | undefined {
+  if (['', 'svc', 'pod'].includes(name)) return []
+  const [kind, namespace = '', object, ...below] = name.split('.').reverse()
+  if ((kind !== 'svc' && kind !== 'pod') || below.length > 2 || !source.hasNamespace(namespace)) return undefined
+  if (object === undefined) return []
+  if (kind === 'pod') return podTargets(namespace, object)
+  const service = source.service(namespace, object)
+  const targets = service ? serviceTargets(source, service, below) : []
+  return targets.length > 0 ? targets : undefined
+}
+
+/** `10-0-0-1` resolves whether or not such a pod exists. */
+function podTargets(namespace: string, label: string): Target[] | undefined {
+  const address = canonicalAddress(label.replaceAll('-', /^\d+(-\d+){3}$/.test(label) ? '.' : ':'))
+  const hasLeadingZero = address.includes('.') && /\b0\d/.test(label)
+  return address && !hasLeadingZero ? [{ host: `${label}.${namespace}.pod`, address, port: { port: 0 } }] : undefined
+}
+
+/** `below` holds the labels to the left of the Service's name: none, an endpoint's hostname, or a protocol and a port. */
+function serviceTargets(source: ZoneSource, service: Service, below: readonly string[]): Target[] {
+  const { metadata, spec = {} } = service
+  const host = hostOf(service)
+  const endpoints = (): Target[] => source.slices(metadata.namespace ?? '', metadata.name).flatMap(endpointTargets)
+  if (spec.type === 'ExternalName') {
+    const address = spec.externalName ?? ''
+    return below.length === 0 && address && !canonicalAddress(address) ? [{ host, address }] : []
+  }
+  if (below.length === 1) return endpoints().filter((target) => target.host === `${below[0]}.${host}`)
+  const { clusterIP = 'None', clusterIPs = [clusterIP] } = spec
+  const all = clusterIP === 'None' ? endpoints() : clusterIPs.flatMap((address) => withPorts({ host, address }, spec.ports))
+  const [protocol, name] = below.map((label) => label.replace(/^_/, ''))
+  return all.filter(({ port }) => (!name || port?.name === name) && (!protocol || port?.protocol?.toLowerCase() === protocol))
+}
+
+const hostOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.namespace}.svc`
+
+const withPorts = (target: Target, ports: readonly Port[] | undefined): Target[] =>
+  ports?.length ? ports.map((port) => ({ ...target, port })) : [target]
+
+/** Only ready endpoints count. For publishNotReadyAddresses, the EndpointSlice controller marks all as ready. */
+function endpointTargets({ metadata, endpoints, ports }: EndpointSlice): Target[] {
+  const service = metadata.labels?.[serviceNameLabel]
+  const ready = service ? (endpoints ?? []).filter(({ conditions }) => conditions?.ready ?? true) : []
+  return ready.flatMap(({ addresses, hostname }) =>
+    addresses.flatMap((address) =>
+      withPorts({ host: `${hostname || labelOf(address)}.${service}.${metadata.namespace}.svc`, address }, ports),
+    ),
+  )
+}
+
+/** A label may not end in a dash. */
+const labelOf = (address: string): string => address.toLowerCase().replace(/:$/, ':0').replaceAll(/[.:]/g, '-')
+
+/** The hosts of an address: its Service, or else its ready endpoint in each Service. */
+export function hostsAt(source: ZoneSource, address: string): string[] {
+  const services = source.servicesAt(address)
+  if (services.length > 0) return services.map(hostOf)
+  const endpoints = source.slicesAt(address).flatMap(endpointTargets)
+  return endpoints.filter((target) => canonicalAddress(target.address) === address).map(({ host }) => host)
+}
