@@ -15,7 +15,7 @@ export async function openImageStore(options: ImageStoreOptions = {}): Promise<I
     get: ['rejects', 'value'],
     list: ['rejects'],
     pull: ['rejects', 'value', { ...transfer, policy: oneOf('Always', 'IfNotPresent', 'Never'), credentials: anyArray, unpack: boolean }],
-    import: ['rejects', 'value', { ...transfer, tag: string }],
+    import: ['rejects', 'value', { ...transfer, tag: string, trustDigest: boolean }],
     acquire: ['rejects', 'value', transfer],
     remove: ['rejects', 'value'],
     prune: ['rejects', { all: boolean }],

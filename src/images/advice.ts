@@ -4,9 +4,20 @@ import { codeOf, messageOf } from '../base/errors.js'
 /** The image that needs no registry. drivers/shell-image.ts assembles it. */
 export const shellImage = 'troupe.local/shell'
 
+/** A cluster in a container has its own store. */
+export const storeFlag = (cluster: string | undefined): string => (cluster ? ` --name ${cluster}` : '')
+
+/** Docker and Podman find an image by its digest, but may save it without its name and digest. */
+function importCommand(image: string): string {
+  const pinned = image.includes('@') && image.replace(/:[^:/@]+@/, '@')
+  return pinned
+    ? `docker save ${pinned} | troupe image import - --tag ${pinned} --trust-digest`
+    : `docker save ${image} | troupe image import -`
+}
+
 /** The error's message, followed by the ways to get the image, if the registry or the network is the cause. */
-export function withPullAdvice(error: unknown, image: string): string {
-  const importIt = `"docker save ${image} | troupe image import -"`
+export function withPullAdvice(error: unknown, image: string, cluster?: string): string {
+  const importIt = `"${importCommand(image)}${storeFlag(cluster)}"`
   const doctor = '"troupe doctor" checks the registry, proxy and CA settings.'
   const fromElsewhere = `If you built the image yourself, import it with ${importIt}. ${doctor}`
   const advice: Readonly<Record<string, string>> = {

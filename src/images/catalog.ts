@@ -1,6 +1,6 @@
 /** The list of a store's images and their names, as data. */
 import { CodedError } from '../base/errors.js'
-import { type ImageContent, sizeOf } from './manifest.js'
+import { type ImageContent, invalidImage, sizeOf } from './manifest.js'
 import { formatReference, parseReference, podmanName } from './reference.js'
 import type { Image } from './types.js'
 
@@ -8,6 +8,8 @@ export interface ImageName {
   /** As formatReference() writes it. */
   readonly name: string
   readonly imported: boolean
+  /** A digest that the user vouched for, and that the content could not be checked against. */
+  readonly unverified?: true
 }
 
 export interface ImageRecord extends ImageContent {
@@ -20,10 +22,12 @@ export const isTag = ({ name }: ImageName): boolean => !name.includes('@')
 
 export function toImage(record: ImageRecord): Image {
   const { id, names, layers: _, ...details } = record
+  const unverifiedDigests = names.filter(({ unverified }) => unverified).map(({ name }) => name)
   return {
     id,
     repoTags: names.filter(isTag).map(({ name }) => name),
-    repoDigests: names.filter((one) => !isTag(one)).map(({ name }) => name),
+    repoDigests: names.filter((one) => !isTag(one) && !one.unverified).map(({ name }) => name),
+    ...(unverifiedDigests.length > 0 && { unverifiedDigests }),
     size: sizeOf(record),
     imported: names.some(({ imported }) => imported),
     ...details,
@@ -46,6 +50,18 @@ export function findImage(catalog: Catalog, reference: string): { record: ImageR
 export function withoutNames(catalog: Catalog, names: readonly ImageName[]): Catalog {
   const dropped = new Set(names.map(({ name }) => name))
   return catalog.map((record) => ({ ...record, names: record.names.filter(({ name }) => !dropped.has(name)) }))
+}
+
+/** Checks a name whose digest is unverified against the verified ones. Throws 'InvalidImage' if the digest is another image's. */
+export function checkAgainstStored(catalog: Catalog, { id, platform }: ImageContent, claim: ImageName): ImageName {
+  if (!claim.unverified) return claim
+  const { digest } = parseReference(claim.name)
+  const owners = catalog.filter(({ names }) => names.some(({ name, unverified }) => !unverified && name.endsWith(`@${digest}`)))
+  if (owners.some((owner) => owner.id === id)) return { name: claim.name, imported: claim.imported }
+  // An index has one digest for all its platforms.
+  const other = owners.find((owner) => owner.platform === platform)
+  if (other) throw invalidImage(`${digest} is the digest of the stored image ${other.id}, and the archive holds a different one`)
+  return claim
 }
 
 /** Puts the image first, and moves `names` to it from any other image. */

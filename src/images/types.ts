@@ -29,6 +29,8 @@ export interface Image {
   readonly repoTags: readonly string[]
   /** Names with a manifest's digest, such as `docker.io/library/nginx@sha256:...`. */
   readonly repoDigests: readonly string[]
+  /** Names with a digest that `trustDigest` accepted without proof. Absent if there are none. */
+  readonly unverifiedDigests?: readonly string[]
   /** Bytes of the layers as downloaded or imported. */
   readonly size: number
   /** When it was built, if its configuration says so. */
@@ -81,8 +83,10 @@ export interface PullOptions extends TransferOptions {
 }
 
 export interface ImportOptions extends TransferOptions {
-  /** Replaces the names in the archive, which must then hold one image. */
+  /** Replaces the names in the archive, which must then hold one image. A digest in it must be that of the image's manifest or index. */
   readonly tag?: string | undefined
+  /** Accepts the digest in `tag` even if the archive cannot prove it, as after `docker save`. Pods that use it then get a warning. */
+  readonly trustDigest?: boolean | undefined
 }
 
 /** Keeps an image in the store until it is released, the store is closed, or this process ends. */

@@ -1,7 +1,7 @@
 /** `troupe image`: works on this machine's image store, whether or not a cluster is running, or on that of a cluster in a container. */
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { withPullAdvice } from '../../images/advice.js'
-import type { Image, ImageRemoval, TransferOptions } from '../../images/types.js'
+import { storeFlag, withPullAdvice } from '../../images/advice.js'
+import type { Image, ImageRemoval, ImportOptions, TransferOptions } from '../../images/types.js'
 import { imageStoreOf } from '../container/image-store.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
 import { ImageProgressView, shortId } from '../image-progress.js'
@@ -18,20 +18,24 @@ export async function pull(references: readonly string[], options: Options): Pro
   const { results, code } = await forEach(references, options, async (store, reference, transfer) => {
     if (!options.quiet) process.stderr.write(`Pulling ${reference}\n`)
     const image = await store.pull(reference, transfer).catch((cause: unknown) => {
-      throw new CodedError(codeOf(cause) ?? 'Internal', withPullAdvice(cause, reference), { cause })
+      throw new CodedError(codeOf(cause) ?? 'Internal', withPullAdvice(cause, reference, options.name), { cause })
     })
-    if (image.imported && !options.quiet) process.stderr.write('An imported name is never pulled; "troupe image rm" frees it.\n')
+    if (image.imported && !options.quiet)
+      process.stderr.write(`An imported name is never pulled; "troupe image rm ${reference}${storeFlag(options.name)}" frees it.\n`)
     return image
   })
   if (results.length > 0) print(results, options.json === true, imageTable)
   return code
 }
 
-export async function importArchives(files: readonly string[], options: Options & { readonly tag?: string }): Promise<number> {
-  const { tag } = options
+export async function importArchives(
+  files: readonly string[],
+  options: Options & Pick<ImportOptions, 'tag' | 'trustDigest'>,
+): Promise<number> {
+  const { tag, trustDigest } = options
   if (tag !== undefined && files.length > 1) throw new CodedError('InvalidOption', '--tag needs a single archive')
   const { results, code } = await forEach(files, options, (store, file, transfer) =>
-    store.import(file === '-' ? process.stdin : file, { ...transfer, tag }),
+    store.import(file === '-' ? process.stdin : file, { ...transfer, tag, trustDigest }),
   )
   if (results.length > 0) print(results.flat(), options.json === true, imageTable)
   return code
@@ -83,9 +87,11 @@ async function forEach<T>(
 
 function imageTable(images: readonly Image[]): string {
   const distinct = new Map(images.map((image) => [image.id, image]))
-  const rows = [...distinct.values()].flatMap(({ id, repoTags, repoDigests, size, imported }) => {
-    const names = repoTags.length > 0 ? repoTags : [repoDigests[0] ?? '<none>']
-    return names.map((name) => [name, shortId(id), megabytes(size), imported ? 'import' : 'registry'])
+  const rows = [...distinct.values()].flatMap(({ id, repoTags, repoDigests, unverifiedDigests = [], size, imported }) => {
+    const row = (name: string, source = imported ? 'import' : 'registry') => [name, shortId(id), megabytes(size), source]
+    const names = repoTags.length > 0 ? repoTags : repoDigests
+    const named = [...names.map((name) => row(name)), ...unverifiedDigests.map((name) => row(name, 'import (unverified)'))]
+    return named.length > 0 ? named : [row('<none>')]
   })
   return table(['IMAGE', 'ID', 'SIZE', 'SOURCE'], rows)
 }

@@ -104,6 +104,8 @@ try {
 const directories = { TMPDIR: `${volumePath}/tmp`, TROUPE_IMAGE_DIR: `${volumePath}/images` }
 mkdirSync(directories.TMPDIR, { recursive: true })
 Object.assign(process.env, request.env, directories, installCredentialHelper(inputPath, credentialSocket))
+// For the advice after a failed pull: `troupe image` reaches this store by the cluster's name.
+process.env['TROUPE_IMAGE_STORE_OF'] = withDefaults(clusterOptions, request.options).name
 
 const listeners = new Map([['credentials', await listen({ path: credentialSocket })]])
 for (const port of request.hostPorts) listeners.set(String(port), await listen({ host: '127.0.0.1', port }))

@@ -16,6 +16,7 @@ type Line = { readonly progress: ImageProgress } | { readonly result: unknown } 
 interface Call {
   readonly name: string | undefined
   readonly all: boolean
+  readonly trustDigest: boolean
   readonly archive: AsyncIterable<Uint8Array>
   readonly transfer: TransferOptions
 }
@@ -32,6 +33,7 @@ function route(work: (store: ImageStore, call: Call) => Promise<unknown>): Route
     const call = {
       name: query.get('name') ?? undefined,
       all: query.has('all'),
+      trustDigest: query.has('trustDigest'),
       archive: request.iterator({ destroyOnReturn: false }),
       transfer,
     }
@@ -48,7 +50,9 @@ function route(work: (store: ImageStore, call: Call) => Promise<unknown>): Route
 
 export const imageRoutes: Routes = {
   'POST /images/pull': route((store, { name = '', transfer }) => store.pull(name, transfer)),
-  'POST /images/import': route((store, { name, archive, transfer }) => store.import(archive, { ...transfer, tag: name })),
+  'POST /images/import': route((store, { name, trustDigest, archive, transfer }) =>
+    store.import(archive, { ...transfer, tag: name, trustDigest }),
+  ),
   'POST /images/list': route((store) => store.list()),
   'POST /images/remove': route((store, { name = '' }) => store.remove(name)),
   'POST /images/prune': route((store, { all }) => store.prune({ all })),
@@ -87,8 +91,12 @@ export function remoteImageStore(socket: string): ImageCommands {
   }
   return {
     pull: (name, options) => call('pull', { name }, options),
-    import: (archive, { tag, ...options } = {}) =>
-      call('import', tag === undefined ? {} : { name: tag }, { ...options, upload: archiveBytes(archive, options) }),
+    import: (archive, { tag, trustDigest, ...options } = {}) =>
+      call(
+        'import',
+        { ...(tag !== undefined && { name: tag }), ...(trustDigest && { trustDigest: '' }) },
+        { ...options, upload: archiveBytes(archive, options) },
+      ),
     list: () => call('list', {}),
     remove: (name) => call('remove', { name }),
     prune: ({ all } = {}) => call('prune', all ? { all: '' } : {}),

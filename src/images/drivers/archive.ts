@@ -1,6 +1,5 @@
-/** Finds the images in a `docker save` archive, an OCI archive or an OCI layout directory. */
+/** Finds the images in a `docker save` archive, an OCI archive, an OCI layout directory or skopeo's `dir:` format. */
 import { readFile } from 'node:fs/promises'
-import { CodedError } from '../../base/errors.js'
 import { asArray, asObject, asString, asStrings, type JsonObject } from '../json.js'
 import {
   type Descriptor,
@@ -13,7 +12,7 @@ import {
   resolveManifest,
   tooLarge,
 } from '../manifest.js'
-import { formatReference, isDigest, parseReference } from '../reference.js'
+import { isDigest } from '../reference.js'
 import { ArchiveFiles, type ArchiveOptions, type CheckedFile } from './archive-files.js'
 import { checkDigest } from './files.js'
 import type { Chunks } from './tar.js'
@@ -21,11 +20,9 @@ import type { Chunks } from './tar.js'
 export interface ArchivedImage {
   readonly content: ImageContent
   readonly names: readonly string[]
-  /** Of its manifest or index. The older `docker save` format has none. */
-  readonly digest?: string | undefined
+  /** Of the indexes that lead to its manifest, and of that. The older `docker save` format has none. */
+  readonly digests: readonly string[]
 }
-
-const blobName = (digest: string): string => `blobs/${digest.replace(':', '/')}`
 
 export class Archive {
   readonly #files: ArchiveFiles
@@ -50,6 +47,7 @@ export class Archive {
   async images(platform: string): Promise<ArchivedImage[]> {
     const [isOci, isDocker] = ['index.json', 'manifest.json'].map((name) => this.#files.sizeOf(name) !== undefined)
     if (!isOci && !isDocker) throw invalidImage('it has neither index.json nor manifest.json, so it is no OCI or "docker save" archive')
+    if (!isOci && this.#files.sizeOf('version') !== undefined) return [await this.#skopeoImage(platform)]
     const docker = isDocker ? asArray(await this.#document('manifest.json')).map(asObject) : []
     const index = isOci ? asArray((await this.#document('index.json'))['manifests']).map(asObject) : []
     // Docker 25 and later write both formats, and some tools put the names only in manifest.json.
@@ -58,8 +56,8 @@ export class Archive {
     const images: ArchivedImage[] = []
     for (const entry of index.length === 0 ? docker : []) images.push(await this.#dockerImage(entry, platform))
     for (const group of groupIndex(index)) {
-      const image = await this.#ociImage(group, platform)
-      images.push({ ...image, names: [...image.names, ...tagsOf(image.content)] })
+      const image = await this.#imageBelow({ manifests: group }, platform)
+      images.push({ ...image, names: [...group.map(annotatedName).filter((name) => name !== ''), ...tagsOf(image.content)] })
     }
     this.#files.finish()
     return images
@@ -71,11 +69,16 @@ export class Archive {
     return file
   }
 
+  #blobName(digest: string): string {
+    const [inLayout, hex] = [`blobs/${digest.replace(':', '/')}`, digest.replace(/.*:/, '')]
+    return [inLayout, hex, `${hex}.manifest.json`].find((name) => this.#files.sizeOf(name) !== undefined) ?? inLayout
+  }
+
   /** An archive may leave out a layer that the store has. */
   async #blob({ digest, size }: Descriptor): Promise<CheckedFile> {
     const path = await this.#options.stored({ digest, size })
     if (path !== undefined) return { path, digest, size }
-    const file = await this.#file(blobName(digest))
+    const file = await this.#file(this.#blobName(digest))
     checkDigest('a file in the archive', digest, file.digest)
     if (file.size !== size) throw invalidImage(`blob ${digest} has ${file.size} bytes, but its manifest declares ${size}`)
     return file
@@ -97,7 +100,7 @@ export class Archive {
     const diffIds = asArray(asObject(parseDocument(configBytes, 'the image configuration')['rootfs'])['diff_ids']).filter(isDigest)
     const layers: CheckedFile[] = []
     for (const name of asStrings(entry['Layers'])) layers.push(await this.#file(name, diffIds[layers.length]))
-    return { content: describeImage({ config, layers }, configBytes, platform), names: asStrings(entry['RepoTags']) }
+    return { content: describeImage({ config, layers }, configBytes, platform), names: asStrings(entry['RepoTags']), digests: [] }
   }
 
   /** `docker save` keeps a whole index, but only the content of the platforms that were pulled. All entries if none is complete. */
@@ -119,19 +122,27 @@ export class Archive {
   }
 
   async #holds(blob: Descriptor): Promise<boolean> {
-    return this.#files.sizeOf(blobName(blob.digest)) !== undefined || (await this.#options.stored(blob)) !== undefined
+    return this.#files.sizeOf(this.#blobName(blob.digest)) !== undefined || (await this.#options.stored(blob)) !== undefined
   }
 
-  async #ociImage(manifests: readonly JsonObject[], platform: string): Promise<ArchivedImage> {
-    let digest: string | undefined
+  /** Its manifest.json is the registry's manifest or index, unchanged. skopeo's other formats convert Docker's, which changes the digest. */
+  async #skopeoImage(platform: string): Promise<ArchivedImage> {
+    const root = await this.#file('manifest.json')
+    const { content, digests } = await this.#imageBelow(parseDocument(await this.#read(root), 'manifest.json'), platform)
+    this.#files.finish()
+    return { content, digests: [root.digest, ...digests], names: [] }
+  }
+
+  async #imageBelow(root: JsonObject, platform: string): Promise<Omit<ArchivedImage, 'names'>> {
+    const digests: string[] = []
     const read = async (descriptor: Descriptor): Promise<Uint8Array> => {
-      digest ??= descriptor.digest
+      digests.push(descriptor.digest)
       return this.#read(await this.#blob(descriptor))
     }
-    const manifest = await resolveManifest({ manifests }, platform, read, (entries) => this.#heldEntries(entries))
+    const manifest = await resolveManifest(root, platform, read, (entries) => this.#heldEntries(entries))
     const content = describeImage(manifest, await this.#read(await this.#blob(manifest.config)), platform)
     for (const layer of manifest.layers) await this.#blob(layer)
-    return { content, digest, names: manifests.map(annotatedName).filter((name) => name !== '') }
+    return { content, digests }
   }
 }
 
@@ -151,13 +162,4 @@ function groupIndex(index: readonly JsonObject[]): JsonObject[][] {
     groups.set(key, [...(groups.get(key) ?? []), entry])
   }
   return [...groups.values()]
-}
-
-/** The full names to store an image under: each tag, and its repository with the manifest's digest. */
-export function importedNames({ names, digest }: ArchivedImage, tag: string | undefined): string[] {
-  const references = (tag === undefined ? names : [tag]).map(parseReference)
-  if (references.length === 0) throw new CodedError('InvalidOption', 'the archive does not name its image; give it a name with --tag')
-  // An archive cannot claim a digest that its content does not have.
-  const tags = references.filter((reference) => reference.digest === undefined)
-  return [...tags, ...references.map((reference) => ({ ...reference, digest }))].map(formatReference)
 }

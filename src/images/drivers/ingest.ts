@@ -3,13 +3,14 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { CodedError } from '../../base/errors.js'
 import { forEachLimited } from '../../base/limiter.js'
-import { findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
+import { checkAgainstStored, findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
 import { type Descriptor, type ImageContent, invalidImage, type Layer, sizeOf, tooLarge } from '../manifest.js'
 import { preferredPlatform } from '../platforms.js'
 import { formatReference, type Reference } from '../reference.js'
 import type { PullOptions } from '../types.js'
-import { Archive, importedNames } from './archive.js'
+import { Archive } from './archive.js'
 import { digestsOf } from './files.js'
+import { checkNaming, importedNames, type Naming } from './import-names.js'
 import { applyLayers } from './layers.js'
 import type { Operation } from './operation.js'
 import { Repository } from './repository.js'
@@ -51,7 +52,7 @@ async function pullFrom(operation: Operation, repository: Repository, reference:
   // The same index can also list an image for a platform that is preferred to the cached one.
   if (cached?.platform === preferredPlatform(settings.platform) && layout.isComplete(cached)) {
     const current = await repository.currentDigest()
-    if (current !== undefined && cached.names.some(({ name }) => name === nameWith(current))) return cached
+    if (current !== undefined && cached.names.some(({ name, unverified }) => name === nameWith(current) && !unverified)) return cached
   }
   const { digest, content } = await repository.resolve()
   const fetch = async (layer: Layer) => {
@@ -67,7 +68,8 @@ async function pullFrom(operation: Operation, repository: Repository, reference:
   return admit(operation, { content, names, unpack, fetch })
 }
 
-export async function importArchive(operation: Operation, source: string | Chunks, tag: string | undefined): Promise<ImageRecord[]> {
+export async function importArchive(operation: Operation, source: string | Chunks, naming: Naming = {}): Promise<ImageRecord[]> {
+  checkNaming(naming)
   const { layout, session, settings, signal, onProgress } = operation
   const staging = session.temporaryPath()
   const unpins: (() => void)[] = []
@@ -81,13 +83,11 @@ export async function importArchive(operation: Operation, source: string | Chunk
     await mkdir(staging)
     const archive = await Archive.open(source, { staging, stored, maxBytes: settings.maxImageBytes, signal, onProgress })
     const images = await archive.images(settings.platform)
-    const count = new Set(images.map(({ content }) => content.id)).size
-    if (count === 0) throw invalidImage('the archive holds no image')
-    if (count > 1 && tag !== undefined) throw new CodedError('InvalidOption', `one tag cannot name the archive's ${count} images`)
+    if (images.length === 0) throw invalidImage('the archive holds no image')
     const candidates = images.map(
       (image): Candidate => ({
         content: image.content,
-        names: importedNames(image, tag).map((name) => ({ name, imported: true })),
+        names: importedNames(image, images, naming),
         unpack: false,
         fetch: ({ digest }) => layout.addBlob(digest, archive.pathOf(digest)),
       }),
@@ -112,7 +112,9 @@ async function admit(operation: Operation, candidate: Candidate): Promise<ImageR
       const existing = layout.readCatalog().find((record) => record.id === content.id && layout.isComplete(record))
       if (existing === undefined) await addLayers(operation, candidate)
       return session.locked(() => {
-        const catalog = withImage(layout.readCatalog(), existing ?? content, names)
+        const before = layout.readCatalog()
+        const checked = names.map((name) => checkAgainstStored(before, content, name))
+        const catalog = withImage(before, existing ?? content, checked)
         layout.writeCatalog(session, catalog)
         return catalog[0]
       })

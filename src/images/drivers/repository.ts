@@ -155,7 +155,7 @@ export class Repository {
     const cause =
       credentials.length > 0
         ? 'the credentials were rejected'
-        : 'the repository does not exist or needs credentials (imagePullSecrets or "docker login")'
+        : `the repository does not exist or needs credentials (imagePullSecrets or "docker login ${canonicalRegistry(this.#base.host)}")`
     throw new CodedError('RegistryUnauthorized', `${cause}: ${messageOf(failures[0])}${problem ? `; ${problem}` : ''}`)
   }
 

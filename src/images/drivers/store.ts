@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { shellImage } from '../advice.js'
-import { type Catalog, findImage, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
+import { type Catalog, findImage, type ImageName, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
 import { formatReference, parseReference } from '../reference.js'
 import type {
   Image,
@@ -74,9 +74,7 @@ class LocalImageStore implements LayeredImageStore {
 
   import(archive: string | AsyncIterable<Uint8Array>, options: ImportOptions = {}): Promise<Image[]> {
     return this.#operate(`import ${typeof archive === 'string' ? archive : 'the archive'}`, options, async (operation) => {
-      if (options.tag !== undefined && parseReference(options.tag).digest !== undefined)
-        throw new CodedError('InvalidImageName', 'a tag cannot contain a digest')
-      return (await importArchive(operation, archive, options.tag)).map(toImage)
+      return (await importArchive(operation, archive, options)).map(toImage)
     })
   }
 
@@ -98,7 +96,8 @@ class LocalImageStore implements LayeredImageStore {
       this.#collect(session, (catalog, pinned) => {
         const { record, name } = findImage(catalog, reference) ?? {}
         if (record === undefined) throw notInStore()
-        if (name && record.names.some((other) => other !== name && isTag(other))) return withoutNames(catalog, [name])
+        const keepsImage = (other: ImageName) => other !== name && (isTag(other) || other.unverified || name?.unverified)
+        if (name && record.names.some(keepsImage)) return withoutNames(catalog, [name])
         if (pinned.has(keyOf(record.id))) throw new CodedError('ImageInUse', 'a container or a running pull is using it')
         return catalog.filter((other) => other !== record)
       }),
@@ -132,7 +131,7 @@ class LocalImageStore implements LayeredImageStore {
     if (wanted.registry !== own.registry) return undefined
     if (formatReference(wanted) !== formatReference(own)) throw new CodedError('ImageNotFound', `the only built-in image is ${shellImage}`)
     await this.#mutex.run(shellImage, operation.signal, async () => {
-      if (!this.#find(name)) await importArchive(operation, (await import('./shell-image.js')).shellImageArchive(), undefined)
+      if (!this.#find(name)) await importArchive(operation, (await import('./shell-image.js')).shellImageArchive())
     })
     return this.#find(name)
   }

@@ -11,11 +11,23 @@ import type { PulledImage } from '../runtime/runtime.js'
 import type { KubeletParts } from './parts.js'
 import { podReference } from './pod-state.js'
 
-export async function ensureImage(
+type ImageSpec = Pick<Container, 'image' | 'imagePullPolicy' | 'command'>
+type RecordEvent = (reason: string, message: string) => void
+
+export async function ensureImage(parts: KubeletParts, pod: Pod, spec: ImageSpec, record: RecordEvent): Promise<PulledImage> {
+  const found = await findOrPull(parts, pod, spec, record)
+  if (found.isUnverified) {
+    const message = `Image "${spec.image}" was imported with --trust-digest, so its digest is not verified. The pod uses ${found.id}`
+    parts.recorder.event(podReference(pod), 'Warning', 'ImageDigestUnverified', message)
+  }
+  return found
+}
+
+async function findOrPull(
   parts: KubeletParts,
   pod: Pod,
-  { image = '', imagePullPolicy, command = [] }: Pick<Container, 'image' | 'imagePullPolicy' | 'command'>,
-  record: (reason: string, message: string) => void,
+  { image = '', imagePullPolicy, command = [] }: ImageSpec,
+  record: RecordEvent,
 ): Promise<PulledImage> {
   const { runtime, context } = parts
   const configs = await dockerConfigs(parts, pod)

@@ -408,6 +408,8 @@ export interface PulledImage {
   readonly user?: number | string
   /** What runs in place of the image, for the pod's events. Absent for real images. */
   readonly standIn?: string
+  /** Whether the digest in the image's name was accepted at its import without proof. */
+  readonly isUnverified?: boolean
   /** What could not be unpacked, such as file capabilities. Each becomes a Warning event. */
   readonly warnings?: readonly string[]
 }

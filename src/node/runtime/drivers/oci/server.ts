@@ -78,14 +78,22 @@ async function pullImage(
   options: PullOptions = { policy: 'IfNotPresent' },
 ): Promise<PulledImage> {
   try {
-    const { id, repoDigests, size, config } = await images.pull(reference, { ...options, unpack: true })
+    const { id, repoDigests, unverifiedDigests = [], size, config } = await images.pull(reference, { ...options, unpack: true })
     const lease = await images.acquireLayers(id)
     await lease.release()
     const [user = ''] = config.user.split(':')
-    return { id: repoDigests[0] ?? id, sizeBytes: size, user: /^\d*$/.test(user) ? Number(user) : user, warnings: lease.warnings }
+    const digest = reference.split('@')[1]
+    const isPinned = (name: string): boolean => name.endsWith(`@${digest}`)
+    return {
+      id: repoDigests.find(isPinned) ?? repoDigests[0] ?? id,
+      isUnverified: unverifiedDigests.some(isPinned) && !repoDigests.some(isPinned),
+      sizeBytes: size,
+      user: /^\d*$/.test(user) ? Number(user) : user,
+      warnings: lease.warnings,
+    }
   } catch (error) {
     if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
-    throw new CodedError('ImagePull', withPullAdvice(error, reference))
+    throw new CodedError('ImagePull', withPullAdvice(error, reference, process.env['TROUPE_IMAGE_STORE_OF']))
   }
 }
 
