@@ -106,7 +106,7 @@ function createCorrelator(sender: EventSender): Correlator {
 
   const muted = (object: string, now: number): boolean => {
     const bucket = buckets.get(object) ?? { tokens: spamBurst, at: now }
-    bucket.tokens = Math.min(spamBurst, bucket.tokens + (now - bucket.at) / spamRefillMs)
+    bucket.tokens = Math.min(spamBurst, bucket.tokens + Math.max(0, now - bucket.at) / spamRefillMs)
     bucket.at = now
     remember(buckets, object, bucket)
     if (bucket.tokens < 1) return true

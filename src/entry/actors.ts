@@ -158,11 +158,12 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   requireNode(process.versions)
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
-  const [file, seed, epochMs] = [pathOf(module), String(options.seed ?? 1), Date.now()]
+  const [file, seed] = [pathOf(module), String(options.seed ?? 1)]
   const definition = await loadSystem(file)
   const trace = await openTrace(options.trace)
   const { runThreads } = await import('../user-actors/drivers/threads.js')
-  const run = { file, seed, epochMs, recorder: trace?.recorder, signal, onLog }
+  const [epochMs, originMs] = [Date.now(), performance.timeOrigin + performance.now()]
+  const run = { file, seed, originMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })
   return { seed, ok: failure === undefined, message: failure ?? '', ...found }

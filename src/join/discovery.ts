@@ -89,7 +89,7 @@ export async function discover(
   const verified = { server: unverified.servers, ca: pinnedCa(claimed.ca, caCertHash) }
   const [id, secret = ''] = token.split('.')
   const refusal = (reason: string) => new CodedError('InvalidToken', `the token "${id}" ${reason}. ${newToken}`)
-  const deadline = Date.now() + signatureWaitMs
+  const deadline = performance.now() + signatureWaitMs
   return poll(signal, async () => {
     const { ca, data } = await readClusterInfo(await fetchClusterInfo(verified, signal))
     const [header, signature] = data[`jws-kubeconfig-${id}`]?.split('..') ?? []
@@ -98,7 +98,7 @@ export async function discover(
     if ((await fetchClusterInfo({ ...verified, token }, signal)).status === 401)
       throw refusal(signature && !isSigned ? 'has the wrong secret' : 'has expired, or does not exist in this cluster')
     // The signer needs a moment after a token is created or cluster-info changes.
-    if (!isSigned && Date.now() > deadline) throw refusal('has not signed cluster-info; it needs the "signing" usage')
+    if (!isSigned && performance.now() > deadline) throw refusal('has not signed cluster-info; it needs the "signing" usage')
     return isSigned ? { server: verified.server, ca } : undefined
   })
 }

@@ -255,6 +255,23 @@ t.test('a client throws a Status as an ApiError, and honours Retry-After', async
   harness.stop()
 })
 
+t.test('events are not muted after the clock is set back', async (t) => {
+  const harness = createControllerHarness(8)
+  const { context, client } = harness.actor('recorder')
+  let now = context.clock.now()
+  const recorder = createEventRecorder({
+    context: { ...context, clock: { ...context.clock, now: () => now } },
+    client,
+    component: 'tester',
+  })
+  const subject = harness.api.put('pods', pod('a'))
+  recorder.event(subject, 'Normal', 'Before', '')
+  now -= 9 * 3_600_000
+  recorder.event(subject, 'Normal', 'After', '')
+  await harness.run(1000)
+  t.equal(harness.api.all('events').length, 2)
+})
+
 t.test('identical events are counted, similar ones are combined, and floods are rate limited', async (t) => {
   const harness = createControllerHarness(8)
   const { context, client } = harness.actor('recorder')

@@ -51,6 +51,7 @@ t.test('replica counts are stabilized and limited by the scaling policies', asyn
     return [replicas, able.reason, limited.reason]
   }
   const none = history([])
+  t.equal(size(undefined, history([[-3_600, 9]]), 9, 3)[0], 3, 'a proposal from before the clock was set back')
   t.same(size(undefined, none, 3, 5), [5, 'ReadyForNewScale', 'DesiredWithinRange'])
   t.same(size(undefined, none, 3, 9), [6, 'ReadyForNewScale', 'ScaleUpLimit'], 'at most doubles')
   t.same(size(undefined, none, 15, 30), [20, 'ReadyForNewScale', 'TooManyReplicas'])

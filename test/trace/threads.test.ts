@@ -37,8 +37,8 @@ t.test('sends and receives on threads are matched and ordered across a crash', a
   const spec = (name: string) => ({ role: 'test', name, entry: 'echo', config: {} })
   const before = host.start(spec('before'))
   await before.ready
-  const recording = host.record({ describer, epochMs, sink })
-  t.throws(() => host.record({ describer, epochMs, sink }), { code: 'AlreadyRecording' })
+  const recording = host.record({ describer, originMs: epochMs, sink })
+  t.throws(() => host.record({ describer, originMs: epochMs, sink }), { code: 'AlreadyRecording' })
   const threads = [host.start(spec('a')), host.start(spec('b'))]
   await Promise.all(threads.map(({ ready }) => ready))
   const self = createObserver()
@@ -94,7 +94,7 @@ t.test('without a reader, a thread buffers a bounded number of events and counts
   const stream = createTraceStream({ role: 'test', name: 'a', incarnation: 1 }, (batch) => batches.push(batch))
   let observer: TraceObserver | undefined
   stream.attach({ observe: (given: TraceObserver | undefined) => (observer = given) } as unknown as RunningActor)
-  await stream.begin({ number: 1, describer: describer.href, epochMs: 0 })
+  await stream.begin({ number: 1, describer: describer.href, originMs: 0 })
   const events = 100_000
   const session = {}
   const trace = { clock: [1], slot: 0 }

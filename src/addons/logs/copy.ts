@@ -5,7 +5,7 @@ import { nodes, pathOf, pods } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
 import type { Context } from '../../kernel/context.js'
 import { LineReader } from './line-reader.js'
-import type { Line, LogStore } from './log-store.js'
+import type { Cursor, Line, LogStore } from './log-store.js'
 
 export interface CopyParts {
   readonly context: Context
@@ -33,6 +33,11 @@ interface CopyOptions {
   readonly attempt: AbortController
 }
 
+type Chunks = AsyncIterable<Uint8Array>
+type LineSink = (lines: readonly Line[]) => Promise<void>
+
+/** A node's clock may be this far ahead of the collector's. */
+const skewMsMax = 1_000
 /** A node that does not respond must not hold the limiter's slots. */
 export const openTimeoutMs = 15_000
 
@@ -47,51 +52,75 @@ export const kubeletPath = (node: string, path: string): string => pathOf(nodes,
 
 /** `describe` is called for each batch, since labels can change. */
 export async function copyLog(parts: CopyParts, describe: () => Container, options: CopyOptions): Promise<void> {
-  const { context, store, limit } = parts
-  const { follow, attempt } = options
+  const { context, store } = parts
+  const { attempt } = options
   const stream = streamOf(describe())
-  async function append(lines: readonly Line[]): Promise<void> {
+  const append: LineSink = async (lines) => {
     attempt.signal.throwIfAborted()
     if (lines.length > 0) await store.append({ stream, origin: { source: 'pod', ...describe() }, lines })
   }
-  async function read(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const reader = new LineReader(store.cursors.get(stream))
-    for await (const chunk of chunks) await append(reader.feed(chunk))
-    await append(reader.end())
-  }
+  const cursor = store.cursors.get(stream)
+  const sinceMs = cursor ? Date.parse(cursor[0]) : 0
+  const wasClockSetBack = cursor && (cursor[2] !== undefined || sinceMs > context.clock.now() + skewMsMax)
   try {
-    // The current run is opened first and read last, so a restart between the two requests cannot skip a run.
-    const [current, previous] = await limit(async () => {
-      const timer = context.clock.after(openTimeoutMs, () => attempt.abort())
-      try {
-        const first = await open(parts, describe(), options, { follow: String(follow) })
-        return [first, await open(parts, describe(), options, { previous: 'true' })] as const
-      } finally {
-        timer.cancel()
-      }
-    })
-    if (current.status !== 200) throw new Error(`HTTP status ${current.status}`)
-    // 400: there is no previous run. 404: the pod has just been deleted.
-    if (![200, 400, 404].includes(previous.status)) throw new Error(`HTTP status ${previous.status}`)
-    if (previous.status === 200) await read(previous.chunks)
-    else for await (const _ of previous.chunks);
-    await read(current.chunks)
+    if (wasClockSetBack) return await copyUnordered(parts, describe(), options, cursor, append)
+    for (const run of await openRuns(parts, describe(), options, sinceMs))
+      await read(run, new LineReader(store.cursors.get(stream)), append)
   } finally {
     attempt.abort()
   }
 }
 
+/** Times do not show which lines are new, so a first pass looks for the cursor's line. If it is gone, so are all stored lines. */
+async function copyUnordered(parts: CopyParts, source: Container, options: CopyOptions, cursor: Cursor, append: LineSink): Promise<void> {
+  async function readAfter(start: Cursor | undefined, follow: boolean, sink: LineSink): Promise<boolean> {
+    let awaited = start
+    for (const run of await openRuns(parts, source, { ...options, follow }, 0)) {
+      const reader = new LineReader(awaited, { isOrdered: false })
+      await read(run, reader, sink)
+      awaited = reader.awaited
+    }
+    return awaited === undefined
+  }
+  const isPresent = await readAfter(cursor, false, async () => {})
+  if (!(await readAfter(isPresent ? cursor : undefined, options.follow, append))) throw new Error('the log was replaced during the read')
+}
+
+async function read(run: Chunks, reader: LineReader, sink: LineSink): Promise<void> {
+  for await (const chunk of run) await sink(reader.feed(chunk))
+  await sink(reader.end())
+}
+
+/** The current run is opened first and read last, so a restart between the two requests cannot skip a run. */
+async function openRuns(parts: CopyParts, source: Container, options: CopyOptions, sinceMs: number): Promise<Chunks[]> {
+  // With a sinceTime, Troupe's kubelet includes rotated files.
+  const sinceTime = formatTime(sinceMs)
+  const [current, previous] = await parts.limit(async () => {
+    const timer = parts.context.clock.after(openTimeoutMs, () => options.attempt.abort())
+    try {
+      const first = await open(parts, source, options, { sinceTime, follow: String(options.follow) })
+      return [first, await open(parts, source, options, { sinceTime, previous: 'true' })] as const
+    } finally {
+      timer.cancel()
+    }
+  })
+  if (current.status !== 200) throw new Error(`HTTP status ${current.status}`)
+  if (previous.status === 200) return [previous.chunks, current.chunks]
+  // 400: there is no previous run. 404: the pod has just been deleted.
+  if (![400, 404].includes(previous.status)) throw new Error(`HTTP status ${previous.status}`)
+  for await (const _ of previous.chunks);
+  return [current.chunks]
+}
+
 /** Troupe's kubelet finds a log by uid, even when the pod is deleted or a new one has its name. */
 function open(
-  { store, transport, isTroupeNode }: CopyParts,
+  { transport, isTroupeNode }: CopyParts,
   source: Container,
   { isMirror, attempt }: CopyOptions,
   parameters: Readonly<Record<string, string>>,
 ): ReturnType<Transport['open']> {
   const { namespace, pod, uid, container, node } = source
-  const cursor = store.cursors.get(streamOf(source))
-  // With a sinceTime, Troupe's kubelet includes rotated files.
-  const query = new URLSearchParams({ timestamps: 'true', sinceTime: formatTime(cursor ? Date.parse(cursor[0]) : 0), ...parameters })
+  const query = new URLSearchParams({ timestamps: 'true', ...parameters })
   const path =
     isTroupeNode(node) && !isMirror
       ? kubeletPath(node, `/containerLogs/${[namespace, pod, uid, container].map(encodeURIComponent).join('/')}?${query}`)

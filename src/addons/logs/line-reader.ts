@@ -12,14 +12,21 @@ function isEarlier(a: string, b: string): boolean {
 
 export class LineReader {
   readonly #decoder = new TextDecoder()
+  readonly #isOrdered: boolean
   #skipThrough: Cursor | undefined
   #last: Cursor = ['', 0]
   #pending = ''
   #isMidLine = false
 
-  /** Lines up to and including `cursor` are skipped. */
-  constructor(cursor: Cursor | undefined) {
+  /** Lines up to and including `cursor` are skipped. If the log is ordered by time, that line need not be in it. */
+  constructor(cursor: Cursor | undefined, { isOrdered = true } = {}) {
     this.#skipThrough = cursor
+    this.#isOrdered = isOrdered
+  }
+
+  /** The cursor, until the reader has passed it. */
+  get awaited(): Cursor | undefined {
+    return this.#skipThrough
   }
 
   /** A line that is too long becomes several with the same timestamp. */
@@ -52,6 +59,10 @@ export class LineReader {
     const ordinal = timestamp === this.#last[0] ? this.#last[1] + 1 : 0
     this.#last = [timestamp, ordinal]
     const skip = this.#skipThrough
+    if (skip && !this.#isOrdered) {
+      if (timestamp === skip[0] && ordinal === skip[1]) this.#skipThrough = undefined
+      return []
+    }
     if (skip && (isEarlier(timestamp, skip[0]) || (timestamp === skip[0] && ordinal <= skip[1]))) return []
     this.#skipThrough = undefined
     return [[timestamp, ordinal, this.#isMidLine ? text : text.slice(timestamp.length + 1)]]

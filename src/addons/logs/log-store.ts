@@ -11,8 +11,9 @@ import { type Disk, type DiskFile, replaceFile } from '../../store/disk.js'
 import type { LogOrigin } from './protocol.js'
 
 /** `ordinal` distinguishes lines with the same RFC 3339 timestamp. */
-export type Cursor = readonly [timestamp: string, ordinal: number]
-export type Line = readonly [...Cursor, message: string]
+export type Line = readonly [timestamp: string, ordinal: number, message: string]
+/** `latestMs` is present while an earlier line has a later time, because the clock was set back. */
+export type Cursor = readonly [timestamp: string, ordinal: number, latestMs?: number]
 
 export interface Batch {
   readonly stream: string
@@ -124,8 +125,11 @@ export class LogStore {
   }
 
   #advance({ stream, lines }: Batch): void {
-    const last = lines.at(-1)
-    if (last) this.cursors.set(stream, [last[0], last[1]])
+    const [first, last] = [lines[0], lines.at(-1)]
+    if (!first || !last) return
+    const [before = first[0], , known = 0] = this.cursors.get(stream) ?? []
+    const latestMs = Math.max(known, Date.parse(before), Date.parse(first[0]))
+    this.cursors.set(stream, latestMs > Date.parse(last[0]) ? [last[0], last[1], latestMs] : [last[0], last[1]])
   }
 
   async #startSegment(): Promise<{ segment: Segment; file: DiskFile }> {

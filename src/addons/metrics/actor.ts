@@ -24,10 +24,10 @@ export const metricsActor: Behaviour<MetricsProtocol> = {
     const scraper = new Scraper(context, client)
     let lastRequestAt = Number.NEGATIVE_INFINITY
     return {
-      calls: { idle: () => clock.now() - lastRequestAt > windowMsMax && !context.faults?.any?.() },
+      calls: { idle: () => clock.monotonic() - lastRequestAt > windowMsMax && !context.faults?.any?.() },
       streams: {
         async read(request, stream) {
-          lastRequestAt = clock.now()
+          lastRequestAt = clock.monotonic()
           const { status, body } = await readMetrics(client, scraper, request).then((found) => ({ status: 200, body: found }), failure)
           const bytes = new TextEncoder().encode(JSON.stringify(body))
           for (let at = 0; at < bytes.length; at += pieceBytes) await stream.send({ status, bytes: bytes.slice(at, at + pieceBytes) })

@@ -12,6 +12,9 @@ import { authenticateLegacyToken, legacyIssuer } from './legacy-token.js'
 import type { SecretTokens } from './secret-tokens.js'
 import { credentialIdKey, serviceAccountGroups, serviceAccountUserName } from './user.js'
 
+/** As upstream, for a clock that is behind the issuer's or has been set back. */
+const leewaySeconds = 60
+
 export interface ServiceAccountOptions {
   readonly clock: Clock
   readonly crypto: Crypto
@@ -48,7 +51,7 @@ export async function authenticateServiceAccount(
   if (!claims) return 'invalid bearer token'
   const now = clock.now() / 1000
   if (typeof claims.exp !== 'number' || claims.exp <= now) return 'service account token has expired'
-  if (typeof claims.nbf === 'number' && claims.nbf > now + 1) return 'service account token is not valid yet'
+  if (typeof claims.nbf === 'number' && claims.nbf > now + leewaySeconds) return 'service account token is not valid yet'
   const aud = stringsOf(claims.aud)
   const shared = audiences.filter((one) => aud.includes(one))
   if (shared.length === 0) return `token audiences ${JSON.stringify(aud)} is invalid for the target audiences ${JSON.stringify(audiences)}`

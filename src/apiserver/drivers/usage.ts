@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { ProcessUsage } from '../metrics/gauges.js'
 
-const startedAt = Date.now() / 1000 - process.uptime()
+const startedAt = performance.timeOrigin / 1000
 
 export function processUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage()

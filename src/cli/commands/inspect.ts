@@ -46,7 +46,7 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
             `             ${['--cacert', etcd.ca, '--cert', etcd.certificate, '--key', etcd.key].map(shellOf(process).word).join(' ')}`,
           ]
         : []),
-      `Process      ${pid}, up ${Math.round((Date.now() - startedAt) / 1000)} s`,
+      `Process      ${pid}, up ${Math.round(Math.max(0, Date.now() - startedAt) / 1000)} s`,
       `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
       ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
       ...(crashes.length > crashesShownMax ? [`Crash        (${crashes.length - crashesShownMax} earlier ones are in --json)`] : []),

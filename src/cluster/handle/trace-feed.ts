@@ -44,8 +44,8 @@ const describer = new URL('../../trace/describe.js', import.meta.url)
 
 export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
   const readers = new Set<Reader>()
-  const epochMs = Date.now()
-  const now = (): number => performance.timeOrigin + performance.now() - epochMs
+  const originMs = performance.timeOrigin + performance.now()
+  const now = (): number => performance.timeOrigin + performance.now() - originMs
   let recording: { end(): void } | undefined
   const emit = (record: TraceRecord): void => {
     for (const reader of readers) offer(reader, record)
@@ -65,13 +65,13 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
       const reader: Reader = { queue: new RingQueue(), recordsMax, dropped: 0, over: signal?.aborted === true, wake: () => {} }
       if (!reader.over) {
         readers.add(reader)
-        recording ??= host.record({ describer, epochMs, sink: (event) => recorder.stage(event) })
+        recording ??= host.record({ describer, originMs, sink: (event) => recorder.stage(event) })
         const abort = (): void => leave(reader)
         signal?.addEventListener('abort', abort)
         reader.unlisten = () => signal?.removeEventListener('abort', abort)
       }
       return {
-        header: { troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, name },
+        header: { troupeTrace: 1, troupeVersion, source: 'cluster', epochMs: Math.round(Date.now() - now()), name },
         [Symbol.asyncIterator]: () => read(reader, leave),
       }
     },

@@ -121,7 +121,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const history = await constructHistory(kit, state, set, revisions, pods)
   const waitMs = (node: string) => {
     const failure = state.failures.get(failureKey(set, node))
-    return failure ? Math.max(0, failure.at + failure.delayMs - kit.now()) : 0
+    return failure ? Math.max(0, failure.at + failure.delayMs - kit.context.clock.monotonic()) : 0
   }
   const observed: Observed = {
     set,
@@ -158,7 +158,7 @@ async function applyPlan(kit: ControllerKit, state: State, set: DaemonSet, plan:
     const what = `daemon pod ${namespace}/${name} on node ${node}, will try to`
     if (pod.status?.phase !== 'Failed') kit.events.event(set, 'Normal', 'SucceededDaemonPod', `Found succeeded ${what} delete it`)
     else {
-      recordFailure(state, failureKey(set, node), kit.now())
+      recordFailure(state, failureKey(set, node), kit.context.clock.monotonic())
       kit.events.event(set, 'Warning', 'FailedDaemonPod', `Found failed ${what} kill it`)
     }
   }

@@ -89,7 +89,10 @@ function stabilize(
     downscaleWindowMs,
   }: { readonly current: number; readonly proposed: number; readonly now: number; readonly downscaleWindowMs: number },
 ): number {
-  const within = (windowMs: number) => [proposed, ...proposals.filter(({ at }) => at > now - windowMs).map(({ replicas }) => replicas)]
+  const within = (windowMs: number) => [
+    proposed,
+    ...proposals.filter(({ at }) => isWithin(at, now, windowMs)).map(({ replicas }) => replicas),
+  ]
   const windowMs = (rules: HPAScalingRules | undefined, otherwise: number) =>
     rules?.stabilizationWindowSeconds === undefined ? otherwise : rules.stabilizationWindowSeconds * 1000
   const most = Math.max(...within(windowMs(behavior?.scaleDown, downscaleWindowMs)))
@@ -121,7 +124,7 @@ function boundOf(rules: HPAScalingRules | undefined, { changes }: ScaleHistory, 
   const { policies = [], selectPolicy = 'Max' } = rules ?? {}
   if (selectPolicy === 'Disabled') return current
   const bounds = policies.map(({ type, value, periodSeconds }) => {
-    const recent = changes.filter(({ at }) => at > now - periodSeconds * 1000)
+    const recent = changes.filter(({ at }) => isWithin(at, now, periodSeconds * 1000))
     const before = current - recent.reduce((sum, { by }) => sum + by, 0)
     if (type === 'Pods') return before + direction * value
     const exact = before * (1 + (direction * value) / 100)
@@ -131,3 +134,6 @@ function boundOf(rules: HPAScalingRules | undefined, { changes }: ScaleHistory, 
   // Max selects the policy that allows the largest change, in either direction.
   return (selectPolicy === 'Max') === direction > 0 ? Math.max(...bounds) : Math.min(...bounds)
 }
+
+/** After the clock is set back, older entries lie in the future. They must not hold the scale until then. */
+const isWithin = (at: number, now: number, windowMs: number): boolean => Math.abs(now - at) < windowMs

@@ -39,12 +39,12 @@ export class ActorSampler {
     const { clock, parts, signal } = this.#backend
     const isIdle = signal.aborted || clock.monotonic() - this.#usedAt > historyMs
     const actors = isIdle ? [] : actorsIn(this.#describe(parts.supervisor.tree()))
-    const since = clock.now() - historyMs
+    const now = clock.now()
     this.#history = new Map(
       actors.map(({ name, sample }) => [
         name,
         this.history(name)
-          .filter(({ at }) => at > since)
+          .filter(({ at }) => at > now - historyMs && at <= now)
           .concat(sample ?? []),
       ]),
     )

@@ -26,6 +26,8 @@ class Run {
   readonly #latency = new Map<number, LatencyPoint>()
   readonly #writes = { acknowledged: 0, failed: 0 }
   #startedAt: number
+  /** The start on the monotonic clock, by which the plan runs. */
+  #origin: number
   #workloadAtMs = 0
   #result: ChaosResult | undefined
   #failure: unknown
@@ -35,6 +37,7 @@ class Run {
     this.#plan = plan
     this.#clock = clock
     this.#startedAt = clock.now()
+    this.#origin = clock.monotonic()
   }
 
   /** Resolves when the plan has begun. */
@@ -53,7 +56,10 @@ class Run {
   }
 
   #addEvent(event: ChaosEvent): void {
-    if (event.type === 'begun') this.#startedAt = this.#clock.now() - event.atMs
+    if (event.type === 'begun') {
+      this.#startedAt = this.#clock.now() - event.atMs
+      this.#origin = this.#clock.monotonic() - event.atMs
+    }
     if (event.type === 'phase' && event.phase === 'during') this.#workloadAtMs = event.atMs
     if (event.type === 'probe' && event.ok) return
     if (this.#events.push(event) > eventsMax) this.#events.shift()
@@ -79,7 +85,7 @@ class Run {
     return {
       ...this.summary(),
       durationMs: this.#plan.durationMs,
-      elapsedMs: this.#result?.lengthMs ?? this.#clock.now() - this.#startedAt,
+      elapsedMs: this.#result?.lengthMs ?? Math.round(this.#clock.monotonic() - this.#origin),
       instantSteps: this.#plan.steps.filter(({ fault }) => !faultCatalog[fault.type].lasts).map(({ name }) => name),
       faults: Object.fromEntries(this.#plan.steps.map(({ name, fault }) => [name, describeFault(fault)])),
       events: this.#events,

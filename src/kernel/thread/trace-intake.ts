@@ -9,8 +9,8 @@ import type { RecordingSpec, TraceBatch } from './trace-stream.js'
 export interface RecordingOptions {
   /** A module that exports `describe` (see recording.ts); every thread loads it. */
   readonly describer: URL
-  /** The origin of event times, in milliseconds since the Unix epoch. */
-  readonly epochMs: number
+  /** The origin of event times, as performance.timeOrigin + performance.now(). After a sleep, that is not the wall time. */
+  readonly originMs: number
   /** Receives every event, in order for each actor. Must not throw. */
   readonly sink: (event: HostTraceEvent) => void
 }
@@ -31,15 +31,15 @@ export function createTraceIntake(members: () => Iterable<Member>, slotOf: (name
   let current: { readonly order: RecordingSpec; readonly sink: (event: HostTraceEvent) => void } | undefined
   let recordings = 0
   const emit = (event: (at: number) => HostTraceEvent): void => {
-    if (current) current.sink(event(performance.timeOrigin + performance.now() - current.order.epochMs))
+    if (current) current.sink(event(performance.timeOrigin + performance.now() - current.order.originMs))
   }
   return {
     get order() {
       return current?.order
     },
-    begin({ describer, epochMs, sink }) {
+    begin({ describer, originMs, sink }) {
       if (current) throw new CodedError('AlreadyRecording', 'Cannot record: a recording is under way')
-      const order = { number: ++recordings, describer: describer.href, epochMs }
+      const order = { number: ++recordings, describer: describer.href, originMs }
       const recording = { order, sink }
       current = recording
       for (const member of members()) member.post({ type: 'record', order })

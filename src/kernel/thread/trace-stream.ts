@@ -13,8 +13,8 @@ export interface RecordingSpec {
   readonly number: number
   /** URL of a module that exports `describe` (see recording.ts). */
   readonly describer: string
-  /** The origin of event times, in milliseconds since the Unix epoch. */
-  readonly epochMs: number
+  /** The origin of event times, as performance.timeOrigin + performance.now(). After a sleep, that is not the wall time. */
+  readonly originMs: number
 }
 
 /** `dropped` counts the events that were lost after these. */
@@ -65,7 +65,7 @@ export function createTraceStream(address: Address, post: (batch: TraceBatch) =>
   const observe = (): void => {
     if (!actor || !current) return
     const { order, describe } = current
-    const shift = performance.timeOrigin - order.epochMs
+    const shift = performance.timeOrigin - order.originMs
     const keep = (event: RecordedEvent): void => {
       if (buffered.length >= bufferedMax) {
         dropped++

@@ -5,7 +5,7 @@ import { joinBytes } from '../../base/bytes.js'
 
 export interface LogFilter {
   readonly timestamps: boolean
-  /** Milliseconds since the epoch. Earlier lines are skipped. */
+  /** Milliseconds since the epoch. The output starts at the first line that is not earlier, and goes on if the clock is set back. */
   readonly since: number | undefined
   readonly limitBytes: number | undefined
 }
@@ -17,6 +17,7 @@ export function createLogFormatter({ timestamps, since, limitBytes }: LogFilter)
   let rest: Uint8Array = new Uint8Array(0)
   let left = limitBytes ?? Number.POSITIVE_INFINITY
   let midLine = false
+  let skipBefore = since
   return {
     feed(chunk) {
       const data = joinBytes([rest, chunk])
@@ -26,7 +27,8 @@ export function createLogFormatter({ timestamps, since, limitBytes }: LogFilter)
         const line = data.subarray(at, end)
         at = end + 1
         const parsed = parseLine(line)
-        if (!parsed || (since !== undefined && parsed.at < since)) continue
+        if (!parsed || (skipBefore !== undefined && parsed.at < skipBefore)) continue
+        skipBefore = undefined
         const text = joinBytes([
           ...(timestamps && !midLine ? [encoder.encode(`${parsed.stamp} `)] : []),
           parsed.text,

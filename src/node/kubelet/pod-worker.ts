@@ -148,6 +148,8 @@ export class PodWorker {
       if (!hasSurvivors) return
     }
     for (const container of own) this.observe(container)
+    // Timers stop while the machine sleeps.
+    if (this.#parts.context.clock.now() > this.#wakeAt) this.dispatch({ type: 'timer' })
   }
 
   /** Processes one container's state from the runtime. */

@@ -1,6 +1,6 @@
 /**
  * Issues and caches pod-bound service account tokens through TokenRequest. A token is renewed after 80% of its lifetime or 24 hours,
- * whichever comes first (pkg/kubelet/token/token_manager.go).
+ * whichever comes first (pkg/kubelet/token/token_manager.go). It is also renewed when the clock is set back to before it became valid.
  */
 
 import { parseTime } from '../../api/meta/time.js'
@@ -22,14 +22,14 @@ export interface TokenSource {
 const maxAgeMs = 24 * 3_600_000
 
 export function createTokenSource(client: Client, clock: Clock): TokenSource {
-  const tokens = new Map<string, { issued: IssuedToken; renewAt: number }>()
+  const tokens = new Map<string, { issued: IssuedToken; issuedAt: number; renewAt: number }>()
   return {
     async issue(pod, { audience, expirationSeconds }) {
       const { name, namespace = '', uid = '' } = pod.metadata
       const account = pod.spec?.serviceAccountName || 'default'
       const key = `${uid}/${audience ?? ''}/${expirationSeconds}`
       const known = tokens.get(key)
-      if (known && clock.now() < known.renewAt) return known.issued
+      if (known && clock.now() >= known.issuedAt && clock.now() < known.renewAt) return known.issued
       const body = {
         apiVersion: 'authentication.k8s.io/v1',
         kind: 'TokenRequest',
@@ -48,7 +48,7 @@ export function createTokenSource(client: Client, clock: Clock): TokenSource {
       const issued = { token: response.status?.token ?? '', expirationTimestamp: response.status?.expirationTimestamp }
       const now = clock.now()
       const expires = parseTime(response.status?.expirationTimestamp ?? '') ?? now + expirationSeconds * 1000
-      tokens.set(key, { issued, renewAt: Math.min(now + (expires - now) * 0.8, now + maxAgeMs) })
+      tokens.set(key, { issued, issuedAt: now, renewAt: Math.min(now + (expires - now) * 0.8, now + maxAgeMs) })
       return issued
     },
     forget(uid) {

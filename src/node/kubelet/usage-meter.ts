@@ -73,7 +73,8 @@ export class UsageMeter {
     const before = previous?.cpuNanoseconds ?? 0
     const seconds = Math.max(0, at - (previous ? this.#previousAt : startedAt)) / 1000
     if (this.#parts.config.runtime === 'sim') {
-      const scripted = (resource: 'cpu' | 'memory'): number => scriptedUsage(this.#parts.recorder, pod, name, resource, at - startedAt)
+      const scripted = (resource: 'cpu' | 'memory'): number =>
+        scriptedUsage(this.#parts.recorder, pod, name, resource, Math.max(0, at - startedAt))
       const nanoCores = Math.round(scripted('cpu') * 1e9)
       return {
         id,

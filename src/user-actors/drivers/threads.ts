@@ -24,7 +24,7 @@ const describer = new URL('../../trace/describe.js', import.meta.url)
 export interface ThreadRun {
   readonly file: string
   readonly seed: string
-  readonly epochMs: number
+  readonly originMs: number
   readonly recorder: TraceRecorder | undefined
   readonly signal: AbortSignal | undefined
   readonly onLog: (record: LogRecord) => void
@@ -42,7 +42,7 @@ export interface ThreadOutcome extends Assessment {
 /** Settles after every thread has ended. */
 export async function runThreads(
   definition: SystemDefinition,
-  { file, seed, epochMs, recorder, signal, onLog }: ThreadRun,
+  { file, seed, originMs, recorder, signal, onLog }: ThreadRun,
 ): Promise<ThreadOutcome> {
   const config: ThreadConfig = { file, storageDirectory: await mkdtemp(join(tmpdir(), 'troupe-actors-')) }
   const launch = { entry: 'user', config }
@@ -68,8 +68,8 @@ export async function runThreads(
   const spec = supervisorSpec('troupe', supervisorOf({}), launch)
   const supervisor = createSupervisor(spec, { host, clock, random: createRandom(seed), onEvent })
   const mark = (kind: 'fault' | 'violation', actor: string, detail: string) =>
-    recorder?.mark(kind, performance.timeOrigin + performance.now() - epochMs, actor, detail)
-  if (recorder) host.record({ describer, epochMs, sink: recorder.stage })
+    recorder?.mark(kind, performance.timeOrigin + performance.now() - originMs, actor, detail)
+  if (recorder) host.record({ describer, originMs, sink: recorder.stage })
   let guest: { leave(): Promise<void> } | undefined
   let value: unknown
   // The scenario's own timers do not keep the process alive while every actor is down.

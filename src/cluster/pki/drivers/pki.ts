@@ -47,8 +47,8 @@ function certify(issuer: string, signingKey: KeyObject, profile: Profile, key = 
     signingKey,
     issuerPublicKey: createPublicKey(signingKey),
     serialNumber: randomBytes(16),
-    // A minute back, for clients whose clock is a little behind.
-    notBefore: new Date(now - 60_000),
+    // A day back, because a clock that was wrong by a time zone may be corrected later.
+    notBefore: new Date(now - 86_400_000),
     notAfter: new Date(now + (profile.usage === 'ca' ? 10 : 5) * yearMs),
   })
   // Java's servers and etcd clients read only PKCS #8.

@@ -104,9 +104,13 @@ export async function removeLogs(path: string): Promise<void> {
   for (const each of [path, ...rotatedFiles(path)]) rmSync(each, { recursive: true, force: true })
 }
 
-/** Returns the current time as RFC 3339 with nine fractional digits. The clock has only microsecond precision. */
+/** The millisecond of the last line, and the monotonic time of the first line in it. */
+let tick = { ms: 0, at: 0 }
+
+/** The wall time as RFC 3339. The monotonic clock stops while the machine sleeps, so it only orders the lines of one millisecond. */
 function timestamp(): string {
-  const micros = Math.round((performance.timeOrigin + performance.now()) * 1000)
-  const iso = new Date(Math.floor(micros / 1000)).toISOString()
-  return `${iso.slice(0, -1)}${String(micros % 1000).padStart(3, '0')}000Z`
+  const [ms, at] = [Date.now(), performance.now()]
+  if (ms !== tick.ms) tick = { ms, at }
+  const nanoseconds = Math.min(999_999, Math.round((at - tick.at) * 1e6))
+  return `${new Date(ms).toISOString().slice(0, -1)}${String(nanoseconds).padStart(6, '0')}Z`
 }
