@@ -17,7 +17,7 @@ const isRoot = process.getuid() === 0
 // Pods reach a machine in another way when it has an outside address.
 if (isRoot)
   execFileSync(findTool('ip'), ['-batch', '-'], {
-    input: 'link add a type veth peer name b\naddr add 192.0.2.1/24 dev a\nlink set a up\nlink set b up\n',
+    input: 'link add lan up type veth peer name far\nlink set far up\naddr add 192.0.2.1/24 dev lan\n',
   })
 const files = {
   'project/note': 'project ',
