@@ -8,14 +8,15 @@ const page = new URL('../../../docs/reference/configuration.md', import.meta.url
 const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
 const header = '| Option and flag | Type | Meaning |\n|---|---|---|\n'
 
-const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(([, text, name]) => ({
+const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(({ 1: text, 2: name, index }) => ({
   name,
+  isInGroup: index < source.indexOf('const clusterOptions'),
   text: text.replace(/\n +\*/g, '').trim(),
 }))
 
 function commentOf(path) {
-  const found = comments.filter(({ name }) => name === path.at(-1))
-  if (found.length !== 1) throw new Error(`${path.join('.')} needs one doc comment, and a name that no other option has`)
+  const found = comments.filter(({ name, isInGroup }) => name === path.at(-1) && isInGroup === path.length > 1)
+  if (found.length !== 1) throw new Error(`${path.join('.')} needs one doc comment, and a name that no other group's option has`)
   return found[0].text
 }
 
