@@ -3,7 +3,7 @@
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { ResourceType } from '../../client/resources.js'
 import type { Connection } from './connection.js'
-import type { AnyRef, Created, ObjectModel, ObjectOf, ObjectRef, OtherFields, Stored, Unstructured } from './kinds.js'
+import type { AnyRef, Created, ObjectModel, ObjectOf, ObjectRef, OtherFields, ResponseOf, Stored, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
 import { withApiNames } from './models.js'
 import type { CallOptions, NamespaceOptions, WriteOptions } from './options.js'
@@ -12,9 +12,9 @@ import type { PortForward } from './port-forward.js'
 import { type RawOptions, rawRequest } from './raw-request.js'
 import { type ApiResource, nameOf } from './resource-mapper.js'
 
-export interface ObjectOptions extends NamespaceOptions {
+export interface ObjectOptions<Subresource extends string = string> extends NamespaceOptions {
   /** Such as 'status' or 'scale'. */
-  readonly subresource?: string
+  readonly subresource?: Subresource
 }
 
 export interface ListOptions extends NamespaceOptions {
@@ -26,7 +26,7 @@ export interface ListOptions extends NamespaceOptions {
   readonly fieldSelector?: string
 }
 
-export interface PatchOptions extends ObjectOptions, WriteOptions {
+export interface PatchOptions<Subresource extends string = string> extends ObjectOptions<Subresource>, WriteOptions {
   /** Default: 'json' for an array, otherwise 'merge'. */
   readonly type?: 'merge' | 'strategic' | 'json'
 }
@@ -55,7 +55,10 @@ export interface VersionInfo {
 /** An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. */
 export interface ClusterClient {
   /** Reads one object, and rejects if it does not exist. */
-  get<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, options?: ObjectOptions): Promise<ObjectOf<Ref, T>>
+  get<T = never, Ref extends AnyRef = AnyRef, Subresource extends string = string>(
+    ref: Ref,
+    options?: ObjectOptions<Subresource>,
+  ): Promise<ResponseOf<Ref, T, Subresource>>
   /** Returns all matching objects, or the first `limit`. */
   list<T = never, Type extends string = string>(
     type: Type,
@@ -75,7 +78,11 @@ export interface ClusterClient {
   update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
   update<T extends ObjectModel>(object: T, options?: ObjectOptions & WriteOptions): Promise<Stored<T>>
   /** Patches an object, and returns the result. */
-  patch<T = never, Ref extends AnyRef = AnyRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
+  patch<T = never, Ref extends AnyRef = AnyRef, Subresource extends string = string>(
+    ref: Ref,
+    patch: object,
+    options?: PatchOptions<Subresource>,
+  ): Promise<ResponseOf<Ref, T, Subresource>>
   /** Requests deletion, without waiting for finalizers. */
   delete(ref: AnyRef, options?: DeleteOptions): Promise<void>
   /** Returns up to 64 MiB. As for exec() and portForward(), `ref` is a pod, or a workload or Service from which one is chosen. */

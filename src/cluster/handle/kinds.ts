@@ -74,13 +74,16 @@ type Named<Name extends string> = Lowercase<Name> extends keyof BuiltIn ? BuiltI
 /** Like NoInfer, which needs TypeScript 5.4. */
 type NotInferred<T> = [T][T extends unknown ? 0 : never]
 
-/** The built-in kind that the reference names, otherwise `Unstructured`, whose fields are `any`. A type argument overrides it. */
+/**
+ * The built-in kind that the reference names, or the declared type of an object, otherwise `Unstructured`, whose fields are `any`. Of a
+ * declared type, the optional fields other than `spec` and `status` are `any` too. A type argument gives exactly that type.
+ */
 export type ObjectOf<Ref, Given = never> = [Given] extends [never]
   ? Ref extends `${infer Name}/${string}`
     ? Named<Name>
     : Ref extends string
       ? Named<Ref>
-      : Unstructured
+      : Editable<DeclaredOf<Ref>>
   : NotInferred<Given>
 
 /** An object whose type does not promise an apiVersion, kind and name, such as a model of client-node. They are checked at run time. */
@@ -107,7 +110,11 @@ export type AnyRef = ObjectRef | ObjectModel
 export type Stored<T, Given = never> = [Given] extends [never]
   ? T extends unknown
     ? IsDeclared<T> extends true
-      ? ApiObject & Filled<Omit<T, keyof ApiObject | 'spec' | 'status'>> & Identity<T> & SpecAndStatus<T>
+      ? ApiObject &
+          Filled<Omit<T, keyof ApiObject | 'spec' | 'status'>> &
+          Identity<T> &
+          SpecAndStatus<Filled<Part<T, 'spec'>>, Filled<Part<T, 'status'>>> &
+          Declares<T>
       : IsStored<T> extends true
         ? T
         : Unstructured
@@ -116,6 +123,55 @@ export type Stored<T, Given = never> = [Given] extends [never]
 
 /** Like Stored, but a type argument alone gives exactly `Given`, even in a generic function. `T` is then `never`. */
 export type Created<T, Given> = Given | Stored<T, Given & (T extends unknown ? unknown : never)>
+
+/** The result of get() and patch(). A Scale does not have the type of its object. */
+export type ResponseOf<Ref, Given, Subresource> = ObjectOf<
+  [Subresource] extends ['scale'] ? (Ref extends string ? Ref : string) : Ref,
+  Given
+>
+
+/** The results of apply(). Declared types are kept unless the source has text, a file or a List, which can hold any number of objects. */
+export type Applied<Source, Given = never> = [Given] extends [never]
+  ? NotInferred<EachOf<Source extends readonly unknown[] ? Source : Source[]>> & Unstructured[]
+  : NotInferred<Given>[]
+
+type EachOf<Objects extends readonly unknown[]> =
+  true extends MayBeSeveral<Objects[number]>
+    ? unknown
+    : ObjectOf<Objects[number]>[] & {
+        -readonly [Index in keyof Objects & `${number}` as Unstructured extends ObjectOf<Objects[Index]> ? never : Index]: ObjectOf<
+          Objects[Index]
+        >
+      }
+
+type MayBeSeveral<Source> = Source extends { readonly items: unknown } ? true : 'metadata' extends keyof Source ? false : true
+
+/** Like Stored, for an object that is read in order to change it. Only `any` can be both read without a check and deleted. */
+type Editable<T> =
+  IsDeclared<T> extends true
+    ? ApiObject &
+        Loose<Omit<T, keyof ApiObject | 'spec' | 'status'>> &
+        Identity<T> &
+        SpecAndStatus<Loose<Part<T, 'spec'>>, Loose<Part<T, 'status'>>> &
+        Declares<T>
+    : Unstructured
+
+/** As JSON, with `any` for times and for optional and undeclared fields. */
+type Loose<T> = undefined extends T
+  ? Unstructured[string]
+  : T extends Date | null
+    ? Unstructured[string]
+    : T extends readonly (infer Item)[]
+      ? Loose<Item>[]
+      : T extends object
+        ? { -readonly [K in keyof T as ApiName<K>]: Loose<T[K]> } & (string extends keyof T ? unknown : OtherFields)
+        : T
+
+/** Remembers the type that a result came from. No object has this field, and `object` keeps it from affecting assignments. */
+interface Declares<T> {
+  readonly '~declared'?: [T] | object
+}
+type DeclaredOf<T> = IsStored<T> extends true ? Extract<T['~declared' & keyof T], [unknown]>[0] : T
 
 /** Any field that a type does not declare. The symbol key distinguishes this from a user's own index signature. */
 export interface OtherFields {
@@ -143,11 +199,13 @@ type Identity<T> = {
 }
 type RequiredPart<T> = Omit<T, OptionalKeys<T>>
 
+type Part<T, Field> = Field extends keyof T ? NonNullable<T[Field]> : unknown
+
 /** Both can be replaced as a whole, as before an update(). */
-interface SpecAndStatus<T> {
-  get spec(): 'spec' extends keyof T ? Filled<NonNullable<T['spec']>> : Unstructured[string]
+interface SpecAndStatus<Spec, Status> {
+  get spec(): Spec
   set spec(value: Unstructured[string])
-  get status(): 'status' extends keyof T ? Filled<NonNullable<T['status']>> : Unstructured[string]
+  get status(): Status
   set status(value: Unstructured[string])
 }
 

@@ -7,7 +7,7 @@ import type { Settled } from '../../client/barrier.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
 import type { ClusterClient } from './client.js'
 import type { Identity } from './credentials.js'
-import type { AnyRef, ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './kinds.js'
+import type { AnyRef, Applied, ObjectModel, ObjectOf, ObjectRef, Stored, Unstructured } from './kinds.js'
 import type { CallOptions, ManifestSource, NamespaceOptions } from './options.js'
 import type { ClusterPods } from './pods.js'
 import type { ClusterTokens } from './token-types.js'
@@ -18,9 +18,15 @@ import type { Explanation, WhyOptions } from './why.js'
 export interface TestApi {
   /**
    * Server-side apply, with Namespaces and CRDs first and webhook configurations last. Waits until CRDs are established. If an object is
-   * refused, the earlier ones stay. A `null` that a custom resource's schema forbids counts as absent.
+   * refused, the earlier ones stay. A `null` that a custom resource's schema forbids counts as absent. The results have the type argument's
+   * type, or else the types of the given objects.
    */
-  apply(source: ManifestSource, options?: ApplyOptions): Promise<Unstructured[]>
+  apply<T = never, Source extends ManifestSource | [] = ManifestSource>(source: Source, options?: ApplyOptions): Promise<Applied<Source, T>>
+  // For wrappers and mocks. TypeScript infers a wrapper's parameters only if all overloads have the same type parameters.
+  apply<_T = never, _Source extends ManifestSource | [] = ManifestSource>(
+    source: ManifestSource,
+    options?: ApplyOptions,
+  ): Promise<Unstructured[]>
   /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
   /** Returns the chain of causes behind an object, its deletion or one field, and what it waits for. See docs/reference/why.md. */
@@ -69,7 +75,7 @@ export interface TestApi {
   kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
   /** Connects the cluster to a webhook server that runs on this host. */
   readonly webhooks: ClusterWebhooks
-  /** A report of crashes, unhealthy actors, nodes and pods, with log tails and recent events. */
+  /** A report of crashes, unhealthy actors, nodes and pods, refused requests and failed webhook calls, with log tails and recent events. */
   diagnostics(): Promise<string>
 }
 

@@ -1,4 +1,4 @@
-/** An object keeps its type through create() and waitFor(), and client-node's models are accepted. */
+/** An object keeps its type through every call that returns it, and client-node's models are accepted. */
 import type { V1Deployment, V1NetworkPolicy, V1Pod } from '@kubernetes/client-node'
 import type { Cluster } from 'troupe'
 
@@ -29,6 +29,29 @@ await cluster.waitFor(website, (one) => one.status.visits.length)
 use((await client.create<Website>(website)).spec.htlm)
 // @ts-expect-error It is no object.
 await client.create('website/home')
+
+const [first, second] = await cluster.apply([website, model])
+const sites = [
+  first,
+  await client.get(website),
+  await client.get(created, { subresource: 'status' }),
+  await client.patch(website, {}, { type: 'merge' }),
+  await client.patch(created, {}, { subresource: 'status' }),
+  ...(await cluster.apply(website)),
+  ...(await cluster.apply([1, 2].map(() => created))),
+] as const
+use<readonly Website[]>(sites)
+// The callbacks have no annotations, so they compile only if no field is `any`.
+use(sites.map(({ spec }) => spec.html.split('').map((letter) => letter)))
+// @ts-expect-error It is a number.
+use<string>((await client.get(await client.get(website))).status.visits)
+use(second.spec.containers.map(({ name }) => name))
+use((await cluster.apply([website, created])).map(({ spec }) => spec.html.split('').map((letter) => letter)))
+use<Website[]>(await cluster.apply<Website>('sites.yaml'))
+// @ts-expect-error A Scale is no Website.
+use<Website>(await client.get(website, { subresource: 'scale' }))
+// @ts-expect-error The file can hold any number of objects.
+use<Website>((await cluster.apply(['crds.yaml', website]))[1])
 
 const pod = await client.get('pod/web')
 use<typeof pod>(await cluster.waitFor(pod, 'Ready'))

@@ -138,3 +138,55 @@ actors.defineSystem({
     system.actor<typeof counter>('counter').cast('add', '1')
   },
 })
+
+// Objects with declared types, whose results had none
+interface Site {
+  apiVersion: 'example.com/v1'
+  kind: 'Site'
+  metadata: { name: string }
+  spec: { html: string; replicas?: number; routes: { path: string; weight?: number }[] }
+  status?: { visits: number }
+}
+interface SiteList {
+  apiVersion: string
+  kind: 'SiteList'
+  metadata: object
+  items: Site[]
+}
+declare const site: Site
+declare const siteList: SiteList
+declare const patchOptions: troupe.PatchOptions
+const { client } = cluster
+const read = await client.get(site)
+use<[number, string, string?]>([read.status.visits, read.spec.undeclared, read.metadata.uid])
+read.spec.replicas++
+read.status = { other: true }
+use<troupe.Unstructured[]>([read, await client.update(read), await client.patch(site, {}, patchOptions), ...(await cluster.apply(site))])
+use<boolean>((await client.patch(site, {}, { subresource: 'scale' })).kind === 'Scale')
+use<boolean>((await cluster.apply(siteList))[1].kind === 'Site')
+use<Site[]>([await client.get<Site>(site), await client.get<Site, string>('site/a'), await client.patch<Site, Site>(site, {})])
+use<Site[]>([read as Site, ...((await cluster.apply([site])) as Site[])])
+const applied = await cluster.apply([site, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }])
+use<string[]>([applied[1].data.key, applied[2].kind, ...applied.map(({ spec }) => spec.html)])
+const toDelete = await cluster.apply(site)
+toDelete.push(...(await cluster.apply('more.yaml')))
+let latest = await cluster.apply([{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }])
+latest = await cluster.apply('more.yaml')
+use((await cluster.apply([])).concat(latest).map(({ spec }) => spec))
+use((await cluster.apply(JSON.parse('{}'))).map(({ spec }) => spec))
+use((await Promise.resolve('a.yaml').then(cluster.apply))[0].spec)
+use((all: Awaited<ReturnType<troupe.Cluster['apply']>>): string => all[0].spec.html)
+use<troupe.Cluster['apply']>((source: troupe.ManifestSource) => cluster.apply(source))
+use<troupe.Cluster['apply']>((source, options) => cluster.apply(source, options))
+use<troupe.ClusterClient['get']>((ref, options) => client.get(ref, options))
+use<troupe.ClusterClient['patch']>((ref, patch, options) => client.patch(ref, patch, options))
+use(<T extends object>(object: T): Promise<troupe.Unstructured[]> => cluster.apply(object))
+use(async <T extends Site>(object: T) => [(await cluster.apply(object))[0].status.visits, (await client.get(object)).metadata.uid])
+use(async <T extends Site>(object: T): Promise<number> => (await client.get(object)).status.visits)
+use(<T extends Site>(object: T): Promise<troupe.Unstructured> => client.patch(object, {}))
+use(<T extends troupe.ObjectModel>(object: T): Promise<troupe.ObjectOf<T>> => client.get(object))
+use(<Ref extends troupe.ObjectRef>(ref: Ref): Promise<troupe.ObjectOf<Ref>> => client.get(ref))
+delete read.spec.replicas
+delete (await client.get(await client.create(site))).spec.replicas
+read.spec.routes = [{ path: '/' }, ...site.spec.routes]
+read.spec.replicas = undefined
