@@ -145,6 +145,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       handler: resources.handler,
       why: resources.why,
       setbacks: resources.setbacks,
+      failures: resources.failures,
       lookup: resources.lookup,
       stored: resources.stored,
       usage: ports.usage,
@@ -190,6 +191,7 @@ function instance(
       progress: ({ atLeast }) => resources.progress(atLeast),
       writers: ({ keys }) => resources.writers(keys),
       causes: async (object) => (causes ? [await causes.settled(object)] : []),
+      recentFailures: ({ kind }) => resources.failures.list(kind),
       isAsBootstrapped: (resource) => resources.isAsBootstrapped(resource).catch(() => false),
       withdraw: () =>
         resources.withdraw().then(

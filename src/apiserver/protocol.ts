@@ -57,6 +57,19 @@ export interface WriteProgress {
   readonly watchedRevision: number
 }
 
+/** A refused request, or a failed call of a webhook. */
+export type FailureKind = 'request' | 'webhook'
+
+/** Failures with the same cause. */
+export interface FailureGroup {
+  /** The same on every server. */
+  readonly key: string
+  readonly count: number
+  /** The description and the time of the latest one. */
+  readonly text: string
+  readonly at: number
+}
+
 export interface ApiServerProtocol extends Protocol {
   calls: {
     /**
@@ -74,6 +87,8 @@ export interface ApiServerProtocol extends Protocol {
     isAsBootstrapped: { params: GroupVersionResource; result: boolean }
     /** The writes to an object that this server has recorded, for another server's `troupe why`. Empty if it records none. */
     causes: { params: ObjectName; result: readonly ObjectHistory[] }
+    /** This incarnation's failures since the last reset. */
+    recentFailures: { params: { readonly kind: FailureKind }; result: readonly FailureGroup[] }
   }
   casts: {
     /** Announces a shutdown: /readyz fails from now on, and all other requests are still served. */

@@ -33,3 +33,10 @@ export function alternate<T>(lists: readonly (readonly T[])[]): T[] {
   const length = Math.max(0, ...lists.map((list) => list.length))
   return Array.from({ length }, (_, i) => lists.flatMap((list) => list.slice(i, i + 1))).flat()
 }
+
+/** Makes the entry the newest, and drops the oldest one if there are more than `sizeMax`. */
+export function keepRecent<T>(entries: Map<string, T>, key: string, value: T, sizeMax: number): void {
+  entries.delete(key)
+  entries.set(key, value)
+  if (entries.size > sizeMax) entries.delete(entries.keys().next().value ?? '')
+}

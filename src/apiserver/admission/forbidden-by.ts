@@ -1,8 +1,17 @@
 /** Helpers for admission plugins. */
-import { type ApiError, forbidden } from '../../api/meta/status.js'
+import { ApiError, forbidden } from '../../api/meta/status.js'
 import { quoted } from '../../api/validation/go-text.js'
 import { isPathSegmentName } from '../../api/validation/names.js'
 import type { Attributes } from './attributes.js'
+
+/** An admission policy has denied the request. */
+export class PolicyDenial extends ApiError {
+  readonly policy: string
+  constructor(policy: string, ...status: ConstructorParameters<typeof ApiError>) {
+    super(...status)
+    this.policy = policy
+  }
+}
 
 /** Builds a plugin's 403 (apiserver/pkg/admission/errors.go NewForbidden). An unnamed object is identified by its generateName. */
 export function forbiddenBy({ kind, name, object }: Attributes, why: string): ApiError {

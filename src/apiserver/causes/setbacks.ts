@@ -1,10 +1,12 @@
 /** The requests of Troupe's components that were refused, or hit by an API fault. Most leave no trace in any object. */
+
 import type { Refusal } from '../../api/causes/blockers/inquiry.js'
 import type { ObjectName } from '../../api/causes/explanation.js'
 import { activatorName, anyKind, type Work } from '../../api/causes/work.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { Clock } from '../../base/clock.js'
+import { keepRecent } from '../../base/lists.js'
 import type { FaultRequest } from '../faults/selector.js'
 
 type Request = Pick<FaultRequest, 'incoming' | 'info'>
@@ -34,13 +36,13 @@ export class Setbacks {
   recordFailure({ incoming: { actor, method }, info }: Request, error: unknown): void {
     if (!actor || method === 'GET' || !(error instanceof ApiError) || !lastingCodes.includes(error.status.code ?? 0)) return
     const refusal = { message: error.message.slice(0, messageLengthMax), timeMs: this.#clock.now() }
-    keepRecent(this.#refusals, keyOf(actor.name, this.#objectOf(info)), refusal)
+    keepRecent(this.#refusals, keyOf(actor.name, this.#objectOf(info)), refusal, entriesMax)
   }
 
   recordHit(id: string, { incoming: { actor }, info }: Request): void {
     if (!actor) return
     const object = this.#objectOf(info)
-    keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, role: actor.role, id })
+    keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, role: actor.role, id }, entriesMax)
   }
 
   refusalOf(actor: string, object: ObjectName): Refusal | undefined {
@@ -67,9 +69,3 @@ export class Setbacks {
 }
 
 const keyOf = (actor: string, { group, kind, namespace, name }: ObjectName): string => `${actor} ${group}/${kind} ${namespace}/${name}`
-
-function keepRecent<T>(entries: Map<string, T>, key: string, value: T): void {
-  entries.delete(key)
-  entries.set(key, value)
-  if (entries.size > entriesMax) entries.delete(entries.keys().next().value ?? '')
-}

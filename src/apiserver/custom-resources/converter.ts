@@ -31,12 +31,22 @@ const timeoutMs = 30_000
 /** The supported ConversionReview versions. */
 const reviewVersions = ['v1', 'v1beta1']
 
-export function createConverter({ call, ids }: { readonly call: CallWebhook; readonly ids: Ids }): Converter {
+interface ConverterPorts {
+  readonly call: CallWebhook
+  readonly ids: Ids
+  readonly onFailure: (from: string, message: string) => void
+}
+
+export function createConverter({ call, ids, onFailure }: ConverterPorts): Converter {
   /** Converts the objects in one webhook call. None of them may already be in version `to`. */
   const convert = async (objects: readonly KubeObject[], to: string, versions: CustomVersions): Promise<KubeObject[]> => {
     const [first] = objects
     const from = `${first?.apiVersion}, Kind=${first?.kind}`
-    const failed = (why: string): ApiError => new ApiError(500, '', `conversion webhook for ${from} ${why}`)
+    const failed = (why: string): ApiError => {
+      const message = `conversion webhook for ${from} ${why}`
+      onFailure(from, message)
+      return new ApiError(500, '', message)
+    }
     const { clientConfig = {}, conversionReviewVersions = [] } = versions.webhook ?? {}
     const version = conversionReviewVersions.find((one) => reviewVersions.includes(one))
     if (version === undefined) throw new ApiError(500, '', 'no supported conversion review versions')

@@ -49,6 +49,7 @@ import { createStreams } from '../streaming/streams.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { createPipeline, type Pipeline } from './pipeline.js'
 import { Readiness } from './readiness.js'
+import type { RecentFailures } from './recent-failures.js'
 import type { Handler } from './request.js'
 
 export interface IdentityOptions extends ApiServerSettings {
@@ -78,6 +79,7 @@ export interface HandlerChainOptions extends AddonApisOptions, Pick<KubeletsOpti
   /** Serves `troupe why`. */
   readonly why?: Handler
   readonly setbacks?: Setbacks
+  readonly failures?: RecentFailures
   readonly lookup: Lookup
   readonly admission: AdmissionChain
   readonly extensions: ExtensionServers
@@ -195,6 +197,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
       }),
     faults: createApiFaults(context, registry, () => lookup.revision, options.setbacks),
     setbacks: options.setbacks,
+    failures: options.failures,
     requestTimeoutMs,
     audit: options.audit,
     flow,

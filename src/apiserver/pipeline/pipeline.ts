@@ -46,7 +46,8 @@ import { Call, within } from './call.js'
 import { ClientTrace } from './client-trace.js'
 import { deadlineOf } from './deadline.js'
 import { PlainError } from './plain-error.js'
-import type { ApiCall, Handler, HandlerResult, ResourceTarget, User, Waits } from './request.js'
+import type { RecentFailures } from './recent-failures.js'
+import type { ApiCall, Handler, HandlerResult, ResourceTarget, Sender, User, Waits } from './request.js'
 import { isLongRunning, type RequestInfo, requestInfo, resolve } from './router.js'
 import { warningHeaders } from './warnings.js'
 
@@ -80,6 +81,7 @@ export interface PipelineOptions {
   /** Injects faults into requests and into the results of reads. */
   readonly faults: FaultFilter
   readonly setbacks?: Setbacks | undefined
+  readonly failures?: RecentFailures | undefined
   /** Absent if auditing is off. */
   readonly audit?: Audit | undefined
   /** Priority and fairness: queues the request, or rejects it with 429. */
@@ -115,6 +117,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     const path = mark < 0 ? url : url.slice(0, mark)
     const query = new URLSearchParams(mark < 0 ? '' : url.slice(mark + 1))
     let info: RequestInfo | undefined
+    let requester: User | undefined
     let response: HttpResponse
     let auditContext: AuditContext | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
@@ -128,6 +131,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       if (pending) await pending
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
+      requester = user
       trace?.received(user, info)
       if (user.name === 'system:anonymous' && closesConnection(options.registry, incoming)) headers['connection'] = 'close'
       auditContext = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
@@ -136,12 +140,13 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const acting = retryWhenResolved(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
       const impersonated = acting instanceof Promise ? await acting : acting
       if (impersonated) auditContext?.impersonated(impersonated)
+      requester = impersonated?.user ?? user
       const request: RequestContext = {
         incoming,
         info,
         path,
         query,
-        user: impersonated?.user ?? user,
+        user: requester,
         headers,
         auditContext,
         waits,
@@ -155,6 +160,9 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     } catch (error) {
       trace?.failed(error)
       if (info) options.setbacks?.recordFailure({ incoming, info }, error)
+      const overlapsReset = resetState !== context.resets?.state
+      if (info && !overlapsReset)
+        options.failures?.recordRequest({ info, user: requester, sender: incoming.actor as Sender | undefined }, error)
       response = errorResponse(options, error, { incoming, query, headers })
       if (options.audit)
         auditContext = await auditFailure(options.audit, auditContext, error, { incoming, info, auditId: headers['audit-id'] as string })

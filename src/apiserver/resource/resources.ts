@@ -48,6 +48,7 @@ import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.
 import type { ClearStore } from '../encryption/store.js'
 import { startFlowSchemaController } from '../flowcontrol/dangling.js'
 import type { StoredKind } from '../metrics/gauges.js'
+import { RecentFailures } from '../pipeline/recent-failures.js'
 import type { Handler } from '../pipeline/request.js'
 import type { Outbound } from '../ports/outbound.js'
 import type { WriteProgress } from '../protocol.js'
@@ -105,6 +106,7 @@ export interface Resources {
   /** Serves `troupe why`. */
   readonly why: Handler
   readonly setbacks: Setbacks
+  readonly failures: RecentFailures
   readonly lookup: Lookup
   /** Object counts by resource. */
   stored(): Iterable<StoredKind>
@@ -128,7 +130,8 @@ export interface Resources {
 
 export function createResources(options: ResourcesOptions): Resources {
   const { settings = {} } = options
-  const scope = createRequestScope(options)
+  const failures = new RecentFailures(options.context)
+  const scope = createRequestScope(options, failures)
   const extensions = new ExtensionServers(settings.proxyClient)
   const endpoints = new ServiceEndpoints(scope, advertisedBy(settings))
   let markSynced = (): void => {}
@@ -157,6 +160,7 @@ export function createResources(options: ResourcesOptions): Resources {
     handler: createHandler(scope),
     why: createWhyHandler(scope, options.causes, setbacks),
     setbacks,
+    failures,
     label: (ref, labels) =>
       changeObject(scope, ref, ({ metadata }) => {
         metadata.labels = { ...metadata.labels, ...labels }
@@ -182,13 +186,13 @@ const serviceCidrsOf = ({ serviceCidrs }: ResourceSettings): readonly string[] =
 
 const checksValues = ({ gates }: Registry): boolean => isGateOn('AllowUnsafeMalformedObjectDeletion', gates)
 
-function createRequestScope(options: ResourcesOptions): RequestScope {
+function createRequestScope(options: ResourcesOptions, failures: RecentFailures): RequestScope {
   const { context, store, registry, settings = {} } = options
   const freeze = settings.freeze ?? false
   const watchCache = createWatchCache({ context, store, formOf: storageForms(registry, freeze) })
   // Breaks a cycle: the webhook client looks up Services through the reader, which needs the converter.
   const call: CallWebhook = (request) => callWebhook(request)
-  const converter = createConverter({ call, ids: context.ids })
+  const converter = createConverter({ call, ids: context.ids, onFailure: (from, message) => failures.recordConversion(from, message) })
   const reader = new Reader({ watchCache, store, converter, clock: context.clock, gates: registry.gates })
   const lookup = createLookup({ watchCache, reader, registry })
   const authorize = options.authorize ?? (() => true)
@@ -200,7 +204,7 @@ function createRequestScope(options: ResourcesOptions): RequestScope {
   })
   // Admission must not take an unreadable policy or quota for an absent one.
   const strictLookup = createLookup({ watchCache, reader, registry, isStrict: checksValues(registry) })
-  const admission = createAdmission(options, { lookup: strictLookup, authorize, call, convert: converter.between })
+  const admission = createAdmission(options, { lookup: strictLookup, authorize, call, convert: converter.between }, failures)
   const fenced = withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader)
   return {
     context,
@@ -250,6 +254,7 @@ function storageForms(registry: Registry, freeze: boolean): (kind: StorageOf) =>
 function createAdmission(
   { context, registry, decide, manifests, dynamicAdmission = [], settings = {} }: ResourcesOptions,
   { lookup, authorize, call, convert }: Pick<RequestScope, 'lookup' | 'authorize'> & Pick<WebhookPorts, 'call' | 'convert'>,
+  failures: RecentFailures,
 ): AdmissionChain {
   const expressions: ExpressionPorts = { registry, decide, convert }
   const webhooks: WebhookPorts = {
@@ -258,6 +263,7 @@ function createAdmission(
     convert,
     evaluate: createConditionEvaluator(expressions),
     metrics: createWebhookMetrics(context),
+    onFailure: (hook, attributes, failure) => failures.recordAdmissionCall(hook, attributes, failure),
   }
   return createAdmissionChain(
     {

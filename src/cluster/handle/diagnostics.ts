@@ -1,10 +1,13 @@
 /** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
+
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Event, Pod } from '../../api/types/core-v1.js'
 import { describeCrashes } from '../../base/crash-report.js'
 import { messageOf } from '../../base/errors.js'
+import { participants } from '../../client/barrier.js'
 import { deployments, events, nodes, pods } from '../../client/resources.js'
-import type { ActorInfo } from './actor-info.js'
+import type { Supervisor } from '../../kernel/supervision/supervisor.js'
+import { describeActors } from './actor-info.js'
 import type { Connection } from './connection.js'
 import type { ActorCrash } from './crashes.js'
 import type { Unstructured } from './kinds.js'
@@ -44,20 +47,20 @@ export function describeObject(connection: Connection, { metadata, spec, status 
   })
 }
 
-export async function describeCluster(
-  connection: Connection,
-  actors: () => Promise<ActorInfo[]>,
-  crashes: readonly ActorCrash[],
-): Promise<string> {
+export async function describeCluster(connection: Connection, supervisor: Supervisor, crashes: readonly ActorCrash[]): Promise<string> {
   const unready = async (signal: AbortSignal) =>
     (await listAll(connection, pods, { signal })).items.filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
+  const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) => spec.start.name)
+  const { failureLines } = await import('./failure-lines.js')
   const text = await sections(connection, {
     'Actors with problems': async () =>
-      (await actors())
+      (await describeActors(supervisor))
         .filter(({ state, lastExit = 'shutdown', problems }) => state !== 'running' || !lastExit.startsWith('shutdown') || problems)
         .map(({ name, state, restarts, lastExit = [], problems = [] }) =>
           [`${name} ${state}, ${restarts} restarts`, lastExit, problems].flat().join('; '),
         ),
+    'Refused requests': (signal) => failureLines(connection, servers, 'request', signal),
+    'Failed webhook calls': (signal) => failureLines(connection, servers, 'webhook', signal),
     'Nodes that are not ready': async (signal) =>
       (await listAll(connection, nodes, { signal })).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
     Deployments: async (signal) =>

@@ -3,7 +3,6 @@
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
 import { replicaNames } from '../topology/topology.js'
-import { describeActors } from './actor-info.js'
 import { type ApplyOptions, applyObjects, deleteObjects, readWithin } from './apply.js'
 import { createClusterClient } from './client.js'
 import { createClusterClock } from './clock.js'
@@ -84,6 +83,6 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
         ),
     },
     webhooks: createWebhooks(connection, cluster.environment, apply),
-    diagnostics: () => describeCluster(connection, () => describeActors(supervisor), cluster.journal.crashes.list()),
+    diagnostics: () => describeCluster(connection, supervisor, cluster.journal.crashes.list()),
   })
 }

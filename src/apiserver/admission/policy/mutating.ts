@@ -17,7 +17,7 @@ import { retryWhenResolved } from '../../authz/pending-decision.js'
 import type { Attributes } from '../attributes.js'
 import { changeObject, Reinvocation } from '../changes.js'
 import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '../expressions.js'
-import { forbiddenBy } from '../forbidden-by.js'
+import { forbiddenBy, PolicyDenial } from '../forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin, Round } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
 import { hooksFor, type Invocation, isMisconfigured, policyBudget } from './hooks.js'
@@ -87,7 +87,7 @@ async function admit(admission: Admission, round: Round): Promise<void> {
   const [first] = denials
   if (!first) return
   const { details } = forbiddenBy(attributes, first.message).status
-  throw new ApiError(403, first.reason, first.message, { ...details, causes: denials.map(({ message }) => ({ message })) })
+  throw new PolicyDenial(pluginName, 403, first.reason, first.message, { ...details, causes: denials.map(({ message }) => ({ message })) })
 }
 
 const describe = (policy: KubeObject, binding: KubeObject | undefined): string =>

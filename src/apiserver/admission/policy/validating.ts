@@ -4,7 +4,6 @@ import { type AdmissionInput, Evaluator } from '../../../api/cel/admission.js'
 import { type CompiledValidation, compileValidatingPolicy, type ValidatingPolicy } from '../../../api/cel/policy.js'
 import { CelError, type Value } from '../../../api/cel/values.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { ApiError } from '../../../api/meta/status.js'
 import type { ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec } from '../../../api/types/admissionregistration-v1.js'
 import { byteLength } from '../../../api/validation/names.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
@@ -12,7 +11,7 @@ import { getOwn } from '../../../base/records.js'
 import { retryWhenResolved } from '../../authz/pending-decision.js'
 import type { Attributes } from '../attributes.js'
 import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '../expressions.js'
-import { forbiddenBy } from '../forbidden-by.js'
+import { forbiddenBy, PolicyDenial } from '../forbidden-by.js'
 import type { AdmissionContext, AdmissionPlugin } from '../plugin.js'
 import { conditionsHold } from './conditions.js'
 import { hooksFor, type Invocation, isMisconfigured, policyBudget } from './hooks.js'
@@ -98,7 +97,7 @@ async function validate(attributes: Attributes, context: AdmissionContext, ports
   if (!first) return
   const message = `${first.who} denied request: ${first.message}`
   const { message: whole, status } = forbiddenBy(attributes, message)
-  throw new ApiError(getOwn(codes, first.reason) ?? 422, first.reason, whole, { ...status.details, causes: [{ message }] })
+  throw new PolicyDenial(first.who, getOwn(codes, first.reason) ?? 422, first.reason, whole, { ...status.details, causes: [{ message }] })
 }
 
 /** Applies the binding's validationActions to a failed validation. Returns a denial if they include Deny. */

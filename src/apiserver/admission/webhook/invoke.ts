@@ -23,6 +23,7 @@ export interface WebhookPorts {
   readonly convert: (object: KubeObject, from: Kind, to: Kind) => Promise<KubeObject>
   readonly evaluate: EvaluateConditions
   readonly metrics: WebhookMetrics
+  readonly onFailure: (hook: Hook, attributes: Attributes, failure: CallFailure) => void
 }
 
 /** A matched webhook, with the request's objects in the version that it matched. */
@@ -91,7 +92,12 @@ export async function invoke(
       }),
     )
   } catch (error) {
-    throw new CallFailure(hook, `failed to call webhook: ${messageOf(error)}`, error instanceof WebhookRefusal ? error.code : undefined)
+    throw new CallFailure(
+      hook,
+      `failed to call webhook: ${messageOf(error)}`,
+      error instanceof WebhookRefusal ? error.code : undefined,
+      error,
+    )
   }
   let verdict: Verdict
   try {

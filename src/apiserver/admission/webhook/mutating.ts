@@ -71,6 +71,7 @@ async function invokeAndPatch({ attributes, context, round, ports }: Admission, 
   } catch (error) {
     annotateMutation(false)
     if (!(error instanceof CallFailure)) throw error
+    ports.onFailure(invocation.hook, attributes, error)
     if (webhook.failurePolicy !== 'Ignore') throw internalError(error.message)
     attributes.annotate?.(`failed-open.${prefix}${suffix}`, webhook.name)
     if (attributes.caller?.signal.aborted) throw timeout('request did not complete within requested timeout', 0)
