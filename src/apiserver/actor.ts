@@ -15,6 +15,7 @@ import type { CreateHeaderCompression, Listener } from '../http/listener.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
 import { chaosAuthorization } from './admission/chaos-authorization.js'
+import { kwokWarning } from './admission/kwok-warning.js'
 import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
 import { createAudit } from './audit/audit.js'
@@ -117,6 +118,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
           ? [chaosAuthorization(ports.chaosRights, (access) => (identity as Identity).authorizer.authorize(access))]
           : []),
         ...(config.networkPolicyWarning ? [networkPolicyWarning(config.networkPolicyWarning)] : []),
+        ...(config.kwokObstacle ? [kwokWarning(config.kwokObstacle)] : []),
       ],
     })
     const others = tokenAuthenticators(context, crypto, config, ports)

@@ -33,6 +33,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly podNetwork?: PodRoute
   /** Sent to clients that create a NetworkPolicy. */
   readonly networkPolicyWarning?: string
+  /** Why the cluster does not run the Nodes with kwok's annotation, if it does not. */
+  readonly kwokObstacle?: string | undefined
   /** The cluster DNS address, published as the endpoint of kube-system/kube-dns. Absent if the cluster has no DNS. */
   readonly nameServer?: { readonly ip: string; readonly port: number }
   /** For the stock Corefile. Default cluster.local. */

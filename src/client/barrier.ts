@@ -43,6 +43,8 @@ export interface BarrierParts {
   readonly context: Context
   readonly clock: Clock
   readonly supervisor: Supervisor
+  /** What the supervisor's own thread still has to do in order to reach the goals. */
+  readonly ownWork?: ((goals: CacheGoals) => BusyActor[]) | undefined
 }
 
 export interface BarrierOptions {
@@ -164,6 +166,7 @@ class Barrier {
       const after = this.#silent.length > 0 ? before : await this.#progress(Math.max(before.revision, before.lastOwnWrite?.revision ?? 0))
       const write = after.lastOwnWrite
       const news = [
+        ...(this.#parts.ownWork?.(before.goals) ?? []),
         ...(write && write.revision > before.revision ? [{ actor: write.writer, what: write.what }] : []),
         ...participants(supervisor, includes)
           .filter((worker) => asked.get(worker) !== worker.incarnation || (worker.state !== 'degraded' && !worker.incarnation?.isReady))
@@ -197,11 +200,13 @@ class Barrier {
       const answers = await Promise.all(left.map((worker) => this.#ask(worker, goals)))
       for (const answer of answers) last.set(answer.worker, answer)
       const awaited = answers.filter(isAwaited)
-      if (awaited.length === 0) return [...last.values()]
+      const own = this.#parts.ownWork?.(goals) ?? []
+      if (awaited.length === 0 && (own.length === 0 || this.#isOverdue)) return [...last.values()]
       left = awaited.map(({ worker }) => worker)
-      onBusy?.(busyIn(awaited))
+      onBusy?.([...busyIn(awaited), ...own])
       await sleep(this.#parts.clock, Math.min(Math.ceil(polls / 4), pollMsMax), signal)
-      if (polls % pollsPerBookmark === 0 && awaited.some(({ tasks }) => tasks.some(({ kind }) => kind === 'cache'))) {
+      const mayNeedBookmark = own.length > 0 || awaited.some(({ tasks }) => tasks.some(({ kind }) => kind === 'cache'))
+      if (polls % pollsPerBookmark === 0 && mayNeedBookmark) {
         // A cache cannot reach the goal of a resource that is no longer served.
         const served = (await this.#progress()).goals
         goals = Object.fromEntries(Object.entries(goals).filter(([key]) => key in served))

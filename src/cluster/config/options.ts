@@ -279,7 +279,7 @@ function externalEtcdOf({ store, replicas, etcdPort, backup, pki, takeOver }: Cl
   return store.etcd
 }
 
-function nodeSettings(name: string, number: number, simulated: boolean): NodeSettings {
+export function nodeSettings(name: string, number: number, simulated: boolean): NodeSettings {
   if (!simulated) return { name, podCidr: `127.244.${number}.0/24`, ip: `127.244.${number}.1` }
   const host = number + 1
   return { name, podCidr: `10.${244 + (number >> 8)}.${number & 255}.0/24`, ip: `172.30.${host >> 8}.${host & 255}` }

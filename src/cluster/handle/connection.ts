@@ -2,8 +2,10 @@
 
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import type { BusyActor } from '../../client/barrier.js'
 import { type Client, createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
+import type { CacheGoals } from '../../kernel/activity.js'
 import type { Context } from '../../kernel/context.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
 import type { Pki } from '../pki/pki.js'
@@ -25,6 +27,8 @@ export class Connection {
   readonly mapper: ResourceMapper
   /** Aborted when the cluster begins to stop. */
   readonly stopping: AbortSignal
+  /** What this thread does in reaction to the store, for the barrier. */
+  ownWork: (goals: CacheGoals) => BusyActor[] = () => []
   /** The calls in progress. In Node 20, AbortSignal.any() would leave an entry on `stopping` for every call that was ever made. */
   readonly #calls = new Set<AbortController>()
   #queue: Promise<unknown> = Promise.resolve()

@@ -1,20 +1,22 @@
 /** The actors and containers of nodes that are added, stopped and removed while the cluster runs. nodes.ts handles the Node objects. */
+
 import { CodedError, codeOf } from '../../base/errors.js'
+import { createLimiter } from '../../base/limiter.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { KubeletConfig } from '../../node/kubelet/config.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
-import { type NodeSettings, resolveOptions } from '../config/options.js'
+import { type NodeSettings, nodeSettings, resolveOptions } from '../config/options.js'
 import type { Started } from '../lifecycle.js'
-import { withPlacement } from '../topology/placement.js'
+import { mapWorkers, withPlacement } from '../topology/placement.js'
 import { podNetworkNode } from '../topology/pod-network.js'
-import { topology } from '../topology/topology.js'
+import { nodeSupervisor, topology } from '../topology/topology.js'
 import { extendConfig } from '../topology/workers.js'
 import { sendFaultRequest } from './drivers/fault-socket.js'
 
 export interface PoolNode {
   readonly name: string
-  /** From 1. It determines the node's addresses. */
+  /** From 1. It determines the node's addresses. 0 for a kwok node, whose addresses are in `kubelet`. */
   readonly number: number
   /** Additions to the kubelet's configuration. Present only for an added node. */
   readonly kubelet?: Partial<KubeletConfig>
@@ -25,9 +27,19 @@ export interface PoolNode {
 
 const actorsOf = (name: string): string => `${name}-actors`
 
+/** Whether the node exists because of a Node object; see kwok-nodes.ts. */
+export const isKwok = ({ kubelet }: PoolNode): boolean => kubelet?.kwokUid !== undefined
+
+function simulatedSettingsOf({ name, number, kubelet }: PoolNode): NodeSettings {
+  const { ip, podCidr } = nodeSettings(name, number, true)
+  return { name, ip: kubelet?.nodeIp ?? ip, podCidr: kubelet?.podCidr ?? podCidr }
+}
+
 export class NodePool {
   /** Awaited after each change to list(). */
   onChange = async (): Promise<void> => {}
+  afterExclusive = (): void => {}
+  readonly #oneAtATime = createLimiter(1)
   readonly #cluster: Started
   readonly #nodes = new Map<string, PoolNode>()
 
@@ -40,6 +52,24 @@ export class NodePool {
 
   list(): PoolNode[] {
     return [...this.#nodes.values()]
+  }
+
+  /** For a change to both the pool and the Node objects, during which no kwok node may be started or removed. */
+  exclusive<T>(change: () => Promise<T>): Promise<T> {
+    return this.#oneAtATime(change).finally(() => this.afterExclusive())
+  }
+
+  /** The addresses and pod ranges of all simulated nodes. */
+  addresses(): Set<string> {
+    return new Set(
+      this.list()
+        .map(simulatedSettingsOf)
+        .flatMap(({ ip, podCidr }) => [ip, podCidr]),
+    )
+  }
+
+  find(name: string): PoolNode | undefined {
+    return this.#nodes.get(name)
   }
 
   /** Throws 'NoSuchNode'. */
@@ -88,9 +118,10 @@ export class NodePool {
     const known = this.#nodes.get(node.name)
     if (known?.running) return
     this.#nodes.set(node.name, { ...node, running: true })
-    if (!known) await this.#save()
+    if (!known && !isKwok(node)) await this.#save()
     await this.onChange()
-    await (this.#hasActors(node.name) ? supervisor.restart(actorsOf(node.name)) : supervisor.startChild('nodes', this.#specOf(node)))
+    if (this.#hasActors(node.name)) await supervisor.restart(actorsOf(node.name))
+    else await supervisor.startChild('nodes', isKwok(node) ? this.#kwokSpecOf(node) : this.#specOf(node))
   }
 
   /** Kills the node's containers, empties its memory and stops its actors. Returns the number of volumes whose power was cut. */
@@ -99,7 +130,7 @@ export class NodePool {
     if (!node.running) return 0
     const { supervisor, settings, environment } = this.#cluster
     const volumesCut = settings.runtime === 'sim' ? 0 : await this.#powerOff(`kubelet-${name}`, losesUnsynced)
-    await supervisor.stopChild(actorsOf(name))
+    if (this.#hasActors(name)) await supervisor.stopChild(actorsOf(name))
     // A runtime server that cannot be reached is restarting, and loses the node's rules anyway.
     if (settings.runtime === 'oci')
       await sendFaultRequest(networkSocketOf(environment.runtimeSocket), 'nodeDown', { node: name }).catch(() => {})
@@ -121,10 +152,11 @@ export class NodePool {
   }
 
   async remove(name: string): Promise<void> {
+    const node = this.get(name)
     await this.stop(name)
     if (this.#hasActors(name)) await this.#cluster.supervisor.removeChild(actorsOf(name))
     this.#nodes.delete(name)
-    await this.#save()
+    if (!isKwok(node)) await this.#save()
     await this.onChange()
   }
 
@@ -171,9 +203,17 @@ export class NodePool {
     return { ...spec, children }
   }
 
+  /** These nodes come in large numbers, so even the first shares a thread, unless no actor may. */
+  #kwokSpecOf(node: PoolNode): SupervisorSpec {
+    const { settings, environment, options } = this.#cluster
+    const spec = nodeSupervisor(simulatedSettingsOf(node), settings, environment)
+    const placed = withPlacement(spec, settings, { ...options, sharedThreads: options.sharedThreads?.length === 0 ? [] : ['*'] })
+    return mapWorkers(placed, (child) => extendConfig(child, 'kubelet', () => node.kubelet ?? {}))
+  }
+
   async #save(): Promise<void> {
     const { dataDir, options } = this.#cluster
-    const addedNodes = this.list().filter(({ kubelet }) => kubelet)
+    const addedNodes = this.list().filter((node) => node.kubelet && !isKwok(node))
     if (options.dataDir) await dataDir.writeState({ ...(await dataDir.readState()), addedNodes, removedNodes: this.#removed() })
   }
 }

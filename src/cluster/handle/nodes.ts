@@ -1,4 +1,5 @@
 /** cluster.nodes. */
+
 import { formatTime } from '../../api/meta/time.js'
 import type { Node } from '../../api/types/core-v1.js'
 import { zoneLabel } from '../../base/cluster-names.js'
@@ -12,6 +13,7 @@ import { type Connection, unlessMissing } from './connection.js'
 import { isReady } from './diagnostics.js'
 import { listAll } from './list-watch.js'
 import type { NodePool } from './node-pool.js'
+import type { CallOptions } from './options.js'
 import type { ClusterClock, ClusterNodes, NodeOptions } from './types.js'
 import { watchUntil } from './wait.js'
 
@@ -27,21 +29,28 @@ const healthTaints = [unreachable, 'node.kubernetes.io/not-ready']
 
 export function createNodes(parts: Parts): ClusterNodes {
   const { connection, pool } = parts
+  const change = <T>(action: string, options: CallOptions, work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+    connection.exclusive(action, options, (signal) =>
+      pool.exclusive(() => {
+        signal.throwIfAborted()
+        return work(signal)
+      }),
+    )
   return {
     list: () => pool.list().map(({ name, running }) => ({ name, state: running ? 'running' : 'stopped' })),
     add: (options = {}) => connection.exclusive('add a node', options, (signal) => add(parts, options, signal)),
     stop: (name, options = {}) =>
-      connection.exclusive(`stop node "${name}"`, options, async (signal) => {
+      change(`stop node "${name}"`, options, async (signal) => {
         await pool.stop(name)
         await markUnreachable(parts, name, signal).catch(unlessMissing)
       }),
     start: (name, options = {}) =>
-      connection.exclusive(`start node "${name}"`, options, async (signal) => {
+      change(`start node "${name}"`, options, async (signal) => {
         await pool.start(pool.get(name))
         await untilSchedulable(parts, name, signal)
       }),
     remove: (name, options = {}) =>
-      connection.exclusive(`remove node "${name}"`, options, async (signal) => {
+      change(`remove node "${name}"`, options, async (signal) => {
         const { client } = connection
         await pool.remove(name)
         for (const resource of [nodes, csiNodes] as ResourceType[]) await client.delete(resource, name, { signal }).catch(unlessMissing)

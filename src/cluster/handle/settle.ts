@@ -2,6 +2,7 @@
 import type { TaskKind } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import {
+  type BarrierParts,
   type BarrierResult,
   type BusyActor,
   barrier,
@@ -50,7 +51,10 @@ export async function namingBusyActors<T>(call: (onBusy: (busy: readonly BusyAct
 export function settled({ context, supervisor }: Started, connection: Connection, options: CallOptions = {}): Promise<Settled> {
   return namingBusyActors((onBusy) =>
     connection.call('wait for the cluster to settle', options, (signal) =>
-      barrier({ context, supervisor, clock: connection.clock }, { kinds: everyTaskAndCheck, signal, onBusy }).then(settledOf),
+      barrier(
+        { context, supervisor, clock: connection.clock, ownWork: connection.ownWork },
+        { kinds: everyTaskAndCheck, signal, onBusy },
+      ).then(settledOf),
     ),
   )
 }
@@ -66,11 +70,11 @@ export interface Attempt {
 /** Waits for the actors for a limited time, and logs a warning if they have not finished. */
 export async function trySettling(
   cluster: Started,
-  { clock }: Pick<Connection, 'clock'>,
+  { clock, ownWork }: Pick<BarrierParts, 'clock' | 'ownWork'>,
   { caller, ...options }: Attempt,
 ): Promise<BarrierResult> {
   const { context, supervisor } = cluster
-  const result = await barrier({ context, supervisor, clock }, { patienceMs: patienceOf(cluster), ...options })
+  const result = await barrier({ context, supervisor, clock, ownWork }, { patienceMs: patienceOf(cluster), ...options })
   if (result.busy.length > 0) context.log.warn(`${caller} went on before the cluster had settled`, { busy: describeBusy(result.busy) })
   return result
 }

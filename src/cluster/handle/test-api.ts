@@ -2,6 +2,7 @@
 
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
+import { kwokObstacle } from '../topology/kwok.js'
 import { replicaNames } from '../topology/topology.js'
 import { type ApplyOptions, applyObjects, deleteObjects, readWithin } from './apply.js'
 import { createClusterClient } from './client.js'
@@ -16,6 +17,7 @@ import { readManifests } from './drivers/manifests.js'
 import { InjectedFaults } from './injected-faults.js'
 import { Keyspace } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
+import { KwokNodes } from './kwok-nodes.js'
 import { NodePool } from './node-pool.js'
 import { applyNodeSizes } from './node-sizes.js'
 import { createNodes } from './nodes.js'
@@ -51,6 +53,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   await connection.call('label and taint the nodes', atStart, (signal) => configureNodes(cluster, connection, signal))
   const cloud = await createCloud(cluster, { connection, pool, settings, clock })
   cluster.nodeControl.usePool(pool)
+  if (!kwokObstacle(settings)) await connection.call('start the kwok nodes', atStart, () => new KwokNodes(connection, pool).start())
   if (cluster.options.federation) await startHub(cluster, async (objects) => apply(await readManifests(objects), atStart))
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, (signal) => checkpoints.saveInitial(manifests.length > 0, signal))

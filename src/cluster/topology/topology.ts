@@ -27,6 +27,7 @@ import { holdsVolumes, mountsOfNode } from '../config/node-mounts.js'
 import type { ClusterSettings, NodeSettings } from '../config/options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from '../pki/pki.js'
 import { controllerAccounts, controllerWorkers, prefillOf } from './controllers.js'
+import { kwokObstacle } from './kwok.js'
 import { electionOf, electorOf } from './leader-election.js'
 import type { NameServer } from './name-server.js'
 import { apiServerNetwork, dnsNetwork, podRangesOf, proxyNetwork } from './pod-network.js'
@@ -207,6 +208,7 @@ function apiServerConfig(
     controllers: controllerAccounts,
     ...(environment.prefills ? { prefill: prefillOf(settings, pki) } : {}),
     whyHistory: settings.whyHistory,
+    kwokObstacle: kwokObstacle(settings),
     providesVolumes: !settings.components?.controllersOff.includes('persistentvolume-binder-controller'),
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
@@ -238,7 +240,7 @@ function mountsFor(
   return { mounts, machinePaths: [`${directory}/`, ...(volumes ? [`${volumes.hostPath}/pvc-`] : [])] }
 }
 
-function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
+export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {
   const { components } = settings
   const own = settings.nodeConfigs?.[node.name]
   const hasZeroTtl =

@@ -49,6 +49,8 @@ export interface KubeletConfig extends Versioned {
   /** Both are subtracted from the capacity, to give the allocatable resources. */
   readonly systemReserved?: Readonly<Record<string, string>>
   readonly kubeReserved?: Readonly<Record<string, string>>
+  /** The UID of a Node with kwok's annotation. The kubelet serves only that object, and never creates one (kwok-node.ts). */
+  readonly kwokUid?: string
   /** The node's spec.providerID. */
   readonly providerId?: string
   /** A pod manifest, or a directory of them, to run as static pods. */
@@ -61,7 +63,7 @@ export interface KubeletConfig extends Versioned {
   readonly maxRestartDelayMs?: number
   /** Keeps deleted pods' logs for a while (retained-logs.ts). */
   readonly retainsLogs?: boolean | undefined
-  /** Further annotations with which the Node is registered. */
+  /** Further annotations with which the Node is registered. They are not restored later. */
   readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */
   readonly skipsSimulatedWaits?: boolean

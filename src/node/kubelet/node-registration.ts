@@ -19,6 +19,7 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-err
 import type { Context } from '../../kernel/context.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
+import { kwokLabels, kwokStatus } from './kwok-node.js'
 import { type NodeHealth, newNode, nodeReference, nodeStatus, statusPatch } from './node-status.js'
 
 const leaseNamespace = 'kube-node-lease'
@@ -68,16 +69,17 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   context.signal.addEventListener('abort', () => wake.abort(), { once: true })
   let health: NodeHealth = { problem: undefined, images: undefined, pressure: [] }
   let volumesInUse: string[] = []
-  const statusOf = ({ status }: Node): NodeStatus => ({
-    ...nodeStatus(config, info, nodeIp, status, context.clock.now(), health),
-    volumesInUse,
-  })
+  const statusOf = (found: Node): NodeStatus => {
+    const status = { ...nodeStatus(config, info, nodeIp, found.status, context.clock.now(), health), volumesInUse }
+    return config.kwokUid ? kwokStatus(status, found) : status
+  }
   /** Somebody has deleted the Node, or changed what the next update will restore. */
   let hasDrifted = false
   const nextUpdate = asCheck('restoring its Node', () => hasDrifted)
   readWhenSettling(context, nodes, async () => {
     const found = await parts.client.get(nodes, config.node).catch(() => undefined)
-    hasDrifted = !found || Boolean(metadataPatch(newNode(config, info, nodeIp), found) ?? statusPatch(statusOf(found), found.status))
+    hasDrifted =
+      !found || Boolean(metadataPatch(config, newNode(config, info, nodeIp), found) ?? statusPatch(statusOf(found), found.status))
   })
 
   context.spawn('node status', async () => {
@@ -187,11 +189,12 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
   try {
     found = await client.get(nodes, config.node)
   } catch (error) {
-    if (!isNotFound(error)) throw error
+    if (!isNotFound(error) || config.kwokUid) throw error
     if (joinId) throw new CodedError('NodeLost', `The Node "${config.node}" was deleted. Restart "troupe join" to register it again.`)
     try {
       const labels = { ...config.initialLabels, ...wanted.metadata.labels }
-      return await client.create(nodes, { ...wanted, metadata: { ...wanted.metadata, labels } })
+      const annotations = { ...config.annotations, ...wanted.metadata.annotations }
+      return await client.create(nodes, { ...wanted, metadata: { ...wanted.metadata, labels, annotations } })
     } catch (failure) {
       if (!isAlreadyExists(failure)) throw failure
       found = await client.get(nodes, config.node)
@@ -199,15 +202,16 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
   }
   if (joinId && (found.metadata.labels?.[joinedLabel] ?? joinId) !== joinId)
     throw new CodedError('NodeLost', `The Node "${config.node}" now belongs to another host. Stop this node and run "troupe leave".`)
-  const patch = metadataPatch(wanted, found)
+  if (config.kwokUid && found.metadata.uid !== config.kwokUid) throw new CodedError('NodeLost', `The Node "${config.node}" was replaced.`)
+  const patch = metadataPatch(config, wanted, found)
   return patch ? client.patch(nodes, config.node, 'strategic', patch) : found
 }
 
 /** Returns undefined if `found` has all the wanted labels and annotations. */
-function metadataPatch(wanted: Node, found: Node): object | undefined {
+function metadataPatch({ kwokUid }: KubeletConfig, wanted: Node, found: Node): object | undefined {
   const missing = (kind: 'labels' | 'annotations', of: Readonly<Record<string, string>>) =>
     Object.entries(of).filter(([key, value]) => found.metadata[kind]?.[key] !== value)
-  const labels = missing('labels', wanted.metadata.labels ?? {})
+  const labels = missing('labels', kwokUid ? kwokLabels(found) : (wanted.metadata.labels ?? {}))
   const annotations = missing('annotations', wanted.metadata.annotations ?? {})
   if (!labels.length && !annotations.length) return undefined
   return { metadata: { labels: Object.fromEntries(labels), annotations: Object.fromEntries(annotations) } }

@@ -53,7 +53,7 @@ export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, no
         'kubernetes.io/os': os,
         ...config.labels,
       },
-      annotations: { ...config.annotations, ...nodeAnnotations(info, nodeIp), [transportAnnotation]: config.server ? 'https' : 'messages' },
+      annotations: { ...nodeAnnotations(info, nodeIp), [transportAnnotation]: config.server ? 'https' : 'messages' },
     },
     spec: {
       podCIDR: config.podCidr,
@@ -155,12 +155,15 @@ function runtimeFeatures(info: RuntimeInfo, gates: Gates): Pick<NodeStatus, 'fea
 /** The merge patch that makes the API's status agree with the kubelet's, or undefined if only heartbeat times differ. */
 export function statusPatch(wanted: NodeStatus, current: NodeStatus = {}, force = false): object | undefined {
   const { conditions = [], addresses = [], ...rest } = wanted
-  const removed = Object.keys(current.allocatable ?? {}).filter((name) => getOwn(wanted.allocatable, name) === undefined)
+  const removed = Object.keys((wanted.allocatable && current.allocatable) ?? {}).filter(
+    (name) => getOwn(wanted.allocatable, name) === undefined,
+  )
   const isCurrent =
     contains(current, rest) &&
     addresses.every((address) => current.addresses?.some((each) => contains(each, address))) &&
     conditions.every(({ lastHeartbeatTime: _, ...condition }) => current.conditions?.some((each) => contains(each, condition)))
   if (isCurrent && !removed.length && !force) return undefined
+  if (!removed.length) return wanted
   return { ...wanted, allocatable: { ...wanted.allocatable, ...Object.fromEntries(removed.map((name) => [name, null])) } }
 }
 

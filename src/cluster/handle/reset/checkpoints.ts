@@ -98,7 +98,7 @@ export class Checkpoints {
         await this.#faults.healAllBut(saved.faults)
         onStep('ending chaos plans')
         await cluster.chaosRuns.aroundReset(async () => {
-          if (!isUntouched) await new Reset(this.#parts, saved, { signal, onStep, onBusy }).run()
+          if (!isUntouched) await this.#parts.pool.exclusive(() => new Reset(this.#parts, saved, { signal, onStep, onBusy }).run())
         })
         this.#current = saved
       }),

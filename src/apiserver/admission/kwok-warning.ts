@@ -1,0 +1,14 @@
+/** For clusters that do not run the Nodes with kwok's annotation. They are accepted, because kwok itself may run them. */
+import { isKwokNode, kwokAnnotation } from '../../api/meta/kwok.js'
+import type { AdmissionPlugin } from './plugin.js'
+
+export function kwokWarning(obstacle: string): AdmissionPlugin {
+  return {
+    name: 'KwokWarning',
+    resources: ['nodes'],
+    validate({ kind, object, old, warn }) {
+      if (kind.group === '' && kind.plural === 'nodes' && isKwokNode(object) && !isKwokNode(old))
+        warn(`Troupe does not run Nodes with the annotation ${kwokAnnotation} ${obstacle}`)
+    },
+  }
+}
