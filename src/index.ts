@@ -7,6 +7,8 @@
  * ```
  */
 
+import './kernel/thread/guard-load.js'
+
 export type { CloudInstance } from './addons/cloud/protocol.js'
 export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
 export { CodedError } from './base/errors.js'

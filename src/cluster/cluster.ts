@@ -3,8 +3,8 @@
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
-import { requireNode } from '../base/require-node.js'
 import { controllerNames } from '../controllers/catalog.js'
+import { requireThreads } from '../kernel/thread/environment.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { readArgumentFile } from './config/drivers/argument-files.js'
 import { checkOptions } from './config/drivers/check-options.js'
@@ -63,7 +63,7 @@ export async function startOnBestRuntime(
 ): Promise<Cluster> {
   checkOptions(given)
   const options = withHubOptions(given)
-  requireNode(process.versions)
+  requireThreads()
   requireRealTimers()
   const failures: StartFailure[] = []
   for (;;) {

@@ -3,6 +3,7 @@
  * Every actor's thread imports this module, so the simulator and the thread host are loaded on first use.
  */
 
+import '../kernel/thread/guard-load.js'
 import { setMaxListeners } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -45,7 +46,7 @@ export type {
   WorkerOptions,
 } from '../user-actors/types.js'
 
-import { requireNode } from '../base/require-node.js'
+import { requireNodeGlobals, requireThreads, requireUnbundled } from '../kernel/thread/environment.js'
 
 export interface RunOptions {
   /** Seeds all random numbers and, in a simulation, all timing. Default 1. */
@@ -122,6 +123,7 @@ const runSchemas = { seed: seedSchema, trace: string, onLog: callback, signal: s
 const traceRecordsMax = 2_000_000
 
 function pathOf(module: string | URL): string {
+  requireUnbundled()
   const isUrl = String(module).startsWith('file:')
   checkValue(
     'The module',
@@ -155,7 +157,7 @@ async function openTrace(file: string | undefined) {
 
 /** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `ok: false`. */
 export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome & Assessment> {
-  requireNode(process.versions)
+  requireThreads()
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
   const [file, seed] = [pathOf(module), String(options.seed ?? 1)]
@@ -183,6 +185,7 @@ async function simulateOnce(
   options: SimulateOptions,
   tally?: Tally,
 ): Promise<SimulatedOutcome & Assessment> {
+  requireNodeGlobals()
   const { strategy, schedule, signal, onLog = () => {} } = options
   const seed = String(options.seed ?? 1)
   const definition = isSystem(system) ? system : await loadSystem(pathOf(system))

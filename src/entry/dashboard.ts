@@ -1,4 +1,5 @@
 /** The entry point of `troupe/dashboard`. */
+import '../kernel/thread/guard-unbundled.js'
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { signal as abortSignal } from '../base/schema.js'

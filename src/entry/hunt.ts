@@ -1,5 +1,6 @@
 /** troupe/hunt: finds bugs in an unmodified operator by injecting faults. See docs/guides/hunt.md. */
 
+import '../kernel/thread/guard-unbundled.js'
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { SecretValues } from '../checks/secrets.js'
@@ -46,9 +47,9 @@ export type {
   WorkloadStep,
 } from '../hunt/types.js'
 
-import { requireNode } from '../base/require-node.js'
 import { Budget } from '../checks/search/budget.js'
 import { invalidOption } from '../hunt/options.js'
+import { requireThreads } from '../kernel/thread/environment.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
 
@@ -65,7 +66,7 @@ interface Inputs {
  * After an abort, the error's `details.result` is the result so far, if the points were known.
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
-  requireNode(process.versions)
+  requireThreads()
   const given = resolveSettings(options)
   const clock = createSystemClock()
   const budget = new Budget(clock, given.budgetMs)

@@ -1,11 +1,11 @@
 /** `troupe/join`: runs one node of a cluster in this process. See docs/guides/machines.md. */
+import '../kernel/thread/guard-unbundled.js'
 import { existsSync } from 'node:fs'
 import { readdir, realpath, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ApiError } from '../api/meta/status.js'
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
-import { requireNode } from '../base/require-node.js'
 import { required, string } from '../base/schema.js'
 import { openDataDir } from '../cluster/drivers/data-dir.js'
 import { describeActors, killActor } from '../cluster/handle/actor-info.js'
@@ -19,13 +19,14 @@ import { joinedNodeProblems } from '../join/status.js'
 import type { JoinedNode, JoinOptions } from '../join/types.js'
 import { removeTree } from '../kernel/drivers/user-namespace.js'
 import { checkCall, withCheckedOptions } from '../kernel/thread/check-options.js'
+import { requireThreads } from '../kernel/thread/environment.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 
 export type { JoinedNode, JoinOptions } from '../join/types.js'
 
 /** Joins a cluster, or restarts the node in `dataDir`, and resolves when the node is Ready. Rejects with a CodedError. */
 export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode> {
-  requireNode(process.versions)
+  requireThreads()
   requireRealTimers()
   const lifecycle = new NodeLifecycle(options)
   // A caller who wants the error gets it from stop().

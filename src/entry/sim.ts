@@ -7,6 +7,7 @@
  * ```
  */
 
+import '../kernel/thread/guard-unbundled.js'
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
@@ -20,6 +21,7 @@ import { jobsEntry } from '../cluster/topology/entries.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../jobs/drivers/manifest-check.js'
 import { loadScenario } from '../jobs/drivers/scenario-file.js'
 import { checkCall } from '../kernel/thread/check-options.js'
+import { requireNodeGlobals } from '../kernel/thread/environment.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import { createJobPool } from '../kernel/thread/pool.js'
 import { type Exhausted, exhaust } from '../sim/exhaustive.js'
@@ -226,6 +228,7 @@ interface Found {
 const made = new WeakMap<OwnScenario, Scenario>()
 
 async function resolve(scenario: AnyScenario): Promise<Found> {
+  requireNodeGlobals()
   if (typeof scenario === 'string') return { scenario: scenarioOf(scenario), file: undefined }
   if (scenario instanceof URL) {
     const file = fileURLToPath(scenario)

@@ -85,7 +85,10 @@ function chunkPlugin(chunk, chunkOf) {
     bundler.onLoad({ filter: /\.m?js$/ }, ({ path }) => {
       const file = fromRoot(path)
       if (!chunkOf.has(file)) return undefined
-      return { contents: moduleUrls.apply(readFileSync(file, 'utf8'), `new URL("${specifierOf(dir, file)}", import.meta.url).href`) }
+      // With String(), webpack does not look for the module's file, which a package may lack, and fail before a guard can explain.
+      return {
+        contents: moduleUrls.apply(readFileSync(file, 'utf8'), `new URL("${specifierOf(dir, file)}", String(import.meta.url)).href`),
+      }
     })
   }
   return { name: 'chunk', setup }

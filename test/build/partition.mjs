@@ -13,6 +13,9 @@ export const startRoots = [
 /** The viewer's modules are read as text, so they stay as they are. */
 export const viewerRoot = outputOf(existing('src/trace/viewer/main.ts'))
 
+/** An entry point imports these first. In a chunk with other modules, they would run after the imports of those. */
+const guards = ['load', 'unbundled'].map((name) => outputOf(existing(`src/kernel/thread/guard-${name}.ts`)))
+
 function loadedBy(graph, root) {
   const loaded = new Set([root])
   for (const file of loaded)
@@ -33,7 +36,8 @@ export function partition(graph, otherRoots) {
     const isForStart = byStarts.some((files) => files.has(file))
     // A root without exports is a program. Its top-level await would block every later import of its chunk.
     const isProgram = graph.get(file).exports.length === 0 && (startRoots.includes(file) || otherRoots.includes(file))
-    const key = isProgram ? file : [isForStart, ...(isForStart ? byStarts : byOthers).map((files) => files.has(file))].join()
+    const key =
+      isProgram || guards.includes(file) ? file : [isForStart, ...(isForStart ? byStarts : byOthers).map((files) => files.has(file))].join()
     if (!groups.has(key)) groups.set(key, { modules: [], isForStart, isProgram })
     groups.get(key).modules.push(file)
   }

@@ -8,9 +8,9 @@ import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { createRandom } from '../../base/random.js'
-import { requireNode } from '../../base/require-node.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../../kernel/supervision/supervisor.js'
 import { withCheckedOptions } from '../../kernel/thread/check-options.js'
+import { requireThreads } from '../../kernel/thread/environment.js'
 import { createThreadHost, type ThreadHost } from '../../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../../kernel/thread/platform.js'
 import { requireRealTimers } from '../../kernel/thread/real-time.js'
@@ -53,7 +53,7 @@ const startTimeoutMs = 60_000
 /** Starts a store; resolves when every replica responds. Rejects with a CodedError (ClusterErrorCode), having cleaned up. */
 export async function createStore(options: StoreOptions = {}): Promise<Store> {
   checkOptions(options, optionNames)
-  requireNode(process.versions)
+  requireThreads()
   requireRealTimers()
   const { signal } = options
   const run = new StoreRun()

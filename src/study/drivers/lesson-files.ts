@@ -31,6 +31,8 @@ export async function loadLesson(name: string, fixed = false): Promise<LoadedLes
   // The fixed code is in no file, and a data: URL cannot resolve a package's name.
   const actors = JSON.stringify(new URL('../../entry/actors.js', import.meta.url).href)
   const code = defined(fixed ? lesson.fixedCode : lesson.code, 'every lesson has a fix').replace("'troupe/actors'", () => actors)
-  const system = defined(exportedSystem(await import(`data:text/javascript,${encodeURIComponent(code)}`)), 'a lesson exports a system')
+  // webpack would take a template inside import() for a folder, and fail before a guard can explain.
+  const url = `data:text/javascript,${encodeURIComponent(code)}`
+  const system = defined(exportedSystem(await import(url)), 'a lesson exports a system')
   return { lesson, fixed, system: { ...system, title: fixed ? `${lesson.title} (fixed)` : lesson.title, question: lesson.question } }
 }

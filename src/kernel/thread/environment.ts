@@ -1,0 +1,57 @@
+/** Recognizes a bundle and a test runner's imitation of a browser. Troupe would fail in either with an error that names neither. */
+import { CodedError } from '../../base/errors.js'
+import { requireNode } from '../../base/require-node.js'
+
+declare const __webpack_require__: unknown
+
+export const bundledError = (): CodedError =>
+  new CodedError(
+    'PackageBundled',
+    'Troupe cannot run from a bundle, because its threads load the files of its package. Keep "troupe" and its subpaths external, and ' +
+      'install it where the program runs.\n' +
+      '  esbuild: --external:troupe\n' +
+      "  webpack: externals: [/^troupe(\\/|$)/], externalsType: 'node-commonjs'\n" +
+      '  Rollup:  external: [/^troupe(\\/|$)/]',
+  )
+
+export const browserError = (): CodedError =>
+  new CodedError(
+    'NodeRequired',
+    'Troupe needs the test environment "node". This one lacks or replaces globals of Node.js, as jsdom and happy-dom do. ' +
+      'Start the test file with this comment:\n' +
+      '  Jest:   /** @jest-environment troupe/jest-environment */ or /** @jest-environment node */\n' +
+      '  Vitest: // @vitest-environment node',
+  )
+
+/** Where this code expects one of the package's files. Undefined in a CommonJS bundle, in which a module has no URL. */
+export function packageFile(): URL | undefined {
+  try {
+    return new URL('./bundle-entry.cjs', import.meta.url)
+  } catch {
+    return undefined
+  }
+}
+
+/** Throws 'PackageBundled'. It reads no file, because a test may have mocked the file system. */
+export function requireUnbundled(): void {
+  // webpack gives each module the URL that it had when it was bundled.
+  const isWebpack = typeof __webpack_require__ === 'function'
+  if (isWebpack || !packageFile()?.pathname.endsWith('/dist/src/kernel/thread/bundle-entry.cjs')) throw bundledError()
+}
+
+/** Throws 'NodeRequired' if Node does not accept the global AbortSignal. */
+export function requireNodeGlobals(): void {
+  if (!('document' in globalThis)) return
+  try {
+    process.getBuiltinModule('node:events').setMaxListeners(0, new AbortController().signal)
+  } catch {
+    throw browserError()
+  }
+}
+
+/** For a call that starts threads. */
+export function requireThreads(): void {
+  requireNode(process.versions)
+  requireUnbundled()
+  requireNodeGlobals()
+}
