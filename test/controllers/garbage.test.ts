@@ -275,6 +275,26 @@ t.test('foreground deletion reaches the dependents that do not block an owner wi
   harness.stop()
 })
 
+t.test('a dependent that does not block its owner still passes a foreground deletion on', async (t) => {
+  const harness = createControllerHarness('passed on')
+  serveDiscovery(harness)
+  const pod = (name, metadata) => harness.api.put('pods', { ...object('Pod', name), metadata: { name, namespace: 'default', ...metadata } })
+  const ownedBy = ({ metadata: { name, uid } }) => ({ ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] })
+  const root = pod('a')
+  for (let i = 0; i < 30; i++) pod(`c${i}`, ownedBy(pod(`b${i}`, { ...ownedBy(root), finalizers: ['example.com/hold'] })))
+  await call(harness, harness.actor('user').client.delete(podsResource, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }))
+  harness.start(garbageCollectorController)
+  await harness.run(10_000)
+  t.equal(
+    harness.api
+      .all('pods')
+      .map(({ metadata }) => metadata.name[0])
+      .join(''),
+    'b'.repeat(30),
+  )
+  harness.stop()
+})
+
 t.test('orphan deletion keeps the dependents and removes their owner references', async (t) => {
   const { harness, client } = await family('orphan')
   await call(harness, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Orphan' }))

@@ -357,10 +357,12 @@ async function waitForDependents(
 ): Promise<undefined> {
   const blocking = blockingDependents(node)
   if (blocking.length === 0) {
-    // If another finalizer keeps the owner, it keeps its other dependents too once it no longer waits. So they go first, but cannot block it.
-    if (live.metadata.finalizers?.some((one) => one !== foregroundFinalizer))
-      for (const { identity, deleting } of [...node.dependents])
-        if (!deleting) await attemptToDelete(kit, state, identity.uid).catch(() => kit.queue.add(`delete ${identity.uid}`))
+    // Some dependents must see the owner while it waits, although they cannot block it: those that pass the foreground deletion on to their
+    // own dependents, and all of them if another finalizer keeps the owner.
+    const isKept = live.metadata.finalizers?.some((one) => one !== foregroundFinalizer)
+    for (const { identity, deleting, dependents } of [...node.dependents])
+      if (!deleting && (isKept || dependents.size > 0))
+        await attemptToDelete(kit, state, identity.uid).catch(() => kit.queue.add(`delete ${identity.uid}`))
     await removeFinalizer(because(kit, 'no dependent blocked it'), resource, live, foregroundFinalizer)
   }
   for (const { identity, deleting } of blocking) if (!deleting) kit.queue.add(`delete ${identity.uid}`)
