@@ -14,6 +14,7 @@ const chosenValues: readonly (readonly [RegExp, string])[] = [
   [/\ba-[4-9bcdf]{7,10}\b/g, 'a-HASH'],
   [/-[bcdfghjklmnpqrstvwxz24-9]{5}\b/g, '-*'],
   [/Chose \\"\w\\" arbitrarily/g, 'Chose one arbitrarily'],
+  [/waiting for pods q,p /g, 'waiting for pods p,q '],
   // The scheduler also counts the nodes of other sequences.
   [/0\/\d+ nodes are available|\d+ (?=node\(s\) didn't satisfy plugin|Preemption is not helpful)/g, 'N '],
 ]
