@@ -94,8 +94,9 @@ export const notImplemented: Readonly<Record<string, string>> = {
     InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory KubeletCgroupDriverFromCRI MemoryManager MemoryQoS
     NodeSwap PodLevelResourceManagers QOSReserved TopologyManagerPolicyAlphaOptions TopologyManagerPolicyBetaOptions
     TopologyManagerPolicyOptions HugepageAwareEviction PodLevelResourcesFixKubeletQOSClass`,
-  'the kubelet has no checkpoint, node log query, pressure stall, pods or pod resources API': `ContainerCheckpoint KubeletPSI NodeLogQuery
-    KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods PodsAPI`,
+  'the kubelet has no checkpoint, node log query, pressure stall or pods API': 'ContainerCheckpoint KubeletPSI NodeLogQuery PodsAPI',
+  'the pod resources API always has Get, and lists only active pods and no DRA devices': `KubeletPodResourcesDynamicResources
+    KubeletPodResourcesGet KubeletPodResourcesListUseActivePods`,
   'images are removed only by `troupe image rm` and `prune`': 'ImageMaximumGCAge KubeletSeparateDiskGC',
   'any pod may use an image that is already in the store': 'KubeletEnsureSecretPulledImages',
   'there are no credential provider plugins': 'KubeletServiceAccountTokenForCredentialProviders',

@@ -344,22 +344,29 @@ export class PodWorker {
   }
 
   async #allocateDevices(): Promise<void> {
-    const { devices, recorder } = this.#parts
+    const { devices } = this.#parts
     this.#needsDevices = false
     try {
       if (devices) await untilEnding(this.#setup, devices.allocate(this.state.pod, this.#removed.signal))
     } catch (error) {
-      const [reason, message] = ['UnexpectedAdmissionError', `Allocate failed due to ${messageOf(error)}, which is unexpected`]
-      recorder.event(podReference(this.state.pod), 'Warning', reason, message)
-      this.dispatch({ type: 'fail', reason, message: `Pod was rejected: ${message}` })
+      this.#reject('UnexpectedAdmissionError', `Allocate failed due to ${messageOf(error)}, which is unexpected`)
     }
+  }
+
+  /** A pod that ran before a reboot keeps its containers' statuses. A new one has none, so kubectl shows the reason. */
+  #reject(reason: string, cause: string): void {
+    const { pod, containers } = this.state
+    const hasRun = containers.some(({ id, last }) => id ?? last)
+    if (hasRun) this.#parts.recorder.event(podReference(pod), 'Warning', reason, cause)
+    else this.#status = pod.status ?? {}
+    this.dispatch({ type: hasRun ? 'fail' : 'rejected', reason, message: `Pod was rejected: ${cause}` })
   }
 
   async #runSandbox(attempt: number): Promise<PodEvent> {
     const [parts, state, setup] = [this.#parts, this.state, this.#setup]
     if (this.#needsDevices) {
       await this.#allocateDevices()
-      if (state.ending || this.#stopped) return { type: 'sandbox-abandoned' }
+      if (state.ending || state.terminal || this.#stopped) return { type: 'sandbox-abandoned' }
     }
     try {
       await (parts.dra ? parts.dra.prepare(state.pod) : reservedClaims(parts, state.pod))

@@ -161,7 +161,7 @@ function decidingFields(status: PodStatus, before: PodStatus): string[] {
   return ['spec.nodeName', 'spec.containers', 'spec.initContainers', 'spec.resources', deletionField]
 }
 
-const optionalFields = ['reason', 'message', 'podIP'] as const
+const optionalFields = ['reason', 'message', 'podIP', 'containerStatuses', 'initContainerStatuses'] as const
 const mergedByIp = ['podIPs', 'hostIPs'] as const
 
 /** Returns a patch that sets the status and deletes what `before` had and the status lacks. */

@@ -125,6 +125,7 @@ t.test("a plugin's errors fail the pod or hold its container back", async (t) =>
   for (const method of ['GetPreferredAllocation', 'Allocate']) {
     host.failing = method
     t.match(await add(method.toLowerCase(), 1), { phase: 'Failed', message: /^Pod was rejected: Allocate failed due to .*too hot/ })
+    t.equal(status(method.toLowerCase()).containerStatuses, undefined)
   }
   host.failing = 'PreStartContainer'
   t.match((await add('p', 1)).containerStatuses[0].state.waiting, { reason: 'CreateContainerConfigError', message: /too hot/ })
@@ -151,4 +152,7 @@ t.test('allocations outlive the kubelet, and pods wait a minute for the plugin t
   await add('last', 1)
   await harness.run(60_000)
   t.strictSame([status('last').reason, status('new').phase], ['UnexpectedAdmissionError', 'Running'])
+  t.equal(status('last').containerStatuses, undefined, 'the status from its wait is withdrawn')
+  await remove('last')
+  t.equal(status('last'), undefined)
 })
