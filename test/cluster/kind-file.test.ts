@@ -130,6 +130,14 @@ t.test('mirrors come from patches and from mounted hosts.toml files', async (t) 
   t.strictSame(optionsOf({ nodes: [{ extraMounts: [file] }] }).registryMirrors, ['docker.io=https://m.test'])
 })
 
+t.test('a mirror at a NodePort is reached through its port mapping', async (t) => {
+  const { registryMirrors } = optionsOf({
+    nodes: [{ extraPortMappings: [{ containerPort: 30050, hostPort: 5000 }] }],
+    containerdConfigPatches: [`[${registryTable}.mirrors."localhost:30050"]\nendpoint = ["http://localhost:30050", "http://b:30050"]`],
+  })
+  t.strictSame(registryMirrors, ['localhost:30050=http://localhost:5000', 'localhost:30050=http://b:30050'])
+})
+
 t.test('the version comes from the image, and is never replaced in silence', async (t) => {
   const withImages = (...images: string[]) => ({ nodes: images.map((image) => ({ image })) })
   t.equal(optionsOf(withImages('mirror.test:5000/kindest/node:v1.35.1@sha256:00')).kubernetesVersion, '1.35')
@@ -184,6 +192,8 @@ t.test('node names are unique, and a data directory keeps them', async (t) => {
   t.throws(() => resolveOptions({ nodeNames: ['../a'] }), { message: /lower-case/ })
   t.throws(() => resolveOptions({ nodes: 1, nodeNames: ['a', 'b'] }), { message: /nodeNames has more/ })
   t.throws(() => namesToRecord(['a'], { runtime: 'sim' }), { message: /node-1, which cannot be renamed to a/ })
+  const grown = { runtime: 'sim', nodeNames: ['a'], addedNodes: [{ name: 'gpu', number: 2 }] }
+  t.throws(() => namesToRecord(['a', 'b'], grown), { message: /gpu, which cannot be renamed to b/ })
   t.strictSame(namesToRecord(['a'], { runtime: 'sim', founding: true, nodeNames: ['b'] }), ['a'])
   t.strictSame(namesToRecord(['a'], { runtime: 'sim', nodeNames: ['a', 'b'] }), ['a', 'b'])
 })

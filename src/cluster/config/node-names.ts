@@ -7,8 +7,10 @@ const namePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const invalid = (problem: string): CodedError =>
   new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`, { details: { option: 'nodeNames' } })
 
+const defaultName = (index: number): string => `node-${index + 1}`
+
 export const nodeNamesOf = (count: number, given: readonly string[] = []): string[] =>
-  Array.from({ length: count }, (_, i) => given[i] ?? `node-${i + 1}`)
+  Array.from({ length: count }, (_, i) => given[i] ?? defaultName(i))
 
 /** Throws 'InvalidOption'. */
 export function checkNodeNames(count: number, given: readonly string[] = []): void {
@@ -29,10 +31,16 @@ export function namesToRecord(names: readonly string[], state: Readonly<Record<s
   if (!hasRun) return names
   // Earlier releases had only the default names, and recorded none.
   const recorded = (state['nodeNames'] as readonly string[] | undefined) ?? nodeNamesOf(names.length)
-  const renamed = names.findIndex((name, i) => name !== (recorded[i] ?? name))
+  const added = (state['addedNodes'] ?? []) as readonly { name: string; number: number }[]
+  const earlier = names.map((name, i) => {
+    // A node with a default name may take the number of an added one.
+    const displaced = name === defaultName(i) ? undefined : added.find(({ number }) => number === i + 1)
+    return displaced?.name ?? recorded[i] ?? name
+  })
+  const renamed = names.findIndex((name, i) => name !== earlier[i])
   if (renamed >= 0)
     throw invalid(
-      `its data directory has the node ${recorded[renamed]}, which cannot be renamed to ${names[renamed]}. Use another --name or --data-dir, or delete it with "troupe delete".`,
+      `its data directory has the node ${earlier[renamed]}, which cannot be renamed to ${names[renamed]}. Use another --name or --data-dir, or delete it with "troupe delete".`,
     )
   return names.length > recorded.length ? names : recorded
 }
