@@ -1,7 +1,7 @@
 /** Sets up the volumes that are a path on the node. runtime/drivers/node-files.ts decides where such a path is on this machine. */
 
 import { kubeletPath, ownRootOf } from '../runtime/node-layout.js'
-import type { ContainerConfig, NodePath } from '../runtime/runtime.js'
+import type { ContainerConfig, NodeLocation, NodePath } from '../runtime/runtime.js'
 import { type KubeletConfig, runsContainers } from './config.js'
 import type { KubeletParts } from './parts.js'
 import { type PodState, podReference } from './pod-state.js'
@@ -13,15 +13,15 @@ export function nodePathOf({ directory, mounts, machinePaths = [] }: KubeletConf
 }
 
 /** Where a path that the kubelet reads, such as a local volume's, is on this machine. A pod may have created it through a hostPath. */
-export const locateOnNode = ({ config, volumes }: KubeletParts, path: string): string =>
-  runsContainers(config) ? volumes.locate(nodePathOf(config, path)).location : path
+export const locateOnNode = ({ config, volumes }: KubeletParts, path: string): NodeLocation =>
+  runsContainers(config) ? volumes.locate(nodePathOf(config, path)) : { location: path, readOnly: false }
 
 /** A Localhost seccomp profile lies in the kubelet's directory, unless the node has a mount there. */
 export function withMountedProfile(parts: KubeletParts, container: ContainerConfig): ContainerConfig {
   const { directory, mounts } = parts.config
   const { seccomp } = container.security
   if (!mounts || seccomp?.type !== 'Localhost') return container
-  const localhostRef = locateOnNode(parts, seccomp.localhostRef.replace(directory, kubeletPath))
+  const localhostRef = locateOnNode(parts, seccomp.localhostRef.replace(directory, kubeletPath)).location
   return { ...container, security: { ...container.security, seccomp: { ...seccomp, localhostRef } } }
 }
 

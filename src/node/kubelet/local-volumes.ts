@@ -26,11 +26,11 @@ export async function setUpLocal(
   if (block && persistent.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === 'kubernetes.io/host-path')
     throw new Error('the provisioner kubernetes.io/host-path makes directories, not block devices. Use a local PersistentVolume')
   const onNode = nodePathOf(config, path)
-  const isInReadOnlyMount = onNode.mounts !== undefined && parts.volumes.locate(onNode).readOnly
+  const { location, readOnly: isInReadOnlyMount } = locateOnNode(parts, path)
   const readOnly = isInReadOnlyMount || volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
   const request: LocalVolume = {
     name,
-    path: locateOnNode(parts, path),
+    path: location,
     block,
     readOnly,
     mountOptions,

@@ -233,7 +233,7 @@ async function configWithDevices(
   given: ContainerParts,
 ): Promise<ContainerConfig> {
   const { devices, dra } = parts
-  const locate = (path: string): string => locateOnNode(parts, path)
+  const locate = (path: string) => locateOnNode(parts, path)
   const prepare = (path: string) => setUpHostPath(parts, state, { type: 'host', path, hostType: '' }, false)
   const edits = devices ? await untilEnding(setup, devices.preStart(state.pod, spec.name, setup.removed)) : []
   if (!edits) throw new ConfigError('the pod is terminating')

@@ -13,6 +13,7 @@ kind: test.example/other
 devices:
 - {name: hook, containerEdits: {hooks: [{hookName: createContainer, path: /bin/true}]}}
 - {name: memory, containerEdits: {mounts: [{hostPath: tmpfs, containerPath: /m, type: tmpfs}]}}
+- {name: files, containerEdits: {mounts: [{hostPath: /locked, containerPath: /a}, {hostPath: /open, containerPath: /b}]}}
 - {name: nameless, containerEdits: {env: [=1], hooks: []}}`,
   },
   dynamic: {
@@ -27,7 +28,7 @@ devices:
 })
 const specs = await readCdiSpecs(['missing', 'static', 'dynamic'].map((name) => `${root}/${name}`))
 const container = { env: [{ name: 'CARD', value: 'own' }], mounts: [], security: { supplementalGroups: [5] } }
-const inject = (...names) => withCdiDevices(container, names, specs, (path) => `/node${path}`)
+const inject = (...names) => withCdiDevices(container, names, specs, (path) => ({ location: `/node${path}`, readOnly: path === '/locked' }))
 
 t.strictSame(inject('test.example/card=a', 'test.example/card=b'), {
   env: [{ name: 'CARD', value: 'a=1' }],
@@ -42,3 +43,8 @@ t.throws(() => inject('test.example/card=c'), /unresolvable CDI devices test.exa
 t.throws(() => inject('test.example/other=hook'), /needs containerEdits.hooks, which is not supported/)
 t.throws(() => inject('test.example/other=memory'), /the mount of type tmpfs at \/m is not supported/)
 t.throws(() => inject('test.example/other=nameless'), /invalid environment variable "=1"/)
+t.strictSame(
+  inject('test.example/other=files').mounts.map(({ readOnly }) => readOnly),
+  [true, false],
+  "a node's read-only mount stays so",
+)

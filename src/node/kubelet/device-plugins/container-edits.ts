@@ -1,10 +1,10 @@
 /** Applies the responses of Allocate to a container. Where two conflict, the first counts, and the pod's own mounts count over both. */
-import type { ContainerConfig, Mount } from '../../runtime/runtime.js'
+import type { ContainerConfig, Mount, NodeLocation } from '../../runtime/runtime.js'
 import type { ContainerEdits } from './messages.js'
 
 /** Both map a path on the node to the machine's. prepare() treats it as a hostPath volume, which is created if it is missing. */
 export interface NodePaths {
-  locate(path: string): string
+  locate(path: string): NodeLocation
   prepare(path: string): Promise<Pick<Mount, 'hostPath' | 'onNode'>>
 }
 
@@ -34,7 +34,7 @@ export async function withEdits(config: ContainerConfig, edits: readonly Contain
     .flatMap((one) => one.devices)
     .map(withAbsolutePaths)
     .map(({ hostPath, containerPath, permissions }) => ({
-      hostPath: paths.locate(hostPath),
+      hostPath: paths.locate(hostPath).location,
       containerPath,
       readOnly: !(permissions || 'rw').includes('w'),
     }))

@@ -4,12 +4,15 @@ import { ConfigError } from '../../../api/pods/environment.js'
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/types/core-v1.js'
 import { messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
+import type { EventRecorder } from '../../../client/events.js'
+import type { Context } from '../../../kernel/context.js'
 import { implement } from '../../runtime/message-table.js'
 import type { ContainerConfig } from '../../runtime/runtime.js'
+import type { KubeletConfig } from '../config.js'
 import { cdiDirectories, withCdiDevices } from '../dra/cdi.js'
 import { nodeReference } from '../node-status.js'
-import type { KubeletParts } from '../parts.js'
 import type { PluginRegistry } from '../plugin-registry.js'
+import type { PodState } from '../pod-state.js'
 import { allocate, requestsOf } from './allocate.js'
 import { cdiNamesOf, type NodePaths, withEdits } from './container-edits.js'
 import { type Allocation, type DevicePluginHost, socketDirectoryOf } from './host.js'
@@ -17,7 +20,11 @@ import { type ContainerEdits, kubeletService } from './messages.js'
 import { DevicePlugins } from './plugins.js'
 import { podResourcesServices } from './pod-resources-api.js'
 
-interface ManagerParts extends Pick<KubeletParts, 'context' | 'config' | 'recorder' | 'pods'> {
+interface ManagerParts {
+  readonly context: Context
+  readonly config: KubeletConfig
+  readonly recorder: EventRecorder
+  pods(): readonly PodState[]
   /** Whether a pod may still have containers. */
   isActive(podUid: string): boolean
   /** Devices have come or gone, or their health has changed. */
@@ -109,7 +116,7 @@ export class DeviceManager {
     if (edits.length === 0) return config
     const { locate } = paths
     const [edited, names] = [await withEdits(config, edits, paths), cdiNamesOf(edits)]
-    return names.length === 0 ? edited : withCdiDevices(edited, names, await this.#host.cdiSpecs(cdiDirectories.map(locate)), locate)
+    return names.length === 0 ? edited : withCdiDevices(edited, names, await this.#host.cdiSpecs(cdiDirectories(locate)), locate)
   }
 
   /** Adds the health of each container's devices. */

@@ -1,8 +1,9 @@
 /** Turns device names of the Container Device Interface (cncf-tags/container-device-interface, SPEC.md) into changes to a container. */
-import type { ContainerConfig, Mount } from '../../runtime/runtime.js'
+import type { ContainerConfig, Mount, NodeLocation } from '../../runtime/runtime.js'
 
 /** Of two specs that define a device, the one in the later directory counts. */
-export const cdiDirectories = ['/etc/cdi', '/var/run/cdi']
+export const cdiDirectories = (locate: (path: string) => NodeLocation): string[] =>
+  ['/etc/cdi', '/var/run/cdi'].map((path) => locate(path).location)
 
 interface CdiEdits {
   readonly env?: readonly string[]
@@ -37,7 +38,7 @@ export function withCdiDevices(
   config: ContainerConfig,
   names: readonly string[],
   specs: CdiSpecs,
-  locate: (path: string) => string,
+  locate: (path: string) => NodeLocation,
 ): ContainerConfig {
   // The edits of a whole spec apply once, however many of its devices the container has.
   const edits = [...new Set(names.flatMap((name) => editsOf(name, specs)))]
@@ -47,7 +48,7 @@ export function withCdiDevices(
   const devices = edits
     .flatMap((each) => each.deviceNodes ?? [])
     .map(({ path, hostPath, permissions }) => ({
-      hostPath: locate(hostPath || path),
+      hostPath: locate(hostPath || path).location,
       containerPath: path,
       readOnly: !(permissions || 'rw').includes('w'),
     }))
@@ -77,8 +78,9 @@ function editsOf(name: string, { specs, errors }: CdiSpecs): CdiEdits[] {
   return edits
 }
 
-function mountOf({ hostPath, containerPath, type, options }: CdiMount, locate: (path: string) => string): Mount {
+function mountOf({ hostPath, containerPath, type, options }: CdiMount, locate: (path: string) => NodeLocation): Mount {
   if (type && type !== 'bind' && !options?.some((option) => option === 'bind' || option === 'rbind'))
     throw new Error(`CDI device injection failed: the mount of type ${type} at ${containerPath} is not supported, only bind mounts are`)
-  return { hostPath: locate(hostPath), containerPath, readOnly: options?.includes('ro') ?? false }
+  const { location, readOnly } = locate(hostPath)
+  return { hostPath: location, containerPath, readOnly: readOnly || options?.includes('ro') === true }
 }

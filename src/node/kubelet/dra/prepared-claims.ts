@@ -6,7 +6,7 @@ import { claimNameOf } from '../../../api/devices/pod-claims.js'
 import type { Container, Pod } from '../../../api/types/core-v1.js'
 import { messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
-import type { ContainerConfig } from '../../runtime/runtime.js'
+import type { ContainerConfig, NodeLocation } from '../../runtime/runtime.js'
 import type { CsiHost } from '../csi/host.js'
 import type { PluginRegistry } from '../plugin-registry.js'
 import type { Volumes } from '../volumes.js'
@@ -66,7 +66,12 @@ export class PreparedClaims {
   }
 
   /** Adds the devices that a container has claimed. `locate` maps a path on the node to the machine's. */
-  async addDevices(pod: Pod, container: Container, config: ContainerConfig, locate: (path: string) => string): Promise<ContainerConfig> {
+  async addDevices(
+    pod: Pod,
+    container: Container,
+    config: ContainerConfig,
+    locate: (path: string) => NodeLocation,
+  ): Promise<ContainerConfig> {
     const wanted = requestsOf(pod, container)
     if (wanted.length === 0) return config
     const prepared = await this.prepare(pod)
@@ -75,7 +80,7 @@ export class PreparedClaims {
         .filter(({ requestNames }) => !request || requestNames.length === 0 || requestNames.includes(request))
         .flatMap(({ cdiDeviceIds }) => cdiDeviceIds),
     )
-    return withCdiDevices(config, names, await this.#host.cdiSpecs(cdiDirectories.map(locate)), locate)
+    return withCdiDevices(config, names, await this.#host.cdiSpecs(cdiDirectories(locate)), locate)
   }
 
   /** Ends the uses of the selected pods, whose containers must have stopped. A failure does not stop the others, and is thrown at the end. */
