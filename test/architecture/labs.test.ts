@@ -23,8 +23,8 @@ const exportsOf = (entry: string) =>
       .join('\n'),
   )
 
-/** entry/labs.ts imports only what it exports. */
-const offered = [...importsOf('entry/labs.ts'), ...exportsOf('entry/actors.ts')]
+/** entry/labs.ts exports every name that it imports. */
+const offered = [...importsOf('entry/labs.ts').filter(({ name }) => name !== '*'), ...exportsOf('entry/actors.ts')]
 /** Helpers for plain values, and types that the public ones contain. They give no access to a run. */
 const harmless = ['canonical', 'codeOf', 'Names', 'Random', 'Timer']
 const allowed = new Set([...offered.map(({ name }) => name), ...harmless])
