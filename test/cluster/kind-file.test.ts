@@ -130,14 +130,6 @@ t.test('mirrors come from patches and from mounted hosts.toml files', async (t) 
   t.strictSame(optionsOf({ nodes: [{ extraMounts: [file] }] }).registryMirrors, ['docker.io=https://m.test'])
 })
 
-t.test('a mirror at a NodePort is reached through its port mapping', async (t) => {
-  const { registryMirrors } = optionsOf({
-    nodes: [{ extraPortMappings: [{ containerPort: 30050, hostPort: 5000 }] }],
-    containerdConfigPatches: [`[${registryTable}.mirrors."localhost:30050"]\nendpoint = ["http://localhost:30050", "http://b:30050"]`],
-  })
-  t.strictSame(registryMirrors, ['localhost:30050=http://localhost:5000', 'localhost:30050=http://b:30050'])
-})
-
 t.test('the version comes from the image, and is never replaced in silence', async (t) => {
   const withImages = (...images: string[]) => ({ nodes: images.map((image) => ({ image })) })
   t.equal(optionsOf(withImages('mirror.test:5000/kindest/node:v1.35.1@sha256:00')).kubernetesVersion, '1.35')

@@ -90,6 +90,16 @@ test('published ports', async (t) => {
   const socket = createSocket('udp4', (data) => (reply = String(data))).unref()
   await eventually(t, async () => socket.send('ping', udp.hostPort, '127.0.0.1') ?? reply, /^ping$/, 'UDP')
   t.notMatch(await kubectl('get events'), 'FailedToBindAddress')
+
+  // The pods respond with 404, and the machine with 418.
+  const registry = createServer((_, response) => response.writeHead(418).end()).unref()
+  const pulls = async (name, pattern) => {
+    await create(pod(name, { image: `localhost:30080/${name}` }))
+    await eventually(t, () => kubectl(`get events --field-selector involvedObject.name=${name}`), pattern, `a pull ${name}`)
+  }
+  await pulls('from-node-port', /not found|404/)
+  await once(registry.listen(30_080, '127.0.0.1'), 'listening')
+  await pulls('from-machine', /Teapot|HTTP 418/)
   if (!isRoot)
     await t.rejects(createCluster({ runtime: 'oci', publish: ['80'] }), { code: 'ListenFailed', message: /root.*--publish 8080:80/ })
 })

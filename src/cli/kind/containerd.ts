@@ -58,17 +58,7 @@ export function registryOptions(translation: Translation): ConfigFile {
   readConfigPath(configPath, found, translation)
   if ([...found.mirrors].some((mirror) => mirror.startsWith('*=')))
     translation.report.warn(config.fieldOf(), 'with a mirror for all registries, pulls do not fall back to the registry itself')
-  const registryMirrors = [...found.mirrors].map((mirror) => withPublishedPort(mirror, translation.nodes))
-  return { registryMirrors, insecureRegistries: [...found.insecure] }
-}
-
-/** A mirror on a node's loopback is a registry in the cluster. Pulls start on this machine, where a port mapping gives it another port. */
-function withPublishedPort(mirror: string, nodes: readonly KindNode[]): string {
-  const mappings = nodes.flatMap(({ extraPortMappings = [] }) => extraPortMappings).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-  return mirror.replace(/(?<=\/\/(?:localhost|127\.0\.0\.1):)\d+/, (port) => {
-    const hostPort = mappings.find(({ containerPort }) => containerPort === Number(port))?.hostPort ?? 0
-    return hostPort > 0 ? String(hostPort) : port
-  })
+  return { registryMirrors: [...found.mirrors], insecureRegistries: [...found.insecure] }
 }
 
 const withScheme = (url: string): string => (url.includes('://') ? url : `https://${url}`)

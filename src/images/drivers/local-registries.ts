@@ -8,7 +8,7 @@ import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import { isHostAlias, isLoopback } from '../local-names.js'
 import type { Environment } from '../types.js'
-import type { Settings } from './settings.js'
+import type { ClusterNetwork, Settings } from './settings.js'
 
 export type Connect = () => Promise<Socket>
 
@@ -20,13 +20,24 @@ export async function localRoute(url: URL, { env, clusterNetwork }: Settings, si
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80)
   if (clusterNetwork?.contains(host)) return () => clusterNetwork.connect({ host, port })
-  if (isLoopback(url)) return () => connectToAny(isIP(host) && host !== '0.0.0.0' ? [host] : loopback, port, signal)
+  if (isLoopback(url)) return () => connectToLoopback(host, port, clusterNetwork, signal)
   if (isHostAlias(url)) return async () => connectToAny(await hostAddresses(), port, signal)
   if (isIP(host)) return isOwnAddress(host) ? () => connectToAny([host], port, signal) : undefined
   // A container's name is a single label, and an image name needs a port to have such a registry.
   if (!/^[a-z0-9][\w-]*$/.test(host) || url.port === '' || (await addressOf(host))) return undefined
   const published = await publishedAddress(host, port, env, signal)
   return published && (() => connectToAny([published.host], published.port, signal))
+}
+
+/** A node's port that is published under another number leaves its own number free, and is used unless the machine serves that. */
+async function connectToLoopback(host: string, port: number, network: ClusterNetwork | undefined, signal: AbortSignal): Promise<Socket> {
+  try {
+    return await connectToAny(isIP(host) && host !== '0.0.0.0' ? [host] : loopback, port, signal)
+  } catch (error) {
+    const published = network?.publishedPorts.find((one) => one.protocol === 'TCP' && one.port === port && !one.loadBalancer)
+    if (!published) throw error
+    return connectToAny([published.address], published.hostPort, signal)
+  }
 }
 
 const addressOf = (name: string): Promise<string | undefined> =>

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { join, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import type { PublishedPort } from '../../base/node-mappings.js'
 import { homeDirectory } from '../../kernel/drivers/host-tools.js'
 import { isLocalName } from '../local-names.js'
 import { limits } from '../manifest.js'
@@ -24,6 +25,7 @@ export interface Settings {
 
 /** The addresses of a cluster's nodes, pods and Services, which do not exist in the host's network. */
 export interface ClusterNetwork {
+  readonly publishedPorts: readonly PublishedPort[]
   contains(host: string): boolean
   connect(address: { readonly host: string; readonly port: number }): Promise<Socket>
 }

@@ -46,6 +46,7 @@ async function main(options: OciServerOptions): Promise<void> {
   const images = openImageStore(
     { env: withRegistries(process.env, options.registries ?? {}) },
     {
+      publishedPorts: options.network.published ?? [],
       contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
       connect: (address) => network.dial(address),
     },
