@@ -4,7 +4,7 @@
  */
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { findTool, toolPath } from '../../src/kernel/drivers/host-tools.js'
 import { kubectlPath } from './kubectl.js'
@@ -12,6 +12,8 @@ import { kubectlPath } from './kubectl.js'
 export type Identity = 'root' | 'subuids' | 'single-uid'
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url))
+// Some builds of Node load libraries from ../lib.
+const nodePrefix = dirname(dirname(process.execPath))
 const uid = 61_234
 const packages = { crun: 'crun', runc: 'runc', ip: 'iproute2', nft: 'nftables', newuidmap: 'uidmap', busybox: 'busybox-static' }
 
@@ -23,7 +25,7 @@ export function missingForOci(): string | false {
 }
 
 // The checkout, Node and kubectl may be in root's home directory, so they are bound where every user can read them.
-const setUp = `cd "$1"; mount --rbind "$2" checkout; mount --bind "$3" node; mount --bind "$4" kubectl; PATH=$5; shift 5
+const setUp = `cd "$1"; mount --rbind "$2" checkout; mount --rbind "$3" node; mount --bind "$4" kubectl; PATH=$5; shift 5
 for file in passwd subuid subgid; do mount --bind $file /etc/$file; done
 ip link set lo up; cd home; exec "$@"`
 
@@ -32,11 +34,10 @@ export function isolated(identity: Identity, program: URL, env: Record<string, s
   const scratch = mkdtempSync(join(tmpdir(), 'troupe-oci-'))
   const home = join(scratch, 'home')
   chmodSync(scratch, 0o755)
-  for (const name of ['home', 'checkout']) mkdirSync(join(scratch, name))
+  for (const name of ['home', 'checkout', 'node']) mkdirSync(join(scratch, name))
   const range = identity === 'subuids' ? 'ordinary:900000:131072\n' : ''
   const passwd = `${readFileSync('/etc/passwd', 'utf8')}ordinary:x:${uid}:${uid}::${home}:/bin/sh\n`
-  for (const [name, text] of Object.entries({ node: '', kubectl: '', passwd, subuid: range, subgid: range }))
-    writeFileSync(join(scratch, name), text)
+  for (const [name, text] of Object.entries({ kubectl: '', passwd, subuid: range, subgid: range })) writeFileSync(join(scratch, name), text)
   if (identity !== 'root') chownSync(home, uid, uid)
   const user = identity === 'root' ? [] : ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups']
   const variables = {
@@ -49,7 +50,10 @@ export function isolated(identity: Identity, program: URL, env: Record<string, s
     ...env,
   }
   const environment = ['env', '-i', ...Object.entries(variables).map((pair) => pair.join('='))]
-  const node = [join(scratch, 'node'), join(scratch, 'checkout', relative(checkout, fileURLToPath(program)))]
+  const node = [
+    join(scratch, 'node', relative(nodePrefix, process.execPath)),
+    join(scratch, 'checkout', relative(checkout, fileURLToPath(program))),
+  ]
   return {
     args: [
       '-mn',
@@ -59,7 +63,7 @@ export function isolated(identity: Identity, program: URL, env: Record<string, s
       'sh',
       scratch,
       checkout,
-      process.execPath,
+      nodePrefix,
       kubectlPath() ?? '/bin/false',
       toolPath(),
       ...user,

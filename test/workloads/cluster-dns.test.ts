@@ -12,11 +12,9 @@ t.setTimeout(600_000)
 const mergePatch = 'application/merge-patch+json'
 
 const records = (pods: RealPods, pod: Loose, name: string, type: string): Promise<Loose> =>
-  output(
-    pods,
-    pod,
-    `node -p 'require("dns").resolve("${name}", "${type}", (e, r) => console.log(JSON.stringify(e ? e.code : r)))' | tail -1`,
-  ).then(JSON.parse)
+  output(pods, pod, `node -e 'require("dns").resolve("${name}", "${type}", (e, r) => console.log(JSON.stringify(e ? e.code : r)))'`).then(
+    JSON.parse,
+  )
 
 /** Creates a headless Service and a backing Pod that sets `hostname` and `subdomain`. Returns the Pod once it is ready. */
 async function named(pods: RealPods, name: string): Promise<Loose> {
