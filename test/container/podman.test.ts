@@ -157,3 +157,20 @@ t.test('a command runs on the host, and a failed start leaves nothing', async (t
   t.equal(failed.code, 8, failed.stderr)
   t.same([containers(), volumes(), await ok('list', '--json')], ['', '', '[]\n'])
 })
+
+t.test("a kind file's nodes, ports and mounts apply in the container", async (t) => {
+  const node = {
+    role: 'control-plane',
+    extraPortMappings: [{ containerPort: 30_080, hostPort: 8082 }],
+    extraMounts: [{ hostPath: file('site'), containerPath: '/project' }],
+  }
+  mkdirSync(file('site'))
+  file('site/note', 'mounted')
+  const config = file('kind.yaml', JSON.stringify({ kind: 'Cluster', apiVersion: 'kind.x-k8s.io/v1alpha4', nodes: [node] }))
+  await ok('up', ...inPodman, '--config', config, '--manifests', file('app.yaml', application), '--kubeconfig', file('kind'), '-d')
+  t.teardown(() => ok('delete'))
+  const kubectl = shellFor(file('kind'))
+  t.match(await until('the mapped port', () => page('http://127.0.0.1:8082')), /Welcome to nginx/)
+  t.equal((await kubectl.ok('--context kind-kind get nodes -o name')).trim(), 'node/kind-control-plane')
+  t.equal(await kubectl.ok('exec web -- cat /v/note'), 'mounted')
+})

@@ -1,6 +1,6 @@
 /** An object keeps its type through every call that returns it, and client-node's models are accepted. */
 import type { V1Deployment, V1NetworkPolicy, V1Pod } from '@kubernetes/client-node'
-import type { Cluster } from 'troupe'
+import type { Cluster, Unstructured } from 'troupe'
 
 interface Website {
   apiVersion: 'example.com/v1'
@@ -52,6 +52,18 @@ use<Website[]>(await cluster.apply<Website>('sites.yaml'))
 use<Website>(await client.get(website, { subresource: 'scale' }))
 // @ts-expect-error The file can hold any number of objects.
 use<Website>((await cluster.apply(['crds.yaml', website]))[1])
+
+let latest = await client.get(website)
+latest = await client.update(latest)
+latest = await client.patch(latest, {})
+latest = await cluster.waitFor(latest, 'Ready')
+latest = await cluster.waitFor(website, 'Ready')
+latest = await client.create(website)
+let untyped = await client.get<Unstructured>(website)
+delete untyped.status
+untyped = await client.get('website/home')
+delete (await client.patch<Unstructured>(website, {})).spec
+delete (await cluster.apply<Unstructured>(website))[0].spec.html
 
 const pod = await client.get('pod/web')
 use<typeof pod>(await cluster.waitFor(pod, 'Ready'))
