@@ -3,6 +3,7 @@
 import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { formatMicroTime, formatTime } from '../../src/client/time.js'
+import { disruptionController } from '../../src/controllers/disruption/controller.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
 import { outdatedLabels, unknownConditions, wantedTaints } from '../../src/controllers/node-lifecycle/reconcile.js'
 import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
@@ -260,6 +261,23 @@ t.test('a terminating pod is marked once for each change of the taints', async (
   await taint('another')
   t.match(pod().status.conditions, [{ ...other, reason: 'DeletionByTaintManager' }])
   t.strictSame(events(), ['Marking 2'])
+})
+
+t.test('a second eviction keeps the observedGeneration of the first', async (t) => {
+  const { harness, pod, events, taint } = withTolerantPod(t)
+  await taint('untolerated')
+  harness.api.put('pods', { ...pod(), spec: { ...pod().spec, activeDeadlineSeconds: 900 } })
+  await taint('another')
+  t.strictSame([events(), pod().metadata.generation, pod().status.conditions[0].observedGeneration], [['Marking 2'], 2, 1])
+})
+
+t.test('a stale DisruptionTarget is cleared with the current generation', async (t) => {
+  const { harness, pod } = withTolerantPod(t)
+  harness.start(disruptionController)
+  const conditions = [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime: formatTime(0) }]
+  harness.api.putStatus('pods', { ...pod(), status: { conditions } })
+  await harness.run(5_000)
+  t.has(pod().status.conditions[0], { status: 'False', observedGeneration: 1 })
 })
 
 t.test('a taint that replaces another does not extend the toleration', async (t) => {

@@ -132,7 +132,14 @@ async function clearStaleDisruption(kit: ControllerKit, { pods }: Caches, key: s
   if (left === undefined) return undefined
   if (left > 0) return { requeueAfterMs: left }
   const { namespace, name } = splitKey(key.slice(podPrefix.length))
-  const condition = { type: 'DisruptionTarget', status: 'False', reason: null, message: null, lastTransitionTime: formatTime(kit.now()) }
+  const condition = {
+    type: 'DisruptionTarget',
+    status: 'False',
+    reason: null,
+    message: null,
+    observedGeneration: pod?.metadata.generation,
+    lastTransitionTime: formatTime(kit.now()),
+  }
   const patch = { metadata: { uid: pod?.metadata.uid }, status: { conditions: [condition] } }
   const updated = await kit.client.patch(podsResource, name, 'strategic', patch, { namespace, subresource: 'status' })
   kit.writes.wrote(key, pods, updated)

@@ -26,6 +26,9 @@ export async function markDisruptionTarget(
 ): Promise<void> {
   const { name, namespace, uid, generation: observedGeneration } = pod.metadata
   const earlier = podCondition(pod, 'DisruptionTarget')
+  // As upstream, a new generation alone is no reason to write the condition again.
+  const isMarked = earlier?.status === 'True' && earlier.reason === disruption?.reason && earlier.message === disruption?.message
+  if (isMarked && !phase) return
   const condition = disruption && {
     type: 'DisruptionTarget',
     status: 'True',
