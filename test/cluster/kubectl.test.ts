@@ -191,7 +191,7 @@ t.test('kubectl on a cluster with the process runtime', { skip: noKubectl() }, a
     await ok(['run', 'sleeper', '-n', 'brief', '--image=busybox', soon, '--', 'sleep', '1000'])
     t.match(await ok(['delete', 'namespace', 'brief', '--timeout=120s']), /namespace "brief" deleted/)
     t.match(await kubectl(['get', 'namespace', 'brief']), { code: 1, stderr: /namespaces "brief" not found/ })
-    t.match(await ok(['delete', '-f', '-', '--timeout=120s'], site), /configmap "site" deleted\n.*"www" deleted\n.*"www" deleted/)
+    t.match(await ok(['delete', '-f', '-', '--timeout=120s'], site), /configmap "site" deleted.*\n.*"www" deleted.*\n.*"www" deleted/)
     await until('the pods are gone', async () => (await jsonpath('pods -l app=www', '{.items[*].metadata.name}')) === '')
     t.match(await kubectl(['get', 'all', '-l', 'app=www']), { code: 0, stderr: /No resources found/ })
   })

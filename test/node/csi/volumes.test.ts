@@ -1,5 +1,6 @@
 /** CSI volumes on a cri node and on an oci node, with the driver of support/csi-driver.ts. The test plays the attacher and the resizer. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { startCluster, until } from '../../support/cluster.js'
@@ -72,7 +73,7 @@ const storage = [
 
 function driverPod(data) {
   const checkout = fileURLToPath(new URL('../../../..', import.meta.url))
-  const paths = ['/var/lib/kubelet', data, checkout, process.execPath, ...['/lib', '/lib64'].filter(existsSync)]
+  const paths = ['/var/lib/kubelet', data, checkout, dirname(dirname(process.execPath)), ...['/lib', '/lib64'].filter(existsSync)]
   const volumeMounts = paths.map((path, i) => ({
     name: `v${i}`,
     mountPath: path === data ? '/data' : path,
