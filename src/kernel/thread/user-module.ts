@@ -34,8 +34,11 @@ export async function importUserModule(
     throw unusable(`Node ${process.versions.node} does not run TypeScript; use 22.18 or newer, or compile it to .mjs`)
   const path = realpathSync(file)
   if (!seesTroupe(path)) registerHook()
+  // For a template string in import(), webpack tries to bundle this whole folder.
+  const url = pathToFileURL(path)
+  if (fresh) url.search = `copy=${++copies}`
   try {
-    return await import(`${pathToFileURL(path).href}${fresh ? `?copy=${++copies}` : ''}`)
+    return await import(url.href)
   } catch (error) {
     throw unusable(messageOf(error), error)
   }
