@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { allContests, Contention } from '../../src/chaos/contention/contention.js'
-import { goalsOf } from '../../src/chaos/contention/result.js'
+import { obligationsOfContention } from '../../src/chaos/contention/result.js'
 import { clientOf } from '../../src/chaos/fault-target.js'
 import { describeViolation } from '../../src/checks/invariants/violation.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
@@ -46,7 +46,7 @@ t.test("upstream's histories are legal", { skip: noOracle, timeout }, async (t) 
   const result = await contention.finish(60_000, true)
   t.strictSame([...result.violations.map(describeViolation), ...result.stalls, ...result.doubts], [])
   t.strictSame(
-    goalsOf([result]).filter(({ measured }) => measured === 0),
+    obligationsOfContention(result).filter(({ measured }) => measured === 0),
     [],
   )
 })

@@ -106,7 +106,7 @@ export function plain(object: Loose, area: string): string | undefined {
   })
 }
 
-interface Difference {
+export interface Difference {
   readonly path: string
   /** `path: theirs → ours`. */
   readonly text: string
