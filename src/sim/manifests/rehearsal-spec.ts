@@ -27,9 +27,9 @@ export interface Release {
   /** Set if the actions are a recording of this program, such as 'Helm 4.2.0'. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
-  /** By identityOf(), why an object that pods need has no stand-in. Each text continues a sentence that names the object. */
+  /** By identityOf(), why an object that pods need is not assumed. Each text continues a sentence that names the object. */
   readonly absent: Readonly<Record<string, string>>
-  /** The objects that can affect pods, with stand-ins for those that they need and the input lacks. */
+  /** The objects that can affect pods, with the assumed ones, which they need and the input lacks. */
   readonly active: readonly KubeObject[]
   /** The others. */
   readonly passive: readonly KubeObject[]

@@ -1,4 +1,4 @@
-/** The order of manifests without a chart, the objects that get no stand-in, and the fields that the check rewrites. */
+/** The order of manifests without a chart, the objects that are not assumed, and the fields that the check rewrites. */
 import t from 'tap'
 import { object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'

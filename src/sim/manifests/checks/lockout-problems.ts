@@ -1,7 +1,7 @@
 /** Describes the lockout of a webhook, and decides whether it is a finding or a note. */
 import type { MutatingWebhook } from '../../../api/types/admissionregistration-v1.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
-import { standInLabel } from '../input/stand-ins.js'
+import { assumedLabel } from '../input/assumed-objects.js'
 import type { Problem } from '../ledger.js'
 import { isKind } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
@@ -71,7 +71,7 @@ export function lockout(run: Rehearsal, { configuration, index, webhook, service
 function hasNamespace(run: Rehearsal, name: string): boolean {
   const { release, upgrade } = run.spec
   return [...release.active, ...(upgrade?.active ?? [])].some(
-    (one) => isKind(one, 'Namespace') && one.metadata.name === name && !one.metadata.labels?.[standInLabel],
+    (one) => isKind(one, 'Namespace') && one.metadata.name === name && !one.metadata.labels?.[assumedLabel],
   )
 }
 

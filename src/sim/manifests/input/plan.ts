@@ -1,4 +1,4 @@
-/** An installation or an upgrade, before it has its stand-ins. */
+/** An installation or an upgrade, before it has its assumed objects. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { identityOf, isBatch, isHook, isWorkload } from '../objects.js'
 import type { Action } from '../rehearsal-spec.js'

@@ -1,4 +1,4 @@
-/** Plans the installation and the upgrade, and gives each its stand-ins. */
+/** Plans the installation and the upgrade, and gives each its assumed objects. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { isSame } from '../../../checks/invariants/kubernetes/same.js'
@@ -6,12 +6,12 @@ import { annotationList, defines, identityOf, isDefinition, isHook, isKind } fro
 import type { ChartRecording } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
 import { annotatedPlan } from './annotated-plan.js'
+import { assumeMissingObjects, type Supply } from './assumed-objects.js'
 import type { Assumptions } from './assumptions.js'
 import { contradictionOf, creatingHooksOf } from './contradictions.js'
 import { affectsPods, asWritten, type Entry, isExported, type ReleaseEvent } from './entries.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
-import { type Supply, supplyStandIns } from './stand-ins.js'
 
 interface Input {
   /** The manifests of the two releases, apart from a recorded chart. */
@@ -91,7 +91,7 @@ export function completeReleases(plans: Plans, assumed: Assumptions): Pick<Rehea
   const deleted = deletedBy([...install.actions, ...upgrade.actions])
   const kept = after.filter((entry) => !upgrade.entries.includes(entry) && !deleted.has(identityOf(entry.object)))
   const gone = [...deleted].map(([identity, object]): Clause => [identity, deletionClause(object)])
-  const second = supply(plans, [...kept, ...upgrade.entries], [...idle(upgrade, 'upgrade'), ...gone], first.standIns, assumed)
+  const second = supply(plans, [...kept, ...upgrade.entries], [...idle(upgrade, 'upgrade'), ...gone], first.assumedObjects, assumed)
   const removed = [...deletedBy(upgrade.actions).values()].filter((object) => !isHook(object))
   return { release: releaseOf(plans, install, first), upgrade: { ...releaseOf(plans, upgrade, second), removed } }
 }
@@ -103,7 +103,7 @@ function supply(
   { recording }: Plans,
   entries: readonly Entry[],
   atOtherTimes: readonly Clause[],
-  earlierStandIns: readonly KubeObject[],
+  assumedEarlier: readonly KubeObject[],
   assumed: Assumptions,
 ): Supply {
   const evidence = {
@@ -112,24 +112,28 @@ function supply(
     isExport: entries.some(({ manifest }) => isExported(manifest.object)),
     isOwnName: recording?.isOwnName,
   }
-  const granted = new Set(earlierStandIns.map(identityOf))
-  return supplyStandIns(entries, (wanted) => (granted.has(identityOf(wanted)) ? undefined : contradictionOf(wanted, evidence)), assumed)
+  const granted = new Set(assumedEarlier.map(identityOf))
+  return assumeMissingObjects(
+    entries,
+    (wanted) => (granted.has(identityOf(wanted)) ? undefined : contradictionOf(wanted, evidence)),
+    assumed,
+  )
 }
 
-function releaseOf(plans: Plans, plan: Plan, { standIns, absent }: Supply): Release {
+function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply): Release {
   const entries = latest(plan.entries)
-  const replaced = new Set(standIns.map(identityOf))
+  const replaced = new Set(assumedObjects.map(identityOf))
   // A controller creates such an object again as soon as it is deleted.
   const actions = plan.actions.filter((action) => action.type !== 'delete' || !replaced.has(identityOf(action.object)))
   const early: KubeObject[] = []
   // What a chart's hook creates exists only when the first such hook has run.
-  for (const standIn of standIns) {
-    const hooks = plans.recording?.isOwnName(String(standIn.metadata.name))
-      ? creatingHooksOf(standIn, objectsOf(entries)).map(identityOf)
+  for (const object of assumedObjects) {
+    const hooks = plans.recording?.isOwnName(String(object.metadata.name))
+      ? creatingHooksOf(object, objectsOf(entries)).map(identityOf)
       : []
     const at = actions.findIndex((action) => action.type === 'wait' && action.objects.some((one) => hooks.includes(identityOf(one))))
-    if (at < 0) early.push(standIn)
-    else actions.splice(at + 1, 0, { type: 'sync', objects: [standIn] })
+    if (at < 0) early.push(object)
+    else actions.splice(at + 1, 0, { type: 'sync', objects: [object] })
   }
   const [head, ...tail] = actions
   return {
@@ -139,7 +143,7 @@ function releaseOf(plans: Plans, plan: Plan, { standIns, absent }: Supply): Rele
         ? [{ type: 'sync', objects: [...early, ...head.objects] }, ...tail]
         : [{ type: 'sync', objects: early }, ...actions],
     absent,
-    active: [...standIns, ...objectsOf(entries).filter(affectsPods)],
+    active: [...assumedObjects, ...objectsOf(entries).filter(affectsPods)],
     passive: objectsOf(entries).filter((object) => !affectsPods(object)),
     unvalidated: unvalidatedOf(plans, entries),
   }

@@ -20,7 +20,7 @@ const storageClass = (metadata: KubeObject['metadata']): KubeObject => ({
 })
 
 /** Yields the classes and claims that `objects` refer to, and changes their own classes and claims. */
-export function* storageStandIns(objects: readonly KubeObject[], assumed: Assumptions): Generator<KubeObject> {
+export function* neededStorage(objects: readonly KubeObject[], assumed: Assumptions): Generator<KubeObject> {
   const volumes = objects.filter((object) => isKind(object, 'PersistentVolume'))
   const hasVolumes = (name: unknown): boolean => volumes.some((volume) => (valueAt(volume, 'spec', 'storageClassName') ?? '') === name)
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))

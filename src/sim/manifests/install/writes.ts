@@ -4,8 +4,8 @@ import { Quantity } from '../../../api/meta/quantity.js'
 import { grouped } from '../../../base/lists.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { some } from '../../../checks/report/parts.js'
+import { isAssumed } from '../input/assumed-objects.js'
 import { affectsPods } from '../input/entries.js'
-import { isStandIn } from '../input/stand-ins.js'
 import {
   containersIn,
   extendsServer,
@@ -68,12 +68,12 @@ export function assumeInert({ ledger, installer }: Rehearsal, object: KubeObject
 async function writeOne({ run, step, written, release }: Progress, object: KubeObject, write?: HelmWrite): Promise<void> {
   const { installer, ledger } = run
   const [existing, previous] = [run.live(object), written.get(identityOf(object))]
-  if (isStandIn(object) && existing && !isKind(object, 'Secret', 'ConfigMap')) return
+  if (isAssumed(object) && existing && !isKind(object, 'Secret', 'ConfigMap')) return
   // An earlier finding can have removed the object, or kept it from being deleted.
   const type = write?.type === 'apply' ? 'apply' : existing ? 'patch' : 'create'
-  const refusal = await (write && !isStandIn(existing) ? installer.write({ type, object }, previous) : installer.apply(object))
-  // If a stand-in's name is invalid, so is the reference to it.
-  if (isStandIn(object) || isStandIn(existing)) return
+  const refusal = await (write && !isAssumed(existing) ? installer.write({ type, object }, previous) : installer.apply(object))
+  // If an assumed object's name is invalid, so is the reference to it.
+  if (isAssumed(object) || isAssumed(existing)) return
   ledger.hit(step)
   const rule = existing ? 'upgrade-refused' : 'refused'
   if (refusal) reportRefusal(run, { rule, object, ...withChanges(refusal, previous, object) }, write && release.helm)

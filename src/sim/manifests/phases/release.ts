@@ -6,7 +6,7 @@ import { ofKind } from '../../../checks/invariants/kinds.js'
 import { AvailabilityWatch } from '../checks/availability.js'
 import { checkSelectors } from '../checks/selectors.js'
 import { checkSkew, skewOf } from '../checks/skew.js'
-import { isStandIn } from '../input/stand-ins.js'
+import { isAssumed } from '../input/assumed-objects.js'
 import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
@@ -48,7 +48,7 @@ export async function upgrade(run: Rehearsal): Promise<void> {
       !handled.has(identityOf(one)) && (['refused', 'pod-churn', 'autoscaler-conflict'] as const).some((rule) => ledger.has(rule, one)),
   )
   run.broken.clear()
-  const written = new Map(first.active.filter((one) => !isStandIn(one) && run.live(one)).map((one) => [identityOf(one), one]))
+  const written = new Map(first.active.filter((one) => !isAssumed(one) && run.live(one)).map((one) => [identityOf(one), one]))
   await deploy({ run, step: 'upgrade', release, remaining: [{ type: 'sync', objects: unresolved }, ...release.actions], written, ruleOf })
   await watch.finish()
   for (const one of run.workloads()) {

@@ -9,30 +9,30 @@ import { containersIn, identityOf, isKind, isWorkload, itemsOf, namespaceObject,
 import type { Assumptions } from './assumptions.js'
 import type { Entry } from './entries.js'
 import { objectsOf } from './plan.js'
-import { storageStandIns } from './storage.js'
+import { neededStorage } from './storage.js'
 
-export const standInLabel = 'troupe.dev/stand-in'
+export const assumedLabel = 'troupe.dev/assumed'
 
 const builtIn = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
 export interface Supply {
-  readonly standIns: readonly KubeObject[]
-  /** By identityOf(), why an object gets no stand-in. */
+  readonly assumedObjects: readonly KubeObject[]
+  /** By identityOf(), why an object is not assumed. */
   readonly absent: Readonly<Record<string, string>>
 }
 
 /**
- * Returns the stand-ins for the entries, and changes the objects that depend on outside controllers. `contradictionOf` says why an object
+ * Returns the assumed objects for the entries, and changes the objects that depend on outside controllers. `contradictionOf` says why an object
  * cannot be made elsewhere.
  */
-export function supplyStandIns(
+export function assumeMissingObjects(
   entries: readonly Entry[],
   contradictionOf: (wanted: KubeObject) => string | undefined,
   assumed: Assumptions,
 ): Supply {
   const all = objectsOf(entries)
   const known = grouped(all, identityOf)
-  const standIns: KubeObject[] = []
+  const assumedObjects: KubeObject[] = []
   const absent: Record<string, string> = {}
   const need = (wanted: KubeObject): readonly KubeObject[] => {
     const found = known.get(identityOf(wanted))
@@ -43,8 +43,8 @@ export function supplyStandIns(
       absent[identityOf(wanted)] = contradiction
       return []
     }
-    wanted.metadata.labels = { [standInLabel]: 'true' }
-    standIns.push(wanted)
+    wanted.metadata.labels = { [assumedLabel]: 'true' }
+    assumedObjects.push(wanted)
     if (wanted.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', wanted.metadata.name)
     else if (!wanted.metadata.annotations) assumed.add('These are made elsewhere', describeObject(wanted))
     return [wanted]
@@ -54,16 +54,16 @@ export function supplyStandIns(
   const empty = new Set(objectsOf(entries.filter(({ manifest }) => keysOf(manifest.object).length === 0)))
   for (const { object, keys } of workloads.flatMap(needsOf).filter((one) => !isKind(one.object, 'PersistentVolumeClaim')))
     for (const source of need(object)) {
-      if (keys.length === 0 || !(empty.has(source) || standIns.includes(source))) continue
+      if (keys.length === 0 || !(empty.has(source) || assumedObjects.includes(source))) continue
       source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
       if (empty.has(source)) assumed.add('These are empty, and are filled by another program', describeObject(source))
     }
   for (const workload of workloads) dropOutsideNeeds(workload, workloads, assumed)
-  for (const object of storageStandIns(all, assumed)) need(object)
-  return { standIns, absent }
+  for (const object of neededStorage(all, assumed)) need(object)
+  return { assumedObjects, absent }
 }
 
-export const isStandIn = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[standInLabel] !== undefined
+export const isAssumed = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[assumedLabel] !== undefined
 
 const outsideFields = {
   readinessGates: 'The readiness gates of these workloads open at once',
