@@ -1,4 +1,5 @@
 /** The README's examples, run as typed. */
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
@@ -24,13 +25,18 @@ function patternOf(shown) {
   return new RegExp(`^${shown.replace(/(.*)\n/g, (_, text) => (text === '...' ? '(.*\n)+' : `${line(text)}\n`))}$`)
 }
 
-t.test('each use prints what the README shows', { timeout }, async (t) => {
-  const { block, sh } = docExamples(t, 'README.md')
-  for (const [use, exitCode] of Object.entries({
+for (const [use, exitCode] of Object.entries({
     'Checking manifests': 1,
     'Chaos testing': 0,
+    'Finding bugs in an operator': 6,
     'Studying concurrency': 1,
-    'A cluster in a test': 0,
   }))
-    t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')), use)
+    t.test(`"${use}" prints what the README shows`, { timeout }, async (t) => {
+    const { block, sh } = docExamples(t, 'README.md')
+    t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')))
+  })
+
+t.test('"A cluster in a test" prints what the README says', async (t) => {
+  const [, command, shown] = /`(node .*?)` prints `(.*?)`/.exec(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'))
+  t.equal((await docExamples(t, 'README.md').sh(command)).stdout, `${shown}\n`)
 })
