@@ -1,5 +1,6 @@
 /** The Logger port: structured log records. Nothing is written to the console, and records go nowhere unless the host has a listener. */
 
+/** The severity of a log record. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** One line of a log; `fields` is plain data. */

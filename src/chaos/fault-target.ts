@@ -141,7 +141,7 @@ export interface FaultTarget {
   readonly signal?: AbortSignal
   /** An API transport with administrator rights. */
   readonly transport: Transport
-  /** Returns such a transport that starts with the API server of this name. */
+  /** Returns an administrator's transport that tries the API server of this name first. */
   transportTo?(apiServer: string): Transport
   /** An administrator's transport over HTTPS. Absent where there are no sockets. */
   readonly https?: Transport

@@ -57,7 +57,7 @@ export const filters = {
     hides: 'states that last too long to be missed',
     objects: 'Any',
     when: 'When the next event of the object comes more than 12 s later',
-    why: 'The fault would outlast its plan',
+    why: 'The watch would have to stall for longer than the fault plan lasts',
   },
 
   // The points of hunt.
@@ -71,7 +71,7 @@ export const filters = {
     hides: 'repeated requests',
     objects: 'Any',
     when: 'For `api-error`, when a request of the same change is repeated without an effect or a new result',
-    why: 'The first one has a point',
+    why: 'The first such request is tested',
   },
   'unrepairable-drift': {
     hides: 'objects that get no drift',
@@ -95,7 +95,7 @@ export const filters = {
     hides: 'points in a change that repeats an earlier one from the same state',
     objects: 'Any',
     when: 'In short runs, except for `early-change`',
-    why: 'The earlier change has the same point',
+    why: 'The same fault is tested in the earlier change',
   },
   'second-server-error': {
     hides: 'points with 503 on a request that also gets 500',
@@ -107,7 +107,7 @@ export const filters = {
     hides: 'points on a repeated write that changes nothing, or only times and status counters',
     objects: 'Any',
     when: 'Without `--check`, `--reset` and real pods',
-    why: 'The first write has the same point, and so has the last step of a counter',
+    why: 'The same fault is tested at the first such write, and at the last update of a counter',
   },
   'same-crash-state': {
     hides: 'points with a crash that leaves the same state as the crash after the previous write',
@@ -119,7 +119,7 @@ export const filters = {
     hides: 'points that defer work until a refused change',
     objects: 'The sample',
     when: 'When the operator refuses the next generated change, or needs its application for it',
-    why: 'It may do no other work until that change is undone',
+    why: 'The operator may do no other work until that change is undone',
   },
 
   // The comparisons of hunt.
@@ -139,7 +139,7 @@ export const filters = {
     hides: 'added timestamps',
     objects: 'A time in a status or an annotation',
     when: 'After `stale-view` or `drift`',
-    why: 'Returning from an old or edited state is an update',
+    why: 'The operator has to undo the old or edited state, and that update may set a time',
   },
   'lazy-generation': {
     hides: 'observed generations',
@@ -163,7 +163,7 @@ export const filters = {
     hides: 'pods that a rollback replaced',
     objects: 'Pods that their workload replaced, and not the operator',
     when: 'After `stale-view` or `drift`',
-    why: 'Returning from an old or edited template is an update',
+    why: 'The operator has to restore the old or edited pod template, which starts a rollout',
   },
   'stalled-rollout': {
     hides: 'points that got past a stalled rollout',
@@ -223,7 +223,7 @@ export const filters = {
     hides: 'traces of an update',
     objects: 'Times, counters, immutable fields, added conditions and leftover claims',
     when: 'With `--explore`, between an update and a creation',
-    why: 'They record the way to a state on purpose, or cannot be updated',
+    why: 'They are meant to record the history of an object, or cannot be updated',
   },
   'refused-update': {
     hides: 'updates that were not compared',
@@ -255,7 +255,7 @@ export const filters = {
     hides: 'objects that a client wrote in a loop',
     objects: "Objects of which the plan's clients made a third of the writes",
     when: 'While the clients run',
-    why: 'It is their job, and no hot loop',
+    why: 'Clients are meant to write constantly, so this does not violate `NoHotLoop`',
   },
   'back-off': {
     hides: 'back-offs that delayed the recovery',
@@ -291,7 +291,7 @@ export const filters = {
   },
   'unserved-outage': {
     hides: 'outages of pods that promise no availability',
-    objects: 'Pods that no Service selects, and only replicas',
+    objects: 'Pods that no Service selects, and workloads with one replica',
     when: 'Always',
     why: 'Nothing in the manifests asks for them to stay ready',
   },

@@ -1,5 +1,6 @@
 /** The public interface of federation; see docs/guides/machines.md. */
 
+/** A cluster that has joined a federation hub. */
 export interface FederationMember {
   /** The name under which it joined. */
   readonly name: string

@@ -26,7 +26,7 @@ export interface RunAssessment extends Assessment {
   readonly unchecked?: readonly string[]
   /** The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
   readonly escapes?: readonly string[]
-  /** Obligations that any run of a search can meet. Tally adds up those with the same `unmet`. */
+  /** Obligations that any run of a search can meet. The search adds up the measurements of those with the same `unmet`. */
   readonly goals?: readonly Obligation[]
 }
 

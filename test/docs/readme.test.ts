@@ -26,12 +26,12 @@ function patternOf(shown) {
 }
 
 for (const [use, exitCode] of Object.entries({
-    'Checking manifests': 1,
-    'Chaos testing': 0,
-    'Finding bugs in an operator': 6,
-    'Studying concurrency': 1,
-  }))
-    t.test(`"${use}" prints what the README shows`, { timeout }, async (t) => {
+  'Checking manifests': 1,
+  'Chaos testing': 0,
+  'Finding bugs in an operator': 6,
+  'Studying concurrency': 1,
+}))
+  t.test(`"${use}" prints what the README shows`, { timeout }, async (t) => {
     const { block, sh } = docExamples(t, 'README.md')
     t.match((await sh(block(use, 'sh'), exitCode)).stdout, patternOf(block(use, 'text')))
   })

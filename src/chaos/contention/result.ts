@@ -9,13 +9,13 @@ import { matchesGlob } from '../../kernel/faults.js'
 export interface ContestResult {
   /** What the clients competed for, such as 'counters' or 'node ports'. */
   readonly name: string
-  /** The number of rounds in which a client got it. */
+  /** The number of rounds that a client won. */
   readonly rounds: number
   /** The number of requests in the checked histories. */
   readonly operations: number
   /** The number of those whose outcome the client did not learn. */
   readonly unknown: number
-  /** The last error, if no client ever got it. */
+  /** The last error, if no round had a winner. */
   readonly lastError?: string
 }
 

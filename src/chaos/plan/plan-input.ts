@@ -158,7 +158,7 @@ export interface PlanInput {
   readonly syncVolumes?: boolean
   /** Runs Troupe's competing clients, which check the Kubernetes API. Default false. See docs/reference/contention.md. */
   readonly contention?: boolean
-  /** The contests that need no winner, by name or glob. */
+  /** With `contention`: the contests that the cluster may be unable to run, by name or glob, such as 'node ports'. */
   readonly optionalContests?: readonly string[]
   /** Seeds the plan's random choices. Default 1. */
   readonly seed?: string | number

@@ -31,7 +31,7 @@ export interface Plan {
   readonly syncVolumes?: boolean
   /** Runs Troupe's competing clients, which check the Kubernetes API. See docs/reference/contention.md. */
   readonly contention?: boolean
-  /** The contests that need no winner, by name or glob. */
+  /** With `contention`: the contests that the cluster may be unable to run, by name or glob, such as 'node ports'. */
   readonly optionalContests?: readonly string[]
   /** The faults and operations, each with its timing. */
   readonly steps: readonly Step[]

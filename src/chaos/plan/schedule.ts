@@ -6,7 +6,7 @@ import { show } from '../../checks/report/parts.js'
 import { type PlanReader, refusePlan } from './plan-reader.js'
 
 export interface StepSchedule {
-  /** Five fields in UTC, or six with the seconds first, a name such as @hourly, or @every and a duration. */
+  /** Five fields in UTC, or six with the seconds first. `@hourly` and `@every 30s` work too. */
   readonly cron: string
   /** The schedule and its faults end at this time of the plan. */
   readonly untilMs?: number

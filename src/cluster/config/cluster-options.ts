@@ -185,7 +185,7 @@ export const clusterOptions = {
   /** Taints of single nodes, each as 'NODE:KEY[=VALUE]:EFFECT', such as 'node-2:dedicated=db:NoSchedule'. */
   nodeTaints: option(texts, { flag: '--node-taint <node:key=value:effect>', format: 'repeated', help: 'Taint one node (repeatable)' }),
   /**
-   * Folders and files of this machine that volumes find at another path of a node, each as 'HOST_PATH:NODE_PATH[:ro][@NODE]'. Without a
+   * Folders and files of this machine to mount on the nodes, for hostPath volumes, each as 'HOST_PATH:NODE_PATH[:ro][@NODE]'. Without a
    * node, all nodes have it. Needs the oci runtime. See docs/guides/storage.md.
    */
   nodeMounts: option(texts, {
@@ -303,7 +303,7 @@ export const clusterOptions = {
     help: "Add a DNS name or IP address to the API server's certificate (repeatable)",
   }),
   /**
-   * Ports of this machine that lead to ports of the nodes, each as '[ADDRESS:][HOST_PORT:]PORT[/udp][@NODE]'. The address defaults to
+   * Ports of the nodes to publish on this machine, each as '[ADDRESS:][HOST_PORT:]PORT[/udp][@NODE]'. The address defaults to
    * 127.0.0.1. Host port 0 picks a free one, which `cluster.publishedPorts` has. Needs the oci runtime. See docs/guides/networking.md.
    */
   publish: option(texts, {

@@ -26,8 +26,8 @@ troupe up --kube-apiserver-arg feature-gates=PodLevelResources=false,InPlacePodL
 ## Differences from Kubernetes
 
 - Where they are off by default, these gates come on with their API version (\`runtime-config\`), and cannot be on without it: ${Object.keys(apiGates).join(', ')}.
-- When the API server turns off one of those, or ${followsApiServer.join(', ')}, the other components follow. The API server follows its
-  kubelets in turning off KubeletFineGrainedAuthz.
+- Turning one of those off in the API server turns it off in the other components too. The same holds for ${followsApiServer.join(', ')}.
+- Turning KubeletFineGrainedAuthz off in the kubelets turns it off in the API server too.
 - Without APIServerIdentity, the API server keeps its Lease under another label.
 - A gate given by name gets a warning if it has no effect in any component that it was given to.
 - Quota, limit ranges, autoscalers and volume binding still count a stored field whose gate is off.

@@ -9,7 +9,8 @@ export function flagsPage(): string {
   return `# Component flags
 
 Pass a flag as in \`troupe up --kubelet-arg max-pods=50\`, or in the [configuration](configuration.md). Flags have the types and meanings
-that Kubernetes documents, so this generated page gives only defaults and differences. Kubelet flags apply to every node.
+that Kubernetes documents, so this generated page gives only defaults and differences. Kubelet flags apply to every node, unless you
+[set them for one](node-resources.md#flags-of-one-node).
 [Feature gates](feature-gates.md) have their own page.
 
 ${sections.join('\n\n')}

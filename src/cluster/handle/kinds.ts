@@ -75,8 +75,9 @@ type Named<Name extends string> = Lowercase<Name> extends keyof BuiltIn ? BuiltI
 type NotInferred<T> = [T][T extends unknown ? 0 : never]
 
 /**
- * The built-in kind that the reference names, or the declared type of an object, otherwise `Unstructured`, whose fields are `any`. Of a
- * declared type, the optional fields other than `spec` and `status` are `any` too. A type argument gives exactly that type.
+ * The type of the object that a call returns. `get('pod/web')` gives a Pod, `get<Website>('website/home')` a Website, and
+ * `get('website/home')` an `Unstructured`, whose fields are `any`. If you pass a typed object, the result keeps its type, but its optional
+ * fields other than `spec` and `status` become `any`.
  */
 export type ObjectOf<Ref, Given = never> = [Given] extends [never]
   ? Ref extends `${infer Name}/${string}`

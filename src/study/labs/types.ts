@@ -39,7 +39,7 @@ export interface LabTest {
   readonly points: number
   /** The number of random runs, or of systematic searches. Each has other random numbers, and prefers other options of `choose()`. */
   readonly seeds: number
-  /** Chooses the steps of a random run: `runWithStragglers`, `runWithEchoes` or the result of `steer()`. Default: the model checker's random search. */
+  /** Chooses the steps of a random run: a `runWith...` function, or the result of `steer()`. Default: the model checker's random search. */
   readonly runner?: Runner | undefined
   /** The summary of a pass, for a runner whose runs are not a random sample. */
   readonly scope?: string | undefined
@@ -127,8 +127,8 @@ export interface SteeredRun {
 }
 
 /**
- * Steers the run of one seed. That run is then finished, or the fork that this returns. `notes` lasts for all seeds of a test, to remember
- * what the adversary has learned about the solution.
+ * Steers the run of one seed. When it returns, the run goes on to its end in the default order. If it returns a fork, that fork does
+ * instead. `notes` lasts for all seeds of a test, to remember what the adversary has learned about the solution.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: `undefined` would refuse a function that is declared to return Promise<void>.
 export type Adversary = (run: SteeredRun, notes: Map<string, unknown>) => Promise<SteeredRun | void>
