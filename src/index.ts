@@ -7,7 +7,7 @@
  * ```
  */
 
-import './kernel/thread/guard-load.js'
+import './nodejs/guard-load.js'
 
 export type { CloudInstance } from './addons/cloud/protocol.js'
 export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'

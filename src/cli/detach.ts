@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync } from 'node:
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../base/errors.js'
-import { makeDirectory } from '../kernel/drivers/make-directory.js'
+import { makeDirectory } from '../machine/make-directory.js'
 import { exitCodes } from './exit-codes.js'
 import { onInterrupt } from './interrupt.js'
 import { defaultDataDir, find, type Registration } from './registry.js'

@@ -14,7 +14,7 @@ import type { ConfigFile } from '../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime, PublishedPort } from '../index.js'
-import { makeDirectory } from '../kernel/drivers/make-directory.js'
+import { makeDirectory } from '../machine/make-directory.js'
 import type { RunningContainer } from './container/record.js'
 
 export interface Registration {

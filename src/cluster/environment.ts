@@ -2,8 +2,8 @@
 
 import { parseIp } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
-import { loopObstacle } from '../kernel/drivers/loop-support.js'
-import { randomSeed } from '../kernel/thread/platform.js'
+import { loopObstacle } from '../machine/loop-support.js'
+import { randomSeed } from '../nodejs/random-seed.js'
 import { servingPairIn } from './config/drivers/argument-files.js'
 import { namesToRecord } from './config/node-names.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'

@@ -3,7 +3,7 @@
 import { requireNode } from '../base/require-node.js'
 import { anyArray, anyObject, boolean, callback, number, oneOf, signal, string } from '../base/schema.js'
 import type { ImageStore, ImageStoreOptions } from '../images/types.js'
-import { checkCall, withCheckedOptions } from '../kernel/thread/check-options.js'
+import { checkCall, withCheckedOptions } from '../nodejs/check-options.js'
 
 const transfer = { signal, onProgress: callback }
 

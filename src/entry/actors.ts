@@ -3,7 +3,7 @@
  * Every actor's thread imports this module, so the simulator and the thread host are loaded on first use.
  */
 
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { setMaxListeners } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -13,7 +13,7 @@ import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
 import { anything, boolean, callback, custom, string } from '../base/schema.js'
 import { troupeVersion } from '../base/version.js'
-import { nextTurn } from '../kernel/thread/platform.js'
+import { nextTurn } from '../nodejs/event-loop.js'
 import type { Crash } from '../sim/crash-watch.js'
 import { groupRuns, isNotable, Tally } from '../sim/tally.js'
 import type { TraceHeader, TraceRecord } from '../trace/event.js'
@@ -46,7 +46,7 @@ export type {
   WorkerOptions,
 } from '../user-actors/types.js'
 
-import { requireNodeGlobals, requireThreads, requireUnbundled } from '../kernel/thread/environment.js'
+import { requireNodeGlobals, requireThreads, requireUnbundled } from '../nodejs/environment.js'
 
 export interface RunOptions {
   /** Seeds all random numbers and, in a simulation, all timing. Default 1. */

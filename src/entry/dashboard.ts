@@ -1,5 +1,5 @@
 /** The entry point of `troupe/dashboard`. */
-import '../kernel/thread/guard-unbundled.js'
+import '../nodejs/guard-unbundled.js'
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { signal as abortSignal } from '../base/schema.js'
@@ -10,8 +10,8 @@ import { readAssets } from '../dashboard/drivers/assets.js'
 import { openBrowser } from '../dashboard/drivers/browser.js'
 import { createRouteTable } from '../dashboard/drivers/route-table.js'
 import { listen } from '../dashboard/drivers/server.js'
-import { checkTypes } from '../kernel/thread/check-options.js'
-import { createSystemClock } from '../kernel/thread/platform.js'
+import { checkTypes } from '../nodejs/check-options.js'
+import { createSystemClock } from '../nodejs/system-clock.js'
 
 export interface DashboardOptions {
   /** Port on 127.0.0.1. Default: a free one. */

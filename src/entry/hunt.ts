@@ -1,6 +1,6 @@
 /** troupe/hunt: finds bugs in an unmodified operator by injecting faults. See docs/guides/hunt.md. */
 
-import '../kernel/thread/guard-unbundled.js'
+import '../nodejs/guard-unbundled.js'
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { SecretValues } from '../checks/secrets.js'
@@ -24,7 +24,7 @@ import { Search, type SearchOptions } from '../hunt/search/search.js'
 import type { Testbed } from '../hunt/testbed.js'
 import type { HuntOptions, HuntResult } from '../hunt/types.js'
 import { readWorkload, type Workload } from '../hunt/workload.js'
-import { createSystemClock } from '../kernel/thread/platform.js'
+import { createSystemClock } from '../nodejs/system-clock.js'
 
 export { htmlReport } from '../hunt/report-html.js'
 export { junitReport } from '../hunt/report-junit.js'
@@ -49,7 +49,7 @@ export type {
 
 import { Budget } from '../checks/search/budget.js'
 import { invalidOption } from '../hunt/options.js'
-import { requireThreads } from '../kernel/thread/environment.js'
+import { requireThreads } from '../nodejs/environment.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
 

@@ -1,5 +1,5 @@
 /** `troupe/join`: runs one node of a cluster in this process. See docs/guides/machines.md. */
-import '../kernel/thread/guard-unbundled.js'
+import '../nodejs/guard-unbundled.js'
 import { existsSync } from 'node:fs'
 import { readdir, realpath, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,10 +17,10 @@ import { NodeLifecycle, readStoredNode, type StartedNode } from '../join/lifecyc
 import { checkJoinOptions } from '../join/settings.js'
 import { joinedNodeProblems } from '../join/status.js'
 import type { JoinedNode, JoinOptions } from '../join/types.js'
-import { removeTree } from '../kernel/drivers/user-namespace.js'
-import { checkCall, withCheckedOptions } from '../kernel/thread/check-options.js'
-import { requireThreads } from '../kernel/thread/environment.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
+import { removeTree } from '../machine/user-namespace.js'
+import { checkCall, withCheckedOptions } from '../nodejs/check-options.js'
+import { requireThreads } from '../nodejs/environment.js'
 
 export type { JoinedNode, JoinOptions } from '../join/types.js'
 

@@ -1,5 +1,5 @@
 /** `troupe/labs`: define a graded lab. See docs/guides/teach.md. study-site/worker/modules.ts offers the same names in a browser. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { runWithEchoes as echoes } from '../study/labs/echoes.js'
 import { runWithOldCopies as oldCopies } from '../study/labs/old-copies.js'
 import { runWithRareCrashes as rareCrashes } from '../study/labs/rare-crashes.js'

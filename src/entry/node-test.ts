@@ -1,5 +1,5 @@
 /** `troupe/node-test`. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { AsyncResource } from 'node:async_hooks'
 import { after, before, beforeEach, describe, type TestContext } from 'node:test'
 import { pathToFileURL } from 'node:url'

@@ -2,7 +2,7 @@
  * `troupe/pool`: loading it in a test runner's main process starts the run's pool of clusters. The pool has its own process, so that it
  * can clean up after a runner that was killed. node:test loads this file in every test process too, so it imports next to nothing.
  */
-import '../kernel/thread/guard-unbundled.js'
+import '../nodejs/guard-unbundled.js'
 import { CodedError } from '../base/errors.js'
 import { pnpFlags } from '../base/node-flags.js'
 import { requireNode } from '../base/require-node.js'

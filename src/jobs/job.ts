@@ -1,6 +1,6 @@
 /** Wraps a job for the thread pool. An error loses its code when it crosses threads, so coded errors are returned as data. */
 import { codeOf, toWire } from '../base/errors.js'
-import type { JobOutcome } from '../kernel/thread/pool.js'
+import type { JobOutcome } from '../nodejs/job-pool.js'
 
 export function asJob<Params, Result>(run: (params: Params) => Result | Promise<Result>): (params: Params) => Promise<JobOutcome<Result>> {
   return async (params) => {

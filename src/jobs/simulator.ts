@@ -1,6 +1,6 @@
 /** The simulator as a job thread uses it. The build also makes this a bundle, simulator.cjs. */
 import { setMaxListeners } from 'node:events'
-import { nextTurn } from '../kernel/thread/platform.js'
+import { nextTurn } from '../nodejs/event-loop.js'
 import { executeRun, type RunResult, type RunSpec } from '../sim/run.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { asJob } from './job.js'

@@ -12,7 +12,8 @@ import { supervisor, worker } from '../cluster/topology/workers.js'
 import type { SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
 import { createSupervisor, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost } from '../kernel/thread/host.js'
-import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
+import { randomSeed } from '../nodejs/random-seed.js'
+import { createSystemClock } from '../nodejs/system-clock.js'
 import { type CredentialsOwner, kubeconfigIn, servingFileIn } from './credentials.js'
 
 export interface NodePlan extends CredentialsOwner, Versioned {

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
-import { createSystemClock } from '../kernel/thread/platform.js'
+import { createSystemClock } from '../nodejs/system-clock.js'
 
 /** A client whose requests all end when the signal is aborted. */
 export function clientOf(transport: Transport, signal: AbortSignal): Client {

@@ -13,7 +13,7 @@ import { nodeProblems } from '../cluster/status/cluster.js'
 import { certificateProblems, dataDirProblems } from '../cluster/status/drivers/host.js'
 import { probe } from '../cluster/status/probe.js'
 import type { Problem } from '../cluster/status/types.js'
-import { createSystemClock } from '../kernel/thread/platform.js'
+import { createSystemClock } from '../nodejs/system-clock.js'
 import { kubeconfigIn } from './credentials.js'
 import type { StartedNode } from './lifecycle.js'
 

@@ -3,6 +3,7 @@
  * (faulty-clock.ts). Components implement the others: the API server reads 'api', a replica's disk 'disk' and the kubelet 'pod'. Without
  * faults, the only cost is a check for an empty list. src/chaos turns a chaos plan into these specs.
  */
+import { matchesGlob } from '../base/glob.js'
 import type { Address } from './address.js'
 
 export type FaultLayer = 'actor' | 'message' | 'api' | 'disk' | 'clock' | 'pod'
@@ -116,21 +117,6 @@ export function createFaultSet(onHit: (id: string, count: number) => void = () =
       return count
     },
   }
-}
-
-/** Matches `text` against a glob in which `*` stands for any characters and nothing else is special. */
-export function matchesGlob(glob: string, text: string): boolean {
-  if (!glob.includes('*')) return glob === text
-  const parts = glob.split('*')
-  const [first = '', last = ''] = [parts[0], parts.at(-1)]
-  if (!text.startsWith(first) || !text.endsWith(last) || text.length < first.length + last.length) return false
-  let at = first.length
-  for (const part of parts.slice(1, -1)) {
-    const found = text.indexOf(part, at)
-    if (found < 0 || found + part.length > text.length - last.length) return false
-    at = found + part.length
-  }
-  return true
 }
 
 /** Whether any of the globs matches the actor's name or role. */

@@ -1,5 +1,5 @@
 /** `troupe/jest-environment`. Jest loads it once per worker, outside the sandbox, and creates an instance for each test file. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { TestEnvironment } from 'jest-environment-node'
 import { failureReport } from './suite.js'
 import { WorkerClusters, workerClustersKey } from './worker-clusters.js'

@@ -1,5 +1,5 @@
 /** `troupe/jest-teardown`. An environment cannot tell which file is the last, so in band only this hook can make Jest wait for the stop. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { type WorkerClusters, workerClustersKey } from './worker-clusters.js'
 
 /** Jest's `globalTeardown`, for runs in band without a pool. */

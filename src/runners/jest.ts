@@ -1,5 +1,5 @@
 /** `troupe/jest`. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { CodedError } from '../base/errors.js'
 import type { Cluster } from '../index.js'
 import { createSuite, type UseClusterOptions } from './suite.js'

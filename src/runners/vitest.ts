@@ -1,5 +1,5 @@
 /** `troupe/vitest`. */
-import '../kernel/thread/guard-load.js'
+import '../nodejs/guard-load.js'
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
 import { CodedError } from '../base/errors.js'
 import type { Cluster } from '../index.js'

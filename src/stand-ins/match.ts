@@ -1,5 +1,5 @@
 /** Chooses the stand-in for a connection or an exec. The first match wins. */
-import { matchesGlob } from '../kernel/faults.js'
+import { matchesGlob } from '../base/glob.js'
 import type { StandIn } from './config.js'
 
 const selectors = ['namespace', 'pod', 'container', 'image'] as const

@@ -1,6 +1,6 @@
 /** The cloud and ingress add-ons with real pods, on each kind of host. The cases are in traffic-cases.ts. */
 import t from 'tap'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { imageArchive, missingForImages } from '../support/images.js'
 import { isolated, missingForOci } from '../support/oci.js'
 

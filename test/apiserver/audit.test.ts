@@ -13,7 +13,7 @@ import { truncating } from '../../src/apiserver/audit/truncate.js'
 import { openAuditLog } from '../../src/apiserver/drivers/audit-log.js'
 import { requestInfo } from '../../src/apiserver/pipeline/router.js'
 import { createLogger } from '../../src/base/log.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { until } from '../support/cluster.js'
 import { createServerHarness } from '../support/server-harness.js'
 

@@ -6,7 +6,7 @@ import { inject } from '../../src/chaos/injection.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
 import { configMaps } from '../../src/client/resources.js'
 import { reasonOf } from '../../src/client/status-error.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'
 
 setMaxListeners(0)

@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { deployments, endpointSlices, endpoints } from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from '../support/resource-harness.js'
 import { tools } from '../support/simulated-cluster.js'

@@ -94,6 +94,7 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
   ['packages-are-listed', 'src/node/kubelet', "export { transform } from 'esbuild'\n"],
   ['package-msgpackr', 'src/store/mvcc', "export { Packr } from 'msgpackr/pack'\n"],
   ['drivers-are-chosen-by-composition-roots', 'src/client', "export * from './drivers/http.js'\n"],
+  ['machine-is-for-drivers', 'src/node/kubelet', "export * from '../../machine/mounts.js'\n"],
   ['entries-are-thin', 'actors', "export { createRandom } from '../src/base/random.js'\n"],
   ['entries-are-started-not-imported', 'src/cluster', "export * from '../../actors/controller.js'\n"],
   ['behaviours-enter-from-outside', 'src/cluster', "export { storeActor } from '../store/actor.js'\n"],
@@ -109,7 +110,7 @@ const plantedLoads: readonly (readonly [rule: string, file: string, text: string
   ['helm-loads-no-component', 'src/helm/drivers/server.ts', "export * from '../../scheduler/actor.js'\n"],
   ['main-thread-loads-no-component', 'src/cluster/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
   ['behaviours-reach-no-driver', 'src/store/mvcc/keyspace.ts', "export * from '../drivers/disk.js'\n"],
-  ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../kernel/thread/platform.js'\n"],
+  ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../nodejs/system-clock.js'\n"],
   ['components-know-only-the-api', 'src/client/client.ts', "export * from '../store/mvcc/keyspace.js'\n"],
   ['consensus-is-pure', 'src/raft/quorum.ts', "export * from '../kernel/codec.js'\n"],
 ]

@@ -30,26 +30,26 @@ export const layers: Readonly<Record<string, Layer>> = {
   raft: { may: ['base'], parts: { messages: ['types'], node: ['node'] } },
   api: { may: ['base', 'pki'], parts: { status: ['meta/status'] } },
   flags: { may: ['base', 'api'] },
-  kernel: {
+  machine: {
     may: ['base'],
     parts: {
-      host: ['drivers/user-namespace', 'drivers/host-tools', 'drivers/make-directory'],
-      commands: ['drivers/spawn-command'],
-      files: ['drivers/atomic-write', 'drivers/make-directory', 'thread/cache-directory'],
-      sockets: ['drivers/relayed-socket'],
-      threads: ['thread/platform', 'thread/pool', 'thread/user-module', 'thread/check-options'],
-      guards: ['thread/environment', 'thread/guard-load', 'thread/guard-unbundled'],
-      bundles: ['thread/bundle'],
+      host: ['user-namespace', 'host-tools', 'make-directory'],
+      commands: ['spawn-command'],
+      files: ['atomic-write', 'make-directory'],
+      cache: ['cache-directory'],
+      sockets: ['relayed-socket'],
     },
   },
-  images: { may: ['base', 'pki', 'kernel:host'] },
-  http: { may: ['base', 'pki', 'api:status', 'kernel:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
+  nodejs: { may: ['base'], parts: { guards: ['environment', 'guard-load', 'guard-unbundled'] } },
+  kernel: { may: ['base', 'machine:cache', 'nodejs'], parts: { bundles: ['thread/bundle'] } },
+  images: { may: ['base', 'pki', 'machine:host'] },
+  http: { may: ['base', 'pki', 'api:status', 'machine:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
   'stand-ins': { may: ['base', 'kernel'] },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
 
   // The store knows nothing of Kubernetes. The etcd API runs in a replica's thread and calls its service directly.
   store: {
-    may: ['base', 'kernel', 'raft'],
+    may: ['base', 'machine', 'kernel', 'raft'],
     parts: {
       service: ['service', 'auth/auth', 'mvcc/key-order', 'mvcc/selection'],
       disk: ['disk'],
@@ -57,21 +57,24 @@ export const layers: Readonly<Record<string, Layer>> = {
       files: ['backup/', 'drivers/disk', 'wal', 'snapshot-file'],
     },
   },
-  etcd: { may: ['base', 'kernel', 'store:protocol', 'store:config', 'store:service'], parts: { client: ['drivers/client'] } },
+  etcd: {
+    may: ['base', 'machine:sockets', 'kernel', 'store:protocol', 'store:config', 'store:service'],
+    parts: { client: ['drivers/client'] },
+  },
 
   // Kubernetes components. Only the API server talks to the store.
   apiserver: {
-    may: ['base', 'pki', 'kernel', 'api', 'flags', 'http', 'kubelet-api', 'store:protocol'],
+    may: ['base', 'machine', 'nodejs', 'pki', 'kernel', 'api', 'flags', 'http', 'kubelet-api', 'store:protocol'],
     parts: { router: ['pipeline/router'], ports: ['ports/crypto', 'encryption/ciphers'] },
   },
   client: { may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'], parts: { files: ['drivers/user-file'] } },
   controllers: {
-    may: [...apiClient, 'pki'],
+    may: [...apiClient, 'machine', 'pki'],
     parts: { framework: ['framework/'], definitions: ['catalog', 'framework/definition'], loader: ['loader'] },
   },
   scheduler: { may: [...apiClient, 'pki'] },
   node: {
-    may: [...apiClient, 'pki', 'images', 'http', 'kubelet-api', 'stand-ins'],
+    may: [...apiClient, 'machine', 'pki', 'images', 'http', 'kubelet-api', 'stand-ins'],
     parts: {
       zone: ['dns/zone', 'dns/targets', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'],
       endpoints: ['proxy/endpoints'],
@@ -88,14 +91,14 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
     },
   },
-  federation: { may: [...apiClient, 'controllers:framework'], parts: { hub: ['protocol', 'definitions', 'drivers/members'] } },
+  federation: { may: [...apiClient, 'nodejs', 'controllers:framework'], parts: { hub: ['protocol', 'definitions', 'drivers/members'] } },
   addons: {
-    may: [...apiClient, 'pki', 'controllers:framework', 'apiserver:protocol', 'node:protocol', 'node:endpoints', 'store:disk'],
+    may: [...apiClient, 'machine', 'pki', 'controllers:framework', 'apiserver:protocol', 'node:protocol', 'node:endpoints', 'store:disk'],
     parts: { definitions: ['catalog', 'framework/'], metrics: ['metrics/actor', 'metrics/definition', 'framework/definition'] },
   },
 
   // Tracing, what the bug finders share, and fault injection.
-  trace: { may: ['base', 'kernel'] },
+  trace: { may: ['base', 'machine', 'kernel'] },
   checks: {
     may: ['base', 'api', 'client', 'store:protocol'],
     parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'] },
@@ -106,6 +109,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   cluster: {
     may: [
       ...apiClient,
+      'machine',
+      'nodejs',
       ...['pki', 'flags', 'images', 'checks', 'chaos', 'trace'],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol', 'addons:protocol', 'kubelet-api:protocol'],
       ...['store:config', 'etcd:config', 'apiserver:config', 'controllers:config', 'scheduler:config', 'node:config', 'federation:config'],
@@ -171,10 +176,10 @@ export const layers: Readonly<Record<string, Layer>> = {
 
   // Tools built on those.
   'user-actors': {
-    may: ['base', 'kernel', 'checks:linearizability', 'trace', 'sim'],
+    may: ['base', 'nodejs', 'kernel', 'checks:linearizability', 'trace', 'sim'],
     parts: { scenarios: ['definition', 'simulation', 'drivers/model-scope'] },
   },
-  study: { may: [...apiClient, 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
+  study: { may: [...apiClient, 'nodejs', 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
   playground: { may: [...apiClient, 'raft', 'checks', 'chaos', 'trace', 'sim'] },
   helm: {
     may: ['base', 'api', 'client', 'checks', 'cluster', 'apiserver:protocol', 'sim:recordings'],
@@ -184,7 +189,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [
       'base',
       'api',
-      'kernel:threads',
+      'nodejs',
       'kernel:bundles',
       'sim:runs',
       'sim:scenarios',
@@ -200,6 +205,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   hunt: {
     may: [
       'base',
+      'machine',
       'kernel',
       'api',
       'checks',
@@ -217,8 +223,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'chaos', 'cluster', 'trace', 'store:protocol', 'scheduler:protocol', 'addons:protocol', 'study:protocol'],
     parts: { ui: ['ui/'], serving: ['drivers/access', 'drivers/assets'] },
   },
-  'study-site': { may: [...apiClient, 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui', 'dashboard:serving'] },
-  join: { may: [...apiClient, 'pki', 'cluster', 'node:host-setup'] },
+  'study-site': {
+    may: [...apiClient, 'machine:files', 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui', 'dashboard:serving'],
+  },
+  join: { may: [...apiClient, 'machine', 'nodejs', 'pki', 'cluster', 'node:host-setup'] },
 
   // What users load. Each file of entry/ is a subpath of the package, and index.ts is its root.
   'entry/sim.ts': {
@@ -228,8 +236,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'client',
       'checks',
       'chaos',
-      'kernel:threads',
-      'kernel:guards',
+      'nodejs',
       'cluster:entries',
       'sim:runs',
       'sim:scenarios',
@@ -238,15 +245,15 @@ export const layers: Readonly<Record<string, Layer>> = {
       'user-actors:scenarios',
     ],
   },
-  'entry/actors.ts': { may: ['base', 'kernel', 'trace', 'sim', 'user-actors'] },
-  'entry/labs.ts': { may: ['kernel:guards', 'study'] },
-  'entry/hunt.ts': { may: ['base', 'kernel', 'api', 'checks', 'chaos', 'cluster', 'hunt', 'client:files'] },
-  'entry/dashboard.ts': { may: ['base', 'kernel', 'cluster', 'dashboard'] },
-  'entry/join.ts': { may: ['base', 'kernel', 'api:status', 'cluster', 'join'] },
-  'index.ts': { may: ['base', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
-  runners: { may: ['base', 'kernel:guards', 'api', 'index.ts', 'cluster:control', 'cluster:pool'], parts: { leases: ['lease'] } },
-  'entry/node-test.ts': { may: ['base', 'kernel:guards', 'index.ts', 'runners'] },
-  'entry/pool.ts': { may: ['base', 'kernel:guards', 'cluster:pool'] },
+  'entry/actors.ts': { may: ['base', 'nodejs', 'trace', 'sim', 'user-actors'] },
+  'entry/labs.ts': { may: ['nodejs:guards', 'study'] },
+  'entry/hunt.ts': { may: ['base', 'nodejs', 'api', 'checks', 'chaos', 'cluster', 'hunt', 'client:files'] },
+  'entry/dashboard.ts': { may: ['base', 'nodejs', 'cluster', 'dashboard'] },
+  'entry/join.ts': { may: ['base', 'machine', 'nodejs', 'kernel', 'api:status', 'cluster', 'join'] },
+  'index.ts': { may: ['base', 'nodejs:guards', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
+  runners: { may: ['base', 'nodejs:guards', 'api', 'index.ts', 'cluster:control', 'cluster:pool'], parts: { leases: ['lease'] } },
+  'entry/node-test.ts': { may: ['base', 'nodejs:guards', 'index.ts', 'runners'] },
+  'entry/pool.ts': { may: ['base', 'nodejs:guards', 'cluster:pool'] },
   cli: {
     may: [
       ...[
@@ -280,9 +287,10 @@ export const layers: Readonly<Record<string, Layer>> = {
         'cluster:entries',
         'federation:hub',
         'store:files',
-        'kernel:threads',
-        'kernel:files',
-        'kernel:commands',
+        'nodejs',
+        'machine:files',
+        'machine:cache',
+        'machine:commands',
       ],
       ...['sim:runs', 'sim:scenarios', 'sim:tools', 'sim:manifests', 'jobs:scenarios', 'jobs:manifests', 'helm:charts'],
     ],
@@ -293,7 +301,7 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'checks', 'chaos']
 
 /** Where Node may be used: the real implementations of ports, the threads themselves, and programs that run on the caller's thread. */
-export const outside = '(/drivers/|^src/(kernel/thread|jobs|join|entry|cli)/)'
+export const outside = '(/drivers/|^src/(machine|nodejs|kernel/thread|jobs|join|entry|cli)/)'
 
 /** Code for browsers. The package has it only as bundles, so its libraries are development dependencies. */
 export const browserOnly = '^src/(dashboard/ui|study-site/(ui|worker|cluster))/'
@@ -304,7 +312,7 @@ export const packages: Readonly<Record<string, string>> = {
   '@grpc/grpc-js': '^src/(etcd/drivers/(client|server|grpc)|node/runtime/drivers/grpc)[.]ts$',
   'dns-packet': '^src/node/dns/drivers/wire[.]ts$',
   comlink: '^src/kernel/thread/control[.]ts$',
-  piscina: '^src/kernel/thread/pool[.]ts$',
+  piscina: '^src/nodejs/job-pool[.]ts$',
   msgpackr: '^src/kernel/codec[.]ts$',
   nanoid: '^src/base/ids[.]ts$',
   ws: '^src/http/drivers/[^/]+[.]ts$|^src/dashboard/drivers/',

@@ -10,7 +10,7 @@ const ts: typeof import('typescript') = createRequire(import.meta.url)('typescri
 const src = resolve(import.meta.dirname, '../../../src')
 
 /** Drivers read the output of other programs, and these layers reproduce the wording of Kubernetes and etcd. */
-const unchecked = /(^|\/)drivers\/|^(api|apiserver|etcd)\//
+const unchecked = /(^|\/)drivers\/|^(api|apiserver|etcd|machine)\//
 
 /** The other files that match text, by who defines that text. */
 const foreign: Readonly<Record<string, readonly string[]>> = {

@@ -62,7 +62,7 @@ const effects = [
   ),
   rule(
     'node-only-outside',
-    'only drivers/, kernel/thread/, jobs/, join/, entry/ and cli/ use Node',
+    'only drivers/, machine/, nodejs/, kernel/thread/, jobs/, join/, entry/ and cli/ use Node',
     { path: '^(src|actors)/', pathNot: outside },
     { dependencyTypes: ['core'] },
   ),
@@ -85,6 +85,12 @@ const effects = [
     'a component imports ports; actors/, cluster/, join/, entry/ and cli/ choose drivers',
     { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|join|entry|cli)/'] },
     { path: '/drivers/' },
+  ),
+  rule(
+    'machine-is-for-drivers',
+    'only drivers, the thread host and the composition roots use machine/',
+    { path: '^src/', pathNot: ['/drivers/', '^src/(machine|kernel/thread|cluster|join|entry|cli)/'] },
+    { path: '^src/machine/' },
   ),
 ]
 
@@ -174,13 +180,13 @@ export const loads: readonly Separation[] = [
     'behaviours-reach-no-driver',
     'every behaviour can run under the simulator',
     /^src\/(?!kernel\/).+\/(actor|controller)[.]ts$/,
-    /(\/drivers\/|^src\/kernel\/thread\/)/,
+    /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
   ),
   never(
     'simulation-touches-nothing',
     'the simulated cluster has no threads, sockets or files',
     /^src\/sim\//,
-    /(\/drivers\/|^src\/kernel\/thread\/)/,
+    /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
   ),
   never(
     'components-know-only-the-api',

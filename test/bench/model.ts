@@ -31,7 +31,7 @@ async function searchPaxos(build: string, name: string) {
   const { check } = await import(entryOf(build))
   const { exhaustModel } = await import('../../src/user-actors/model/check.js')
   const { modelScope } = await import('../../src/user-actors/drivers/model-scope.js')
-  const { nextTurn } = await import('../../src/kernel/thread/platform.js')
+  const { nextTurn } = await import('../../src/nodejs/event-loop.js')
   const [before, startedAt] = [process.cpuUsage(), performance.now()]
   const { covered } = await (reductions
     ? exhaustModel({ ...paxos, ...system }, { ...options, reductions, seed: '1', turn: nextTurn, rejectionScope: modelScope })

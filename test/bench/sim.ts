@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { simulate, sweep } from '../../src/entry/sim.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { loadComponents } from '../../src/sim/mutants/load.js'
 import { executeRun } from '../../src/sim/run.js'
 import { scenarios } from '../../src/sim/scenarios/catalog.js'

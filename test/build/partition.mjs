@@ -14,7 +14,7 @@ export const startRoots = [
 export const viewerRoot = outputOf(existing('src/trace/viewer/main.ts'))
 
 /** An entry point imports these first. In a chunk with other modules, they would run after the imports of those. */
-const guards = ['load', 'unbundled'].map((name) => outputOf(existing(`src/kernel/thread/guard-${name}.ts`)))
+const guards = ['load', 'unbundled'].map((name) => outputOf(existing(`src/nodejs/guard-${name}.ts`)))
 
 function loadedBy(graph, root) {
   const loaded = new Set([root])

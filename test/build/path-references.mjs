@@ -40,7 +40,7 @@ export function readPathReferences() {
     ...modules.map((file) => [file, pathsIn(file, readFileSync(file, 'utf8'))]),
     [containerfile, readFileSync(containerfile, 'utf8').match(/dist\/[\w/-]+\.js/g)],
     ['package.json', [...Object.values(manifest.bin), ...entryPoints.map(({ source }) => outputOf(source))]],
-    ['commonjs-loader.cjs', ['dist/src/kernel/thread/guard-unbundled.js']],
+    ['commonjs-loader.cjs', ['dist/src/nodejs/guard-unbundled.js']],
     ['A bundled dependency', [outputOf(realTimeSource)]],
     ["An earlier release's envtest folder", ['dist/src/cli/envtest/main.js']],
   ]

@@ -4,7 +4,7 @@ import t from 'tap'
 import { runPlan } from '../../src/chaos/nemesis.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { namespaces } from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from '../support/resource-harness.js'
 

@@ -7,7 +7,7 @@ import { reportHtml } from '../../src/chaos/report/html.js'
 import { reportJunit } from '../../src/chaos/report/junit.js'
 import { reportText } from '../../src/chaos/report/text.js'
 import { namespaces } from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'
 
 setMaxListeners(0)

@@ -6,10 +6,10 @@ import { parseFault } from '../../src/chaos/plan/parse-fault.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { podsInRole } from '../../src/chaos/pods/role.js'
 import { splitMembers } from '../../src/chaos/pods/split.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { listFiles, openClaim, openFile } from '../../src/node/faults/drivers/claim-files.js'
 import { damageFile } from '../../src/node/faults/drivers/file-damage.js'
 import { FaultMeter } from '../../src/node/faults/drivers/meter.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { mesh, pod } from './support.js'
 
 const status = { containerStatuses: [{ name: 'app', state: { running: {} } }] }

@@ -1,6 +1,6 @@
 /** What node-stop and power-loss take from real containers. The cases are in power-loss-cases.ts and node-memory-cases.ts. */
 import t from 'tap'
-import { loopObstacle } from '../../src/kernel/drivers/loop-support.js'
+import { loopObstacle } from '../../src/machine/loop-support.js'
 import { imageArchive, missingForImages } from '../support/images.js'
 import { noKubectl } from '../support/kubectl.js'
 import { isolated, missingForOci } from '../support/oci.js'

@@ -4,7 +4,7 @@ import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
 import { type Injection, inject } from '../../src/chaos/injection.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { simulate } from '../../src/sim/simulation.js'
 

@@ -4,7 +4,7 @@ import { reportHtml } from '../../src/chaos/report/html.js'
 import { LogExcerpt } from '../../src/checks/diagnostics/log-excerpt.js'
 import { DiagnosticsRecorder } from '../../src/checks/diagnostics/recorder.js'
 import { internals } from '../../src/cluster/cluster.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { startCluster } from '../support/cluster.js'
 
 t.setTimeout(120_000)

@@ -4,7 +4,7 @@ import { ApiError } from '../../src/api/meta/status.js'
 import { sleep } from '../../src/base/clock.js'
 import { createReflector } from '../../src/client/reflector.js'
 import { configMaps } from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { createTimeline } from '../../src/sim/timeline.js'
 
 /** `watch(n, clock)` plays the n-th watch until it throws. Resolves with the pauses before the first 20 watches. */

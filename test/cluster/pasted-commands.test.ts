@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { shellOf } from '../../src/base/shell.js'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { replayLine } from '../../src/sim/replay-line.js'
 import { troupe } from '../support/troupe.js'
 

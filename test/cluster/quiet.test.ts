@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import t from 'tap'
 import { createCluster } from '../../src/index.js'
-import { createJobPool } from '../../src/kernel/thread/pool.js'
+import { createJobPool } from '../../src/nodejs/job-pool.js'
 import { until } from '../support/until.js'
 
 const timeout = 180_000

@@ -3,7 +3,7 @@ import { ApiError, timeout } from '../../src/api/meta/status.js'
 import { CodedError } from '../../src/base/errors.js'
 import { createReadYourWrites } from '../../src/client/consistency.js'
 import { createDependent, deleteDependent } from '../../src/controllers/framework/dependents.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 
 const lost = new CodedError('DeadlineExceeded', 'no response')
 const timedOut = timeout('the store did not respond', 0)

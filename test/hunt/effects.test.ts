@@ -16,7 +16,7 @@ import { JobPool } from '../../src/hunt/search/job-pool.js'
 import { Search } from '../../src/hunt/search/search.js'
 import { outcomeByEffects } from '../../src/hunt/search/tester.js'
 import { readWorkload } from '../../src/hunt/workload.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { base, operators, widget } from './fixtures.js'
 
 // The first build compiles client-go.

@@ -10,7 +10,7 @@ import { readSample } from '../../src/hunt/explore/sample.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 import { RepairTimer } from '../../src/hunt/search/repair-timer.js'
 import { keyOf } from '../../src/hunt/symptoms.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
 t.setTimeout(1_200_000)

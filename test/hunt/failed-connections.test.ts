@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import t from 'tap'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { dial, needsNamespaces, openScripted } from './testbed-fixture.js'
 
 t.setTimeout(400_000)

@@ -1,7 +1,7 @@
 /** Operators in their own pods, without root. pods-cases.ts has the cases. */
 import { existsSync } from 'node:fs'
 import t from 'tap'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { isolated, missingForOci } from '../support/oci.js'
 
 const helm = findTool('helm')

@@ -7,7 +7,7 @@ import { Baseline } from '../../src/hunt/search/baseline.js'
 import { Job } from '../../src/hunt/search/job.js'
 import { RepairTimer } from '../../src/hunt/search/repair-timer.js'
 import { readWorkload } from '../../src/hunt/workload.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { interpreter, needsPython, operators } from './fixtures.js'
 
 t.setTimeout(600_000)

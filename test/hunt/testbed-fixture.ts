@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
 import { resolveSettings } from '../../src/hunt/options.js'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { findTool } from '../../src/machine/host-tools.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 
 const hasNamespaces = findTool('ip') && spawnSync('unshare', [process.getuid?.() === 0 ? '-nmu' : '-Urnmu', 'true']).status === 0
 export const needsNamespaces = { skip: !hasNamespaces && 'needs Linux namespaces and iproute2', timeout: 200_000 }

@@ -9,7 +9,7 @@ import { Job } from '../../src/hunt/search/job.js'
 import { outcomeByEffects } from '../../src/hunt/search/tester.js'
 import { keyOf } from '../../src/hunt/symptoms.js'
 import { readWorkload } from '../../src/hunt/workload.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { operators } from './fixtures.js'
 
 t.setTimeout(600_000)

@@ -3,9 +3,9 @@ import { X509Certificate } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { createPki, reissue } from '../../src/cluster/pki/drivers/pki.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import { listen } from '../../src/node/kubelet/drivers/listen.js'
 import { createAccessCheck } from '../../src/node/kubelet/server-auth.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { apiOf, startCluster } from '../support/cluster.js'
 
 const cluster = await startCluster(t, { nodes: 0, runtime: 'sim' })

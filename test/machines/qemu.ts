@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { cached, debianMirror } from './cache.js'
 
 export const noQemu =

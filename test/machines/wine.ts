@@ -5,7 +5,7 @@ import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { findTool } from '../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../src/machine/host-tools.js'
 import { cached, debianMirror } from './cache.js'
 
 export const windowsNodes = ['20.20.2', '24.16.0']

@@ -5,7 +5,7 @@ import { allContests, Contention } from '../../src/chaos/contention/contention.j
 import { obligationsOfContention } from '../../src/chaos/contention/result.js'
 import { clientOf } from '../../src/chaos/fault-target.js'
 import { describeViolation } from '../../src/checks/invariants/violation.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { until } from '../support/cluster.js'
 import { noOracle, Servers } from './servers.js'
 

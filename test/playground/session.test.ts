@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { detailsOf } from '../../src/playground/details.js'
 import { examples } from '../../src/playground/examples.js'
 import { Feed } from '../../src/playground/feed.js'

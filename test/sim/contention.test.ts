@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { allContests } from '../../src/chaos/contention/contention.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { executeRun } from '../../src/sim/run.js'
 
 const timeout = 900_000

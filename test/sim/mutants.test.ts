@@ -18,7 +18,7 @@ import { kubernetesInvariants } from '../../src/checks/invariants/kubernetes/cat
 import { objectWatchGuarantees } from '../../src/checks/invariants/object-watch.js'
 import { raftInvariants } from '../../src/checks/invariants/raft.js'
 import { watchGuarantees } from '../../src/checks/invariants/watch-guarantees.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { referencePlan } from '../../src/sim/directed/prepare.js'
 import { mutants } from '../../src/sim/mutants/catalog.js'
 import { executeRun, type RunSpec } from '../../src/sim/run.js'

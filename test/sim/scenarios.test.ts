@@ -6,8 +6,8 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { jobsEntry } from '../../src/cluster/topology/entries.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { createJobPool, type JobPool } from '../../src/kernel/thread/pool.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { createJobPool, type JobPool } from '../../src/nodejs/job-pool.js'
 import { minimize } from '../../src/sim/minimize.js'
 import { executeRun, type RunResult, type RunSpec } from '../../src/sim/run.js'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { jobsEntry } from '../../src/cluster/topology/entries.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
-import { createJobPool } from '../../src/kernel/thread/pool.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { createJobPool } from '../../src/nodejs/job-pool.js'
 import { executeRun } from '../../src/sim/run.js'
 import type { SimulationResult } from '../../src/sim/simulation.js'
 

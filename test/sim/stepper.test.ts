@@ -1,7 +1,7 @@
 /** The stepper lists events, steps, chooses, goes back and branches, and produces the same runs as `troupe sim`. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { executeRun } from '../../src/sim/run.js'
 import { type CommandResult, parseCommand, perform } from '../../src/sim/stepper/commands.js'
 import { formatResult } from '../../src/sim/stepper/format.js'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { assert as invariant } from '../../src/base/assert.js'
 import { configMaps, directed, exhaustive, pods, secrets, simulate, sleep, sweep } from '../../src/entry/sim.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate as simulateWorld } from '../../src/sim/simulation.js'
 import { assessRun, Tally } from '../../src/sim/tally.js'
 

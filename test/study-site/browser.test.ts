@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { readLessons, studyFile } from '../../src/study/drivers/lesson-files.js'
 import { playModel } from '../../src/user-actors/model/play.js'
 import { until } from '../support/cluster.js'

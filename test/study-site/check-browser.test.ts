@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { checkExamples } from '../../src/playground/examples.js'
 import { limits } from '../../src/playground/limits.js'
 import { checkYaml } from '../../src/playground/manifest-check.js'

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { check } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { lessonOf, lessons } from '../../src/study/catalog.js'
 import { loadLesson, studyFile } from '../../src/study/drivers/lesson-files.js'
 import { parseLesson } from '../../src/study/lesson-file.js'

@@ -4,7 +4,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { createClient } from '../../src/client/client.js'
 import { createHttpTransport } from '../../src/client/drivers/http.js'
-import { createSystemClock } from '../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { apiOf, until } from './cluster.js'
 
 export const leaseNames = ['kube-controller-manager', 'kube-scheduler']

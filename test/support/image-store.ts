@@ -9,7 +9,7 @@ import { Readable } from 'node:stream'
 import type { Test } from 'tap'
 import { openImageStore } from '../../src/images/drivers/store.js'
 import type { ImageStore } from '../../src/images/types.js'
-import { removeTree } from '../../src/kernel/drivers/user-namespace.js'
+import { removeTree } from '../../src/machine/user-namespace.js'
 import { type BuiltImage, ociArchiveOf } from './image-builder.js'
 
 /** A store that can reach only loopback registries. On Linux its path is too long for a Unix socket, as some users' paths are. */

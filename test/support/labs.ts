@@ -6,7 +6,7 @@
  * of replace(), and the test is the one to try first. Each failure must match the export `failures`, so that a typo is no catch.
  */
 import { readFileSync } from 'node:fs'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { labs } from '../../src/study/labs/catalog.js'
 import { runTest, type TestResult } from '../../src/study/labs/grade.js'
 import type { LabTest } from '../../src/study/labs/lab.js'

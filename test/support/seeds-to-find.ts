@@ -8,7 +8,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { parsePlanText } from '../../src/chaos/plan/parse-plan.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { mutants } from '../../src/sim/mutants/catalog.js'
 import { executeRun } from '../../src/sim/run.js'
 

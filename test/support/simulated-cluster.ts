@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { type ApiObject, type ResourceType, serviceAccounts } from '../../src/client/resources.js'
 import type { ComponentSettings } from '../../src/cluster/config/options.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { simulate } from '../../src/sim/simulation.js'
 import type { Loose } from './resource-harness.js'

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { executeRun } from '../../src/sim/run.js'
 import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
 import { loadLesson } from '../../src/study/drivers/lesson-files.js'

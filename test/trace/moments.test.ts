@@ -1,7 +1,7 @@
 /** A violation appears in the trace at the time it happens, not only at the end, and recording does not change the run. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { executeRun, type RunSpec } from '../../src/sim/run.js'
 import { epochMs } from '../../src/sim/simulation.js'
 import { keepTrace } from '../../src/trace/recorder.js'

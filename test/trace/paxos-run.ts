@@ -1,6 +1,7 @@
 /** A user's system with values and states: Paxos whose proposers ignore what the acceptors have accepted. */
 import { setMaxListeners } from 'node:events'
-import { nextTurn, rejectionScope } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { rejectionScope } from '../../src/nodejs/rejection-scope.js'
 import { executeRun } from '../../src/sim/run.js'
 import { simulationHeader } from '../../src/sim/simulation.js'
 import { keepTrace } from '../../src/trace/recorder.js'

@@ -1,6 +1,6 @@
 /** Records a simulated run, as input for tests of trace readers. */
 import { setMaxListeners } from 'node:events'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import type { ScenarioContext } from '../../src/sim/scenario-context.js'
 import { crashes } from '../../src/sim/scenarios/crashes.js'
 import { simulate } from '../../src/sim/simulation.js'

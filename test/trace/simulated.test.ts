@@ -1,6 +1,6 @@
 /** Traces of simulated runs: the file format, the causal order and every export format. */
 import t from 'tap'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { crashes } from '../../src/sim/scenarios/crashes.js'
 import { simulate } from '../../src/sim/simulation.js'
 import { formatColumns } from '../../src/trace/columns.js'

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { check, defineSystem, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { playModel } from '../../src/user-actors/model/play.js'
 import { faultKinds } from '../../src/user-actors/model/protocol.js'
 import { steppableModel } from '../../src/user-actors/model/session.js'

@@ -1,7 +1,7 @@
 /** How a counterexample is shown: changes, the values that broke the property, folds, cycles and the point of no return. */
 import t from 'tap'
 import { check, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { checkModel, replayModel } from '../../src/user-actors/model/check.js'
 import { explanationLines } from '../../src/user-actors/model/explain/lines.js'
 import { heartbeats } from './textbook/heartbeats.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { check, defineSystem, simulate, supervisor, worker } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { explore } from '../../src/user-actors/model/exhaustive/explore.js'
 import { withModel } from '../../src/user-actors/model/model.js'
 

@@ -1,7 +1,8 @@
 /** Properties, late messages and shrinking for a system that injects its own faults, on the kernel. */
 import t from 'tap'
 import { defineSystem, simulate, supervisor, worker } from '../../src/entry/actors.js'
-import { nextTurn, rejectionScope } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { rejectionScope } from '../../src/nodejs/rejection-scope.js'
 import { minimize } from '../../src/sim/minimize.js'
 import { executeRun } from '../../src/sim/run.js'
 import { keepTrace } from '../../src/trace/recorder.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { check, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { modelScope } from '../../src/user-actors/drivers/model-scope.js'
 import { type ExploreOptions, explore } from '../../src/user-actors/model/exhaustive/explore.js'
 import { withModel } from '../../src/user-actors/model/model.js'

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'
 import { createRequest } from '../support/certificate-request.js'
 import { playTests, podOf, tools } from '../support/simulated-cluster.js'

@@ -14,7 +14,7 @@ import {
   serviceAccounts,
   services,
 } from '../../src/client/resources.js'
-import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { ownControllerActor } from '../../src/sim/own-controller.js'
 import { simulate } from '../../src/sim/simulation.js'
 import { podOf, tools } from '../support/simulated-cluster.js'

@@ -2,7 +2,7 @@
 import { matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { regexOf } from '../../api/regex.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { matchesGlob } from '../../kernel/faults.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { LogStore, Segment } from './log-store.js'
 import type { CollectedLog, LogOrigin, LogQuery, LogSearchResult } from './protocol.js'
 

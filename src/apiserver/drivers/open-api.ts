@@ -13,7 +13,7 @@ export function openApiFromPool({
 }): (apis: ServedApis) => Promise<CompiledOpenApi> {
   return async ({ apisOn, apisOff, kubernetesVersion, gatesOff }) => {
     // Imported lazily, because most clusters never need it and it would slow down every start.
-    const { createJobPool } = await import('../../kernel/thread/pool.js')
+    const { createJobPool } = await import('../../nodejs/job-pool.js')
     const pool = createJobPool({ entry: jobs, threadsMax: 1 })
     try {
       return await pool.run<CompiledOpenApi>('openApi', {

@@ -2,7 +2,7 @@
 
 import { spellsType } from '../../api/discovery/type-names.js'
 import type { Kind } from '../../api/kind.js'
-import { matchesGlob } from '../../kernel/faults.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { RequestInfo } from '../pipeline/router.js'
 
 /** `text` is a comma-separated list of TYPE, TYPE/SUBRESOURCE or TYPE/NAME. `kind` is undefined for an aggregated API. */

@@ -1,10 +1,10 @@
 /** Decides whether a fault applies to a request: first its selector, and then its skip, times and probability. */
 
 import type { Registry } from '../../api/registry.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { Random } from '../../base/random.js'
 import type { HttpRequest } from '../../http/listener.js'
 import type { FaultOf } from '../../kernel/faults.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 import type { ApiFault, RequestSelector } from './protocol.js'

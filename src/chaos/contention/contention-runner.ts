@@ -1,8 +1,8 @@
 /** Runs the competing clients during a chaos plan, and adds what they find to the run's findings. */
 import { messageOf } from '../../base/errors.js'
+import { matchesGlob } from '../../base/glob.js'
 import { outOfScope, type Problem } from '../../base/obligations.js'
 import type { Random } from '../../base/random.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import { clientOf } from '../fault-target.js'
 import { injectsConflicts, type Plan } from '../plan/plan.js'
 import { refusePlan } from '../plan/plan-reader.js'

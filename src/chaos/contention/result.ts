@@ -1,10 +1,10 @@
 /** What the competing clients did and found, and what a pass needs from them. */
 
+import { matchesGlob } from '../../base/glob.js'
 import { grouped } from '../../base/lists.js'
 import { type Obligation, type Problem, unmeasured } from '../../base/obligations.js'
 import { describeViolation, type Violation } from '../../checks/invariants/violation.js'
 import { count } from '../../checks/report/parts.js'
-import { matchesGlob } from '../../kernel/faults.js'
 
 export interface ContestResult {
   /** What the clients competed for, such as 'counters' or 'node ports'. */

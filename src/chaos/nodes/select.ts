@@ -1,10 +1,10 @@
 /** Selects nodes by name and zone. */
 
 import { zoneLabel } from '../../base/cluster-names.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { Random } from '../../base/random.js'
 import { show } from '../../checks/report/parts.js'
 import { nodes } from '../../client/resources.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import type { NodeTarget } from '../faults/nodes.js'
 import { refusePlan } from '../plan/plan-reader.js'

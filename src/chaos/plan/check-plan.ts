@@ -3,8 +3,9 @@
  * classifies the plan as safe or unsafe.
  */
 
+import { matchesGlob } from '../../base/glob.js'
 import { show } from '../../checks/report/parts.js'
-import { matchesActor, matchesGlob } from '../../kernel/faults.js'
+import { matchesActor } from '../../kernel/faults.js'
 import { actorGlobs, type Fault, faultCatalog, withinOf } from '../catalog.js'
 import { refuseRoles } from '../faults/pods.js'
 import { nodeNames } from '../pods/inject.js'

@@ -1,8 +1,10 @@
 /** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
+
+import { matchesGlob } from '../../base/glob.js'
 import type { Random } from '../../base/random.js'
 import { show } from '../../checks/report/parts.js'
 import { keyOf, namespaces, pods } from '../../client/resources.js'
-import { matchesActor, matchesGlob } from '../../kernel/faults.js'
+import { matchesActor } from '../../kernel/faults.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
 import { refuseRoles } from '../faults/pods.js'

@@ -4,7 +4,7 @@ import { CodedError } from '../../base/errors.js'
 import type { SideJobs } from '../../chaos/search/job-pool.js'
 import { JobCost, Load } from '../../checks/search/load.js'
 import { readMachine } from '../../hunt/drivers/machine.js'
-import { createSystemClock } from '../../kernel/thread/platform.js'
+import { createSystemClock } from '../../nodejs/system-clock.js'
 import { note } from './chaos-progress.js'
 
 /** The probes and histories of all tries share one thread. */

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { nextTurn } from '../../kernel/thread/platform.js'
+import { nextTurn } from '../../nodejs/event-loop.js'
 import { nameCreatedObjects } from '../../trace/created.js'
 import { firstDivergence, formatDivergence } from '../../trace/difference.js'
 import { renderTrace, type TraceFormat, writeText } from '../../trace/drivers/save.js'

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ContainerOptions } from '../../cluster/config/cluster-options.js'
-import { isNotInstalled } from '../../kernel/drivers/spawn-command.js'
+import { isNotInstalled } from '../../machine/spawn-command.js'
 
 export type Engine = ContainerOptions['engine']
 

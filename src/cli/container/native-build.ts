@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, posix } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { decompress, readTar } from '../../images/drivers/tar.js'
-import { spawnCommand } from '../../kernel/drivers/spawn-command.js'
+import { spawnCommand } from '../../machine/spawn-command.js'
 import { nativePackageFiles } from './package-files.js'
 import type { FileSet } from './send-files.js'
 

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { defaultKubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
 import { timedOut, timeoutAdvice, trialTimeoutMs } from '../../base/trial-timeout.js'
 import type { Check } from '../../cluster/drivers/runtime-checks.js'
-import { isNotInstalled } from '../../kernel/drivers/spawn-command.js'
+import { isNotInstalled } from '../../machine/spawn-command.js'
 
 export async function checkKubectl(timeoutMs: number = trialTimeoutMs): Promise<Check> {
   const name = 'kubectl'

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { KubernetesVersion } from '../../base/kubernetes-version.js'
 import { posixShell } from '../../base/shell.js'
-import { writeAtomically } from '../../kernel/drivers/atomic-write.js'
-import { makeDirectory } from '../../kernel/drivers/make-directory.js'
-import { cacheDirectory } from '../../kernel/thread/cache-directory.js'
+import { writeAtomically } from '../../machine/atomic-write.js'
+import { cacheDirectory } from '../../machine/cache-directory.js'
+import { makeDirectory } from '../../machine/make-directory.js'
 
 /** What `troupe envtest` passes to main.ts through the scripts. */
 export interface Settings {

@@ -1,7 +1,7 @@
 /** Records a local cluster's pods, Events and logs outside a chaos run. */
 import { assert } from '../../base/assert.js'
 import { DiagnosticsRecorder } from '../../checks/diagnostics/recorder.js'
-import { createSystemClock } from '../../kernel/thread/platform.js'
+import { createSystemClock } from '../../nodejs/system-clock.js'
 import { internals } from '../cluster.js'
 import type { Cluster } from '../types.js'
 

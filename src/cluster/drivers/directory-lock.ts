@@ -27,7 +27,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
-import { findTool } from '../../kernel/drivers/host-tools.js'
+import { findTool } from '../../machine/host-tools.js'
 import { isAlive, isAliveInContainer, pidScope, startOf } from './process-identity.js'
 
 export interface DirectoryLock {

@@ -1,6 +1,6 @@
 /** Identifies a process. A pid alone does not: pids are reused, and each PID namespace and each boot has its own. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { describeProcess, needsPs } from '../../kernel/drivers/process-table.js'
+import { describeProcess, needsPs } from '../../machine/process-table.js'
 
 function orEmpty(read: () => string): string {
   try {

@@ -2,8 +2,8 @@
 import { lstat, readdir, readFile, readlink, realpath, rm, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { readMounts } from '../../kernel/drivers/mounts.js'
-import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { readMounts } from '../../machine/mounts.js'
+import { removeTree } from '../../machine/user-namespace.js'
 import { isLocked } from './directory-lock.js'
 import { isAlive, startOf } from './process-identity.js'
 

@@ -1,6 +1,7 @@
 /** The recent log records and supervision events of a cluster, for `troupe logs` and `troupe events`. */
+
+import { matchesGlob } from '../../base/glob.js'
 import type { LogRecord } from '../../base/log.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import type { HostEvent } from '../../kernel/host-diagnostics.js'
 import type { SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { Crashes } from './crashes.js'

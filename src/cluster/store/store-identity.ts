@@ -1,6 +1,6 @@
 /** The identity of a data directory's store, and whether it has ever run. */
 import { CodedError } from '../../base/errors.js'
-import { randomSeed } from '../../kernel/thread/platform.js'
+import { randomSeed } from '../../nodejs/random-seed.js'
 import type { DataDir } from '../drivers/data-dir.js'
 
 /**

@@ -2,6 +2,6 @@
 
 /** Removes a directory recursively. A missing directory is not an error. */
 export async function removeDirectory(path: string): Promise<void> {
-  const { removeTree } = await import('../../kernel/drivers/user-namespace.js')
+  const { removeTree } = await import('../../machine/user-namespace.js')
   await removeTree(path)
 }

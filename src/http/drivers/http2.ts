@@ -2,7 +2,7 @@
 
 import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
-import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
+import { relayedSocket } from '../../machine/relayed-socket.js'
 import type { HttpRequest, ListenOptions } from '../listener.js'
 import type { ClientVerifier } from './client-verifier.js'
 import { httpLimits } from './http-limits.js'

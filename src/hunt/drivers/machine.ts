@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import type { Machine } from '../../checks/search/load.js'
-import { availableMemory } from '../../kernel/drivers/available-memory.js'
+import { availableMemory } from '../../machine/available-memory.js'
 
 function read(path: string): string {
   try {

@@ -2,7 +2,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import { spawnProblem } from '../../kernel/drivers/host-tools.js'
+import { spawnProblem } from '../../machine/host-tools.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
 

@@ -2,7 +2,7 @@
 
 import { canonicalJson } from '../../api/meta/equality.js'
 import { CodedError } from '../../base/errors.js'
-import { matchesGlob } from '../../kernel/faults.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { Settings } from '../options.js'
 import { type Change, changesOf, fieldsMax, fieldsOf } from './changes.js'
 import { basicContext } from './contexts.js'

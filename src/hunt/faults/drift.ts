@@ -1,9 +1,9 @@
 /** Another client deletes or edits an object that the operator created and owns. The operator must put it back. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { matchesGlob } from '../../base/glob.js'
 import { isCustom } from '../../checks/custom-resources.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { matchesGlob } from '../../kernel/faults.js'
 import { nameOf } from '../lifetimes.js'
 import { type Recording, survivorsOf } from '../recording.js'
 import { stableId } from '../requests.js'

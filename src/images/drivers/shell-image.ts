@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { pack } from 'tar-stream'
 import { CodedError } from '../../base/errors.js'
-import { findTool, toolPath } from '../../kernel/drivers/host-tools.js'
+import { findTool, toolPath } from '../../machine/host-tools.js'
 import { shellImage } from '../advice.js'
 import { hostArchitecture } from './settings.js'
 

@@ -1,7 +1,7 @@
 /** The image store: content-addressed, shared by a user's clusters, and safe to use from several processes at once. */
 import { setMaxListeners } from 'node:events'
 import { CodedError, codeOf } from '../../base/errors.js'
-import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { removeTree } from '../../machine/user-namespace.js'
 import { shellImage } from '../advice.js'
 import { type Catalog, findImage, type ImageName, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
 import { formatReference, parseReference } from '../reference.js'

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { messageOf } from '../../base/errors.js'
-import { findTool } from '../../kernel/drivers/host-tools.js'
+import { findTool } from '../../machine/host-tools.js'
 import { capabilityXattr, readable } from '../file-tree.js'
 
 /** All strings are byte strings. `path` is relative to the root. */

@@ -1,8 +1,8 @@
 /** Loads a user's scenario module, once per thread. */
 import { resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import { rejectionScope } from '../../kernel/thread/platform.js'
-import { importUserModule } from '../../kernel/thread/user-module.js'
+import { rejectionScope } from '../../nodejs/rejection-scope.js'
+import { importUserModule } from '../../nodejs/user-module.js'
 import { ownScenario } from '../../sim/own-scenario.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { reloadableSystem } from '../../user-actors/definition.js'

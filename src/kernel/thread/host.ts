@@ -3,6 +3,7 @@
  * thread-incarnation.ts manages each one, and watchdog.ts detects hangs and memory leaks from outside.
  */
 import type { LogRecord } from '../../base/log.js'
+import { createSystemClock } from '../../nodejs/system-clock.js'
 import { type ActorMonitorOptions, createActorMonitor } from '../actor-monitor.js'
 import type { Behaviour } from '../behaviour.js'
 import { type ClockHost, createClockOffsets } from '../clock-advance.js'
@@ -15,7 +16,6 @@ import { HeapLimits } from './heap-limits.js'
 import { InjectedExits } from './injected-exits.js'
 import { createLoadLimiter } from './launcher.js'
 import { MemberTable } from './member-table.js'
-import { createSystemClock } from './platform.js'
 import { SpareThreads } from './spare-threads.js'
 import { type HostServices, ThreadIncarnation } from './thread-incarnation.js'
 import { createTraceIntake, type RecordingOptions } from './trace-intake.js'

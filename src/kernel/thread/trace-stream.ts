@@ -101,3 +101,6 @@ export function createTraceStream(address: Address, post: (batch: TraceBatch) =>
     flush: send,
   }
 }
+
+/** Enough for every actor of a default cluster. With a thousand nodes, a whole vector clock would outweigh most messages. */
+export const unrecordedSlots = 64

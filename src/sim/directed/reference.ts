@@ -4,9 +4,10 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { type RequestInfo, requestInfo } from '../../apiserver/pipeline/router.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import { isWriteVerb, qualifiedResource } from '../../checks/requests.js'
-import { matchesActor, matchesGlob } from '../../kernel/faults.js'
+import { matchesActor } from '../../kernel/faults.js'
 import type { HostObserver } from '../../kernel/recording.js'
 import { createObserver, type ObservedMessage } from '../observer.js'
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { matchesGlob } from '../../kernel/faults.js'
+import { matchesGlob } from '../../base/glob.js'
 import type { StandIn, StandInResponse } from '../config.js'
 import { recordUse } from './record.js'
 

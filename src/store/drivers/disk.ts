@@ -6,7 +6,7 @@ import { constants, writevSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { syncData, syncDirectory } from '../../kernel/drivers/sync-directory.js'
+import { syncData, syncDirectory } from '../../machine/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
 /** Opens a directory as a Disk, creating it with mode 0700 if needed. Without `syncs`, data and names are left to the page cache. */

@@ -1,4 +1,4 @@
-/** What the model checker needs from a browser's event loop. Node's counterparts are in kernel/thread/platform.ts. */
+/** What the model checker needs from a browser's event loop. Node's counterparts are in src/nodejs/. */
 import { watchAmbient } from '../../base/ambient-watch.js'
 import type { RejectionScope } from '../../sim/own-actor.js'
 

@@ -2,8 +2,8 @@
 
 import { parentPort, workerData } from 'node:worker_threads'
 import { CodedError, codeOf, toWire } from '../../base/errors.js'
-import { nextTurn } from '../../kernel/thread/platform.js'
-import { importUserModule } from '../../kernel/thread/user-module.js'
+import { nextTurn } from '../../nodejs/event-loop.js'
+import { importUserModule } from '../../nodejs/user-module.js'
 import { loadSystem } from '../../user-actors/drivers/load.js'
 import { modelScope } from '../../user-actors/drivers/model-scope.js'
 import { checkModel, replayModel } from '../../user-actors/model/check.js'

@@ -1,7 +1,7 @@
 /** Renders a trace in any export format, and writes it to a file. */
 import { extname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { regularTargetOf, replaceFile } from '../../kernel/drivers/replace-file.js'
+import { regularTargetOf, replaceFile } from '../../machine/replace-file.js'
 import { formatColumns } from '../columns.js'
 import type { TraceFile } from '../event.js'
 import { formatTrace } from '../file.js'

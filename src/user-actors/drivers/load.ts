@@ -1,5 +1,5 @@
 import { CodedError } from '../../base/errors.js'
-import { importUserModule } from '../../kernel/thread/user-module.js'
+import { importUserModule } from '../../nodejs/user-module.js'
 import { reloadableSystem } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 

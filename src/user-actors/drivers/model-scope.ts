@@ -1,6 +1,7 @@
 /** A rejection scope that also shows the model checker when an actor's step has left no callback to wait for. */
 import { AsyncResource, createHook } from 'node:async_hooks'
-import { defer, isInRejectionScope, rejectionScope } from '../../kernel/thread/platform.js'
+import { defer } from '../../nodejs/event-loop.js'
+import { isInRejectionScope, rejectionScope } from '../../nodejs/rejection-scope.js'
 import type { ModelScope, StepWatch } from '../model/local.js'
 import type { SystemDefinition } from '../types.js'
 

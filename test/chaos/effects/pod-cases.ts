@@ -1,7 +1,7 @@
 /** Run by pods.test.ts, as root and as an ordinary user: the pod and node rows, and faults that end before they are healed. */
 import t from 'tap'
 import { openImageStore } from '../../../src/index.js'
-import { loopObstacle } from '../../../src/kernel/drivers/loop-support.js'
+import { loopObstacle } from '../../../src/machine/loop-support.js'
 import { startCluster, until } from '../../support/cluster.js'
 import { eventually, nodePortService } from '../../support/network-cluster.js'
 import { programsOf } from '../../support/troupe.js'

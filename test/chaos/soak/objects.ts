@@ -18,7 +18,7 @@ import { type Client, createClient } from '../../../src/client/client.js'
 import { type ApiObject, type ResourceType, resourceType } from '../../../src/client/resources.js'
 import { isExpired, reasonOf } from '../../../src/client/status-error.js'
 import type { Transport } from '../../../src/client/transport.js'
-import { createSystemClock } from '../../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../../src/nodejs/system-clock.js'
 
 const userAgent = 'soak-observer'
 

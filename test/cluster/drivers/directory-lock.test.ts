@@ -8,7 +8,7 @@ import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { isLocked } from '../../../src/cluster/drivers/directory-lock.js'
 import { pidScope, startOf } from '../../../src/cluster/drivers/process-identity.js'
-import { findTool } from '../../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../../src/machine/host-tools.js'
 import { isWindows, noLinks, noSpecialFiles } from '../../support/platform.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-lock-'))

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { findTool } from '../../../src/kernel/drivers/host-tools.js'
+import { findTool } from '../../../src/machine/host-tools.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
 import { troupe } from '../../support/troupe.js'
 

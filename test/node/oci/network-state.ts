@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
-import { toolPath } from '../../../src/kernel/drivers/host-tools.js'
+import { toolPath } from '../../../src/machine/host-tools.js'
 import { familyOf } from '../../support/troupe.js'
 
 const timeoutMs = 60_000

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } fro
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { removeTree } from '../../../src/kernel/drivers/user-namespace.js'
+import { removeTree } from '../../../src/machine/user-namespace.js'
 import { programFile } from '../../../src/node/runtime/drivers/oci/programs.js'
 import { until } from '../../support/cluster.js'
 import { familyOf, survivors } from '../../support/troupe.js'

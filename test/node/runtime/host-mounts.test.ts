@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { removeTree } from '../../../src/kernel/drivers/user-namespace.js'
+import { removeTree } from '../../../src/machine/user-namespace.js'
 import { startProcess } from '../../../src/node/runtime/drivers/process/container-process.js'
 import { probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
 import { prepareRootfs } from '../../../src/node/runtime/drivers/process/rootfs.js'

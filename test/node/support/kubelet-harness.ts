@@ -12,7 +12,7 @@ import type { Instance } from '../../../src/kernel/behaviour.js'
 import type { Context } from '../../../src/kernel/context.js'
 import type { Protocol } from '../../../src/kernel/protocol.js'
 import type { Stream } from '../../../src/kernel/stream.js'
-import { createSystemClock } from '../../../src/kernel/thread/platform.js'
+import { createSystemClock } from '../../../src/nodejs/system-clock.js'
 import type { MemoryApi } from '../../support/memory-api.js'
 import { until as poll } from '../../support/until.js'
 

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { parseManifestText } from '../../../src/client/manifest-text.js'
-import { nextTurn } from '../../../src/kernel/thread/platform.js'
+import { nextTurn } from '../../../src/nodejs/event-loop.js'
 import { runManifestCheck } from '../../../src/sim/manifests/check.js'
 import { executeRun } from '../../../src/sim/run.js'
 

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
-import { makeDirectory } from '../../../kernel/drivers/make-directory.js'
-import { replaceFile } from '../../../kernel/drivers/replace-file.js'
+import { makeDirectory } from '../../../machine/make-directory.js'
+import { replaceFile } from '../../../machine/replace-file.js'
 
 /** Throws code 'FileUnusable', details {path}. */
 export const readArgumentFile = (flag: string, path: string): string => readTextFile(path, { role: flag })

@@ -1,5 +1,5 @@
 /** Checks the names and types of createCluster()'s options. resolveOptions() checks their ranges. */
-import { checkTypes } from '../../../kernel/thread/check-options.js'
+import { checkTypes } from '../../../nodejs/check-options.js'
 import { type ClusterOptions, clusterOptions } from '../cluster-options.js'
 import { schemasOf } from '../option-table.js'
 

@@ -1,6 +1,6 @@
 /** Sends pod faults and node power-offs to the oci runtime server. */
 
-import { postRequest } from '../../../kernel/drivers/socket-request.js'
+import { postRequest } from '../../../machine/socket-request.js'
 import type { FaultRequests, FaultResponses } from '../../../node/faults/protocol.js'
 import type { NetworkRequests } from '../../../node/network/protocol.js'
 

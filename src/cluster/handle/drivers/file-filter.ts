@@ -1,6 +1,6 @@
 /** Lets a reader of manifests take a repository that also has other files. */
 import { isAbsolute, relative, resolve, sep } from 'node:path'
-import { matchesGlob } from '../../../kernel/faults.js'
+import { matchesGlob } from '../../../base/glob.js'
 
 export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'unused' | 'inflated' | 'ksops'
 

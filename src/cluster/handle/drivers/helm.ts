@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { apiVersionOf } from '../../../api/meta/object.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { kubernetesVersions, minorOf } from '../../../base/kubernetes-version.js'
-import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
+import { isNotInstalled } from '../../../machine/host-tools.js'
 import type { Unstructured } from '../kinds.js'
 
 const outputMiBMax = 64

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import { isNotInstalled } from '../../../kernel/drivers/host-tools.js'
+import { isNotInstalled } from '../../../machine/host-tools.js'
 
 export const kustomizationNames: readonly string[] = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 

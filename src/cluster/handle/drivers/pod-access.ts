@@ -7,7 +7,7 @@ import { CodedError, messageOf } from '../../../base/errors.js'
 import { type PodAccess, type ProgramOptions, type ServiceRequest, userAgent } from '../../../chaos/fault-target.js'
 import { unavailable } from '../../../chaos/in-cluster.js'
 import type { Context } from '../../../kernel/context.js'
-import { openTunnel } from '../../../kernel/drivers/socket-request.js'
+import { openTunnel } from '../../../machine/socket-request.js'
 import type { KubeletProtocol } from '../../../node/kubelet/protocol.js'
 import type { DialTarget } from '../../../node/network/protocol.js'
 

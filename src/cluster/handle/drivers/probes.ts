@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { ProgramOptions } from '../../../chaos/fault-target.js'
-import { spawnCommand, spawnProblem } from '../../../kernel/drivers/spawn-command.js'
+import { spawnCommand, spawnProblem } from '../../../machine/spawn-command.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
   const response = await fetch(url, { signal, redirect: 'manual' }).catch((error: Error) => {

@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
-import { replaceFile } from '../../../kernel/drivers/replace-file.js'
+import { replaceFile } from '../../../machine/replace-file.js'
 import { type KeyPair, type Profile, reissue } from '../../pki/drivers/pki.js'
 import type { ClusterPki } from '../../pki/pki.js'
 

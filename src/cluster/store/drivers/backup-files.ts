@@ -2,8 +2,8 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import { makeDirectory } from '../../../kernel/drivers/make-directory.js'
-import { replaceFile } from '../../../kernel/drivers/replace-file.js'
+import { makeDirectory } from '../../../machine/make-directory.js'
+import { replaceFile } from '../../../machine/replace-file.js'
 
 /** Writes the file with mode 0600 and returns its size. Throws code 'FileUnusable', or the error of `chunks`. */
 export async function writeSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {

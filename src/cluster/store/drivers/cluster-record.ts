@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/clock.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { openLink } from '../../../etcd/drivers/client.js'
-import { createSystemClock } from '../../../kernel/thread/platform.js'
+import { createSystemClock } from '../../../nodejs/system-clock.js'
 import type { ClusterEnvironment } from '../../topology/topology.js'
 
 /** A control-plane host, identified by its data directory. */

@@ -1,7 +1,7 @@
 /** Runs programs in the network namespace of a command. Without root, they are root of its user namespace. */
 import { type ChildProcess, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { findTool } from '../../../kernel/drivers/host-tools.js'
+import { findTool } from '../../../machine/host-tools.js'
 
 const packages = { unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', ip: 'iproute2', nft: 'nftables' }
 

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { pnpFlags } from '../../../base/node-flags.js'
-import { toolPath } from '../../../kernel/drivers/host-tools.js'
+import { toolPath } from '../../../machine/host-tools.js'
 import type { RelayRequest, RelayResponse } from './packet-relay-main.js'
 
 const heartbeatMs = 2_000

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, realpath, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { removeTree } from '../../../kernel/drivers/user-namespace.js'
+import { removeTree } from '../../../machine/user-namespace.js'
 import { prepareHostPath } from '../../runtime/drivers/host-path.js'
 import { locateNodePath } from '../../runtime/drivers/node-files.js'
 import type { VolumeFile, Volumes } from '../volumes.js'

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { openTunnel, postRequest, sendRequest } from '../../../kernel/drivers/socket-request.js'
+import { openTunnel, postRequest, sendRequest } from '../../../machine/socket-request.js'
 import type { DialTarget, NetworkClient } from '../protocol.js'
 
 const reconnectMs = 100

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { messageOf } from '../../../base/errors.js'
-import { toolPath } from '../../../kernel/drivers/host-tools.js'
+import { toolPath } from '../../../machine/host-tools.js'
 import { type NftTable, tableUpdate } from '../nftables.js'
 
 /** Only for clusters that span hosts. */

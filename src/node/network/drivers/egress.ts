@@ -8,7 +8,7 @@ import { accessSync, constants } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { timedOut } from '../../../base/trial-timeout.js'
-import { findTool, isNotInstalled, toolPath } from '../../../kernel/drivers/host-tools.js'
+import { findTool, isNotInstalled, toolPath } from '../../../machine/host-tools.js'
 import { ip } from './commands.js'
 
 export const uplink = 'uplink'

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { open } from 'node:fs/promises'
 import { messageOf } from '../../../base/errors.js'
-import { findTool } from '../../../kernel/drivers/host-tools.js'
+import { findTool } from '../../../machine/host-tools.js'
 import { runTool } from './mount-points.js'
 
 const blankBytes = 2 ** 20

@@ -1,8 +1,8 @@
 /** The machine as Node.status describes it. */
 import { existsSync, readFileSync, statfsSync } from 'node:fs'
 import { arch, availableParallelism, platform, release, totalmem } from 'node:os'
-import { availableMemory } from '../../../kernel/drivers/available-memory.js'
-import { isInUserNamespace } from '../../../kernel/drivers/in-user-namespace.js'
+import { availableMemory } from '../../../machine/available-memory.js'
+import { isInUserNamespace } from '../../../machine/in-user-namespace.js'
 
 /** The fields of RuntimeInfo that do not depend on the runtime. `directory` is on the file system that holds containers. */
 export function describeMachine(directory: string) {

@@ -1,6 +1,6 @@
 /** A control group's counters, mapped as cAdvisor maps them (container/libcontainer/handler.go). */
 import { join } from 'node:path'
-import { readMounts } from '../../../kernel/drivers/mounts.js'
+import { readMounts } from '../../../machine/mounts.js'
 import type { Counters, DiskCounters } from '../measurements.js'
 import { membersOf } from './cgroups.js'
 import { numberIn, readText, scaled, tickSeconds } from './kernel-files.js'

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { readMounts } from '../../../kernel/drivers/mounts.js'
+import { readMounts } from '../../../machine/mounts.js'
 import type { MemoryOptions } from '../runtime.js'
 
 /** Reports whether an absolute path is the directory itself or lies below it. */

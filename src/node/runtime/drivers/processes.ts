@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import type { Readable, Writable } from 'node:stream'
-import { listParents, needsPs } from '../../../kernel/drivers/process-table.js'
+import { listParents, needsPs } from '../../../machine/process-table.js'
 
 export interface ContainerProcess {
   readonly stdin: Writable | undefined

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { findByEnvironment, needsPs } from '../../../kernel/drivers/process-table.js'
+import { findByEnvironment, needsPs } from '../../../machine/process-table.js'
 
 /** The environment variable that every container process has, with the value `<cluster>/<container id>`. */
 export const markerVariable = 'TROUPE_CONTAINER'

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '../../../../base/errors.js'
-import { readMounts } from '../../../../kernel/drivers/mounts.js'
+import { readMounts } from '../../../../machine/mounts.js'
 import { configureParentGroup, findHierarchy, type PodLimits } from '../cgroups.js'
 import { removeGroup } from '../stragglers.js'
 import type { CriInfo } from './info.js'

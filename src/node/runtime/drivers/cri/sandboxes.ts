@@ -3,7 +3,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
-import { writeAtomically } from '../../../../kernel/drivers/atomic-write.js'
+import { writeAtomically } from '../../../../machine/atomic-write.js'
 import type { ContainerResources, Sandbox, SandboxConfig } from '../../runtime.js'
 import { removeWithMounts, unmountBelow } from '../mount-points.js'
 import { type CriConnection, ignoreNotFound } from './connection.js'

@@ -1,7 +1,7 @@
 /** AppArmor profiles for containers that ask for one. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findTool } from '../../../../kernel/drivers/host-tools.js'
+import { findTool } from '../../../../machine/host-tools.js'
 import type { ContainerSecurity } from '../../runtime.js'
 import { runTool } from '../mount-points.js'
 import { attempt } from '../processes.js'

@@ -4,8 +4,8 @@
  */
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { findTool } from '../../../../kernel/drivers/host-tools.js'
-import { type HostMount, readMounts } from '../../../../kernel/drivers/mounts.js'
+import { findTool } from '../../../../machine/host-tools.js'
+import { type HostMount, readMounts } from '../../../../machine/mounts.js'
 import type { ContainerConfig, Mount } from '../../runtime.js'
 import type { ContainerGroup } from '../cgroups.js'
 import { isWithin } from '../mount-points.js'

@@ -9,7 +9,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { timedOut, trialTimeoutMs } from '../../../../base/trial-timeout.js'
-import { isExecutable } from '../../../../kernel/drivers/host-tools.js'
+import { isExecutable } from '../../../../machine/host-tools.js'
 import type { ImageHost } from '../../images.js'
 
 export interface Level {

@@ -4,7 +4,7 @@
  */
 import { chmodSync, chownSync, copyFileSync, mkdirSync, type Stats, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { type HostMount, readMounts } from '../../../../kernel/drivers/mounts.js'
+import { type HostMount, readMounts } from '../../../../machine/mounts.js'
 import { isWithin } from '../mount-points.js'
 
 export type AddMount = (source: string, target: string, type: string, flags: string) => void

@@ -1,6 +1,6 @@
 /** Runs a short command to find out what this machine can do. */
 import type { ChildProcess } from 'node:child_process'
-import { timedOut, trialTimeoutMs } from '../../base/trial-timeout.js'
+import { timedOut, trialTimeoutMs } from '../base/trial-timeout.js'
 
 export interface TrialResult {
   readonly output: string

@@ -4,9 +4,9 @@
  */
 
 import { Piscina } from 'piscina'
-import { CodedError, fromWire, type WireError } from '../../base/errors.js'
-import { pnpFlags } from '../../base/node-flags.js'
-import { requireNode } from '../../base/require-node.js'
+import { CodedError, fromWire, type WireError } from '../base/errors.js'
+import { pnpFlags } from '../base/node-flags.js'
+import { requireNode } from '../base/require-node.js'
 import { reserveStdioListeners } from './stdio-listeners.js'
 
 /** A job's return value. Expected failures are returned as coded errors, and bugs are thrown. */

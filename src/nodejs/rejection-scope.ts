@@ -1,61 +1,7 @@
-/** The real clock, random seeds and event loop scheduling. Code that needs the machine's time or randomness gets it here. */
+/** Attributes unhandled rejections, real timers and I/O to the user's code that caused them. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
-import { randomBytes } from 'node:crypto'
-import { watchAmbient } from '../../base/ambient-watch.js'
-import type { Clock } from '../../base/clock.js'
-
-/** Node's longest timer delay, about 24 days. Longer delays are treated as "never" and clamped. */
-const timerMsMax = 2 ** 31 - 1
-
-/** Returns the real clock. With `unref`, its timers do not keep the process alive. */
-export function createSystemClock({ unref = false }: { readonly unref?: boolean } = {}): Clock {
-  return {
-    now: () => Date.now(),
-    monotonic: () => performance.now(),
-    after(delayMs, run) {
-      const timer = setTimeout(run, Math.min(delayMs, timerMsMax))
-      if (unref) timer.unref()
-      return { cancel: () => clearTimeout(timer) }
-    },
-    every(periodMs, run) {
-      const timer = setInterval(run, periodMs)
-      if (unref) timer.unref()
-      return { cancel: () => clearInterval(timer) }
-    },
-  }
-}
-
-/** Returns a cryptographically random seed. */
-export function randomSeed(): string {
-  return randomBytes(16).toString('hex')
-}
-
-/** Runs `run` in a later event loop iteration, after pending I/O. */
-export function defer(run: () => void): void {
-  setImmediate(run)
-}
-
-/** The number of setImmediate() callbacks that are scheduled in one batch. */
-const turnsAhead = 64
-let waiting: (() => void)[] = []
-let scheduled = 0
-
-function turn(): void {
-  scheduled--
-  const due = waiting
-  waiting = []
-  for (const run of due) run()
-}
-
-/**
- * Calls `run` once the microtask queue has drained. Node drains it between any two setImmediate() callbacks, so these are scheduled in
- * batches: a full event loop iteration for each would cost three times as much.
- */
-export function nextTurn(run: () => void): void {
-  waiting.push(run)
-  if (scheduled > 0) return
-  for (; scheduled < turnsAhead; scheduled++) setImmediate(turn)
-}
+import { watchAmbient } from '../base/ambient-watch.js'
+import { defer } from './event-loop.js'
 
 const scope = new AsyncLocalStorage<{
   readonly handle: (error: unknown) => void
@@ -116,6 +62,3 @@ export function rejectionScope(
   const store = { handle, onTimer, onAmbient }
   return (run) => scope.run(store, run)
 }
-
-/** Enough for every actor of a default cluster. With a thousand nodes, a whole vector clock would outweigh most messages. */
-export const unrecordedSlots = 64

@@ -1,8 +1,8 @@
 /** Checks the options of library calls at run time, because JavaScript callers have no compiler. */
-import { CodedError } from '../../base/errors.js'
-import { nearest } from '../../base/nearest.js'
-import { isRecord } from '../../base/records.js'
-import { formatPath, object, type Path, type Problem, parse, type Schema } from '../../base/schema.js'
+import { CodedError } from '../base/errors.js'
+import { nearest } from '../base/nearest.js'
+import { isRecord } from '../base/records.js'
+import { formatPath, object, type Path, type Problem, parse, type Schema } from '../base/schema.js'
 
 /** A schema for every option in `Options`. The compiler reports an option that has none. */
 export type OptionSchemas<Options> = Readonly<Record<keyof Options, Schema<unknown>>>

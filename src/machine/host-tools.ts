@@ -2,7 +2,7 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, delimiter, isAbsolute, join } from 'node:path'
-import { messageOf } from '../../base/errors.js'
+import { messageOf } from '../base/errors.js'
 
 /** Undefined for a user who has neither $HOME nor a passwd entry. */
 export function homeDirectory(): string | undefined {

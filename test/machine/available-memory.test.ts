@@ -1,5 +1,5 @@
 import t from 'tap'
-import { reclaimableBytes } from '../../src/kernel/drivers/available-memory.js'
+import { reclaimableBytes } from '../../src/machine/available-memory.js'
 
 t.test("macOS's inactive and purgeable pages are available", async (t) => {
   const pages = { free: 1, active: 20, inactive: 300, 'wired down': 4_000, purgeable: 50_000, purged: 600_000 }

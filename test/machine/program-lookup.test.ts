@@ -8,7 +8,7 @@ import { checkKubectl } from '../../src/cli/doctor/kubectl.js'
 import { buildKustomization } from '../../src/cluster/handle/drivers/kustomize.js'
 import { renderChart } from '../../src/hunt/drivers/operator/helm.js'
 import { startProcess } from '../../src/hunt/drivers/process.js'
-import { spawnCommand } from '../../src/kernel/drivers/spawn-command.js'
+import { spawnCommand } from '../../src/machine/spawn-command.js'
 
 // Root may search any folder.
 if (process.getuid?.() === 0) process.setuid(65_534)

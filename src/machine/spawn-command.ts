@@ -1,8 +1,8 @@
 /** Runs a user's command without a shell. On Windows, commands such as npm are batch files, which only cmd.exe can run. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { CodedError } from '../../base/errors.js'
-import { cmdShell } from '../../base/shell.js'
+import { CodedError } from '../base/errors.js'
+import { cmdShell } from '../base/shell.js'
 import { isFile, spawnProblem } from './host-tools.js'
 
 export { isNotInstalled, spawnProblem } from './host-tools.js'

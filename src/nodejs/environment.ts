@@ -1,6 +1,6 @@
 /** Recognizes a bundle and a test runner's imitation of a browser. Troupe would fail in either with an error that names neither. */
-import { CodedError } from '../../base/errors.js'
-import { requireNode } from '../../base/require-node.js'
+import { CodedError } from '../base/errors.js'
+import { requireNode } from '../base/require-node.js'
 
 declare const __webpack_require__: unknown
 
@@ -26,7 +26,7 @@ export const browserError = (): CodedError =>
 /** Where this code expects one of the package's files. Undefined in a CommonJS bundle, in which a module has no URL. */
 export function packageFile(): URL | undefined {
   try {
-    return new URL('./bundle-entry.cjs', import.meta.url)
+    return new URL('../kernel/thread/bundle-entry.cjs', import.meta.url)
   } catch {
     return undefined
   }

@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import Module from 'node:module'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import { resolve } from './resolve-hook.js'
 
 let isHookRegistered = false

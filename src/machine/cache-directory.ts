@@ -1,6 +1,6 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { CodedError } from '../../base/errors.js'
+import { CodedError } from '../base/errors.js'
 
 /** $XDG_CACHE_HOME/troupe/NAME, else ~/.cache/troupe/NAME. Throws 'DataDirUnusable' for a user without a home directory. */
 export function cacheDirectory(name: string): string {
