@@ -10,7 +10,7 @@ import { runProgram } from './child.js'
 import { report } from './report.js'
 
 /** The share of reads. It is small where a read returns everything, so that the history stays within its size limit. */
-const reads = { appends: 0.0004, 'puts and appends': 0.3, set: 0.0004, counter: 0.3, 'mixed counter': 0.3, queue: 0.45 }
+const reads = { register: 0.3, appends: 0.0004, 'puts and appends': 0.3, set: 0.0004, counter: 0.3, 'mixed counter': 0.3, queue: 0.45 }
 
 function write(name: string, path: string): void {
   const events = generate(workloads[name], 1, { operations: 100_000, workers: 20, reads: reads[name], unknown: 0.05 })

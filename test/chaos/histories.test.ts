@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { reportHistoryHtml } from '../../src/chaos/report/html.js'
 import { HistoryReader } from '../../src/checks/histories/history-reader.js'
+import { checkLimits } from '../../src/checks/histories/limits.js'
 import { checkLinearizable } from '../../src/checks/invariants/linearizable.js'
 import { registerModel } from '../../src/checks/invariants/models/register.js'
 import { anomalyLines } from '../../src/checks/report/history.js'
@@ -39,8 +40,8 @@ t.test('outcomes', async (t) => {
     ['register', [...op('write', 1), ...op('read', null, 'ok', { key: 'b' })], 'inconclusive', /no successful read followed/],
     ['register', [...op('write', 1), ...op('read', 1), 'panic'], 'inconclusive', /line 5 is not a JSON object/],
     ['register', [...op('write', 1), ...op('read', 2), 'panic'], 'failed', /read → 2 in line 4; the register holds 1/],
-    ['register', [...op('write', 1), ...op('read', '1')], 'failed'],
-    ['register', [...op('write', 1), ...op('write', 2, 'fail'), ...op('read', 2)], 'failed'],
+    ['register', [...op('write', 1), ...op('read', '1')], 'failed', /read → "1"/],
+    ['register', [...op('write', 1), ...op('write', 2, 'fail'), ...op('read', 2)], 'failed', /read → 2/],
     ['register', [...op('write', 1), ...op('write', 2, 'info'), ...op('read', 1), ...op('read', 2)], 'passed'],
     ['register', [...op('cas', [null, 'a']), ...op('cas', ['b', 'c'])], 'failed', /cas \["b","c"\]/],
     ['register', [...op('write', 1), { process: 'nemesis', type: 'info' }, '', ...op('read', 1)], 'passed'],
@@ -49,14 +50,16 @@ t.test('outcomes', async (t) => {
     ['set', [...op('add', 1), ...op('read', [1, 2])], 'failed', /not added: 2/],
     ['set', [...op('add', 1), ...op('read', [1, 1])], 'failed', /twice/],
     ['counter', [...op('add', 1), ...op('add', 1, 'info'), ...op('read', 2), ...op('read', 1)], 'failed', /the counter is at 2/],
-    ['counter', [...op('add', 1), ...op('add', 1, 'info'), ...op('read', 3)], 'failed'],
-    ['counter', [...op('add', 1), ...op('read', 2), ...op('add', 1, 'info')], 'failed'],
-  ])
-    t.match(await check(model, events), { outcome, reasons }, JSON.stringify(events))
+    ['counter', [...op('add', 1), ...op('add', 1, 'info'), ...op('read', 3)], 'failed', /at 2 or less/],
+    ['counter', [...op('add', 1), ...op('read', 2), ...op('add', 1, 'info')], 'failed', /at 1 or less/],
+  ]) {
+    const result = await check(model, events)
+    t.matchOnly([result.outcome, result.reasons], [outcome, reasons], JSON.stringify(events))
+  }
 })
 
 t.test('a search that ends early is not a pass', async (t) => {
-  const events = generate(workloads.register, 1, { operations: 10_000, unknown: 0 })
+  const events = generate(workloads['register with repeats'], 1, { operations: 10_000, unknown: 0 })
   t.match(await check('register', events, { stepsMax: 100 }), { outcome: 'inconclusive', reasons: [/limit of 100 steps/] })
   t.match(await check('register', events, { pause: async () => false }), { outcome: 'inconclusive', reasons: [/cancelled/] })
   const writes = Array.from({ length: 10_000 }, (_, i) => ({
@@ -91,6 +94,17 @@ t.test('a malformed line is named', async (t) => {
   const split = new HistoryReader('register')
   for (const character of `${JSON.stringify(invoke)}\r\n${JSON.stringify(ok)}\n`) split.write(character)
   t.match(split, { problem: undefined, operations: [{ outcome: 'ok', call: 1, return: 2 }] })
+})
+
+t.test('the limits of a saved history are checked without parsing it, and marks do not count', async (t) => {
+  const reader = new HistoryReader('set')
+  reader.mark({ f: 'end' })
+  const full = `${'not JSON\n'.repeat(400_000)}${reader.lines[0]}\n`
+  t.equal(checkLimits(full), undefined)
+  t.equal(checkLimits(`${full}{"process":"nemesis","key":"troupe"}`), 'line 400002 exceeds the limit of 400000 lines for a history')
+  const longest = 'x'.repeat(16 * 2 ** 20)
+  t.equal(checkLimits(`${longest}\n${longest}\nx`), 'line 3 exceeds the limit of 32 MiB for a history')
+  t.equal(checkLimits(`${longest}x`), 'line 1 is longer than 16 MiB')
 })
 
 t.test("the reports show the operations, and a client's text stays text", async (t) => {

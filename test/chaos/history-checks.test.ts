@@ -1,8 +1,9 @@
 /** The models' own checks, against a search without shortcuts, and the export of transactions. HISTORY_SEEDS sets the number of seeds. */
 import t from 'tap'
 import { historyFiles } from '../../src/checks/histories/elle.js'
+import { asKeyValue, asRegister } from '../../src/checks/histories/translate.js'
 import { checkLinearizable } from '../../src/checks/invariants/linearizable.js'
-import { check, copyOf, generate, op, read, specifications, workloads } from './history-support.js'
+import { check, copyOf, generate, mismatch, op, read, specifications, workloads } from './history-support.js'
 
 t.setTimeout(300_000)
 const seeds = Number(process.env['HISTORY_SEEDS'] ?? 100)
@@ -15,7 +16,7 @@ function isLinearizable(model, events) {
   const spec = {
     initial,
     apply: (state, { f, value }) => (([state, output]) => ({ state, output }))(apply(copyOf(state), f, value)),
-    accepts: (expected, seen) => seen === undefined || expected === seen || key(expected) === key(seen ?? initial),
+    accepts: (expected, seen) => (seen === undefined ? expected !== mismatch : expected === seen || key(expected) === key(seen ?? initial)),
     changesNothing: () => false,
     key,
   }
@@ -40,11 +41,20 @@ t.test('no check fails a linearizable history, or calls another one linearizable
   }
 })
 
-t.test('long histories with many unknown outcomes are decided, and only a register needs the search', async (t) => {
-  for (const name of ['register', 'appends', 'repeated appends', 'puts and appends', 'set', 'counter', 'mixed counter', 'queue']) {
-    const [workers, options] = name === 'register' ? [3, {}] : [20, { stepsMax: 1 }]
+t.test('long histories with many unknown outcomes are decided without the search', async (t) => {
+  for (const name of [
+    'register',
+    'register with cas',
+    'appends',
+    'repeated appends',
+    'puts and appends',
+    'set',
+    'counter',
+    'mixed counter',
+    'queue',
+  ]) {
     const run = (wrong) =>
-      check(workloads[name].model, generate(workloads[name], 1, { operations: 1_000, workers, reads: 0.1, wrong }), options)
+      check(workloads[name].model, generate(workloads[name], 1, { operations: 1_000, workers: 20, reads: 0.1, wrong }), { stepsMax: 1 })
     const good = await run(0)
     t.same([good.outcome, claimsLinearizability(good), (await run(0.2)).outcome], ['passed', name !== 'mixed counter', 'failed'], name)
   }
@@ -80,6 +90,29 @@ t.test('an anomaly is named, and only a write that the last read lacks is lost',
     t.match(result, { outcome: 'failed', reasons: [reason] }, `${model}: ${reason}`)
     t.same(result.loss, loss)
     t.equal((await check(model, events.flat(), { stepsMax: 0 })).outcome, 'failed', 'without the search')
+  }
+})
+
+t.test('a register with unique values has its anomaly named without the search', async (t) => {
+  for (const [events, reason] of [
+    [[each('write', 1, 2), each('read', 1, 2)], /reordered/],
+    [[op('write', 1), op('cas', [1, 2]), op('cas', [1, 3])], /line 6 replaced 1, which the cas in line 4 also replaced/],
+    [[op('write', 1), op('cas', [1, 2], 'info'), op('cas', [1, 3]), op('read', 2)], /which the cas in line 3 also replaced/],
+    [[op('write', 1), op('read', '1')], /found "1", which the register never held/],
+    [[op('cas', [1, 2], 'info'), op('cas', [2, 1], 'info'), op('read', 1)], /found 1, which the register never held/],
+  ])
+    t.match(await check('register', events.flat(), { stepsMax: 0 }), { outcome: 'failed', reasons: [reason] }, `${reason}`)
+})
+
+t.test("the search's memory for a step does not grow with the history", async (t) => {
+  const operations = 20_000
+  const neverValid = op('cas', ['absent', 1], 'info')
+  for (const [model, translate, events] of [
+    ['register', asRegister, [neverValid, ...Array(operations).fill(op('write', 1)), op('read', 1)]],
+    ['key-value', asKeyValue, [...Array(operations).fill(op('append', 'a')), op('get', 'a'.repeat(operations))]],
+  ]) {
+    const translation = translate(read(model, events.flat()).operations)
+    t.equal(checkLinearizable(translation.model, translation.operations, { bytesMax: operations * 500 }).verdict, 'ok', model)
   }
 })
 

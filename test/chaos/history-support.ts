@@ -12,9 +12,19 @@ export function read(model, events) {
 export const check = (model, events, options?) => checkHistory(read(model, events), options)
 export const op = (f, value, type = 'ok', more = {}) => ['invoke', type].map((type) => ({ process: 0, type, f, value, ...more }))
 
+/** The result of a `cas` that found another value. */
+export const mismatch = Symbol('mismatch')
+
 /** Sequential specifications. `apply` returns [state, result], and may change a list or set in place. */
 export const specifications = {
-  register: { initial: null, read: 'read', apply: (state, f, value) => (f === 'read' ? [state, state] : [value, null]) },
+  register: {
+    initial: null,
+    read: 'read',
+    apply(state, f, value) {
+      if (f === 'cas') return state === value[0] ? [value[1], null] : [state, mismatch]
+      return f === 'read' ? [state, state] : [value, null]
+    },
+  },
   'key-value': {
     initial: '',
     read: 'get',
@@ -43,6 +53,7 @@ const putOrAppend = (random) => (random.chance(0.3) ? 'put' : 'append')
 /** `write` returns [f, value] for operation number n. */
 export const workloads = {
   register: { model: 'register', write: (n) => ['write', n] },
+  'register with cas': { model: 'register', write: (n, random, state) => (random.chance(0.6) ? ['cas', [state, n]] : ['write', n]) },
   'register with repeats': { model: 'register', write: (n) => ['write', n % 3] },
   appends: { model: 'key-value', write: (n) => ['append', `,${n}`] },
   'repeated appends': { model: 'key-value', write: (_, random) => ['append', random.pick(['a', 'b', 'b', ''])] },
@@ -85,13 +96,14 @@ export function generate({ model, write }, seed, { operations, workers = 3, read
     const pending = open.get(process)
     if (!pending) {
       if (n === operations) continue
-      const [f, value] = random.chance(reads) ? [read, null] : write(n, random)
+      const [f, value] = random.chance(reads) ? [read, null] : write(n, random, state)
       open.set(process, { event: { process, f, value }, type: random.chance(unknown) ? random.pick(['info', 'info', 'fail']) : 'ok' })
       events.push({ process, f, value, type: 'invoke' })
       n++
     } else if (!('result' in pending)) pending.result = serve(pending)
     else {
-      events.push({ ...pending.event, type: pending.type, value: pending.result })
+      const type = pending.type === 'ok' && pending.result === mismatch ? 'fail' : pending.type
+      events.push({ ...pending.event, type, value: pending.result })
       open.delete(process)
     }
   }

@@ -24,7 +24,7 @@ import type { ChaosEvent, ClientResult } from '../result.js'
 import { RecoveryWait } from './recovery-wait.js'
 
 const pollMs = 20
-/** Each of these polls reads the whole history. */
+/** The wait for recovery polls less often, because each poll reads the whole history. */
 const recoveryPollMs = 250
 const stderrMax = 2_000
 
@@ -34,8 +34,9 @@ export class ClientRunner {
   readonly #history: HistoryReader
   readonly #closeStdin = new AbortController()
   readonly #kill = new AbortController()
+  /** The ids of the active faults that will need a `stop` mark. */
   readonly #lasting = new Set<string>()
-  /** Its pod and that pod's node, as a fault names its targets. */
+  /** The client's pod and that pod's node, as a fault names its targets. */
   #hosts: readonly (string | undefined)[] = []
   /** The step that killed one of them. */
   #killedBy: string | undefined
@@ -55,11 +56,13 @@ export class ClientRunner {
     this.#state = 'running'
     void this.#run()
     const { operations, model } = this.#history
-    if (!(await this.#waitFor(() => operations.some((one) => isOk(one) && !isRead(model, one.input)))))
+    const hasWritten = (): boolean => operations.some((one) => isOk(one) && !isRead(model, one.input))
+    if (!(await this.#waitFor(hasWritten)))
       this.#giveUp(`had no successful ${operations.some(isOk) ? 'write' : 'operation'} within ${this.#timeout()}, before any fault`)
     return this.#state === 'running' && !this.#kill.signal.aborted
   }
 
+  /** Marks the run's faults and phases in the history. */
   observe(event: ChaosEvent): void {
     if (event.type === 'injected' && event.actors.length > 0) {
       const { id, step, fault, actors } = event
@@ -86,13 +89,13 @@ export class ClientRunner {
     return works && this.#state === 'running' && !this.#kill.signal.aborted
   }
 
-  /** For the observation period. */
+  /** Returns the number of the client's errors, which the observation period watches for changes. */
   signs(): Signs {
     const errors = this.#history.operations.filter((one) => one.end !== undefined && !isOk(one) && !isRejectedCas(one))
     return [[`an error of client "${this.#client.name}"`, String(errors.length)]]
   }
 
-  /** Its operations, timed by the arrival of their lines. */
+  /** Returns the client's operations as samples for the report, timed by the arrival of their lines. */
   source(): Source {
     const history = this.#history
     const settled = history.marked('settled')?.line ?? 0
@@ -111,7 +114,8 @@ export class ClientRunner {
     if (this.#state === 'new') return undefined
     const { cluster, findings, signal } = this.#context
     this.#closeStdin.abort()
-    if (!(await this.#waitFor(() => false))) this.#giveUp(`did not exit within ${this.#timeout()} after its stdin was closed`)
+    const hasEnded = await this.#waitFor(() => this.#state === 'ended')
+    if (!hasEnded) this.#giveUp(`did not exit within ${this.#timeout()} after its stdin was closed`)
     const pause = (): Promise<boolean> => sleep(cluster.clock, 0).then(() => !signal.aborted)
     const cause = this.#killedBy ? ` (step "${this.#killedBy}" hit the client's own pod)` : ''
     this.#history.mark({ f: 'end', value: this.#problem ? this.#problem + cause : this.#history.problem })

@@ -16,7 +16,7 @@ import type { ClusterMonitor } from '../live-checks.js'
 import type { PlanClient } from '../plan/plan.js'
 
 const writesSampled = 12
-/** Controllers may respond to each of a client's writes, as with a new status. */
+/** An object is excused if clients made this share of its writes. Controllers may respond to each of them, as with a new status. */
 const clientShareMin = 1 / 3
 
 /** Takes the objects that the clients wrote out of the monitor's violations. `sources` are in the order of `clients`. */
@@ -28,7 +28,9 @@ export async function excuseOwnWrites(
 ): Promise<void> {
   const writesOf = (at: number): number => sources[at]?.samples.filter(({ kind }) => kind === 'write').length ?? 0
   const writers = clients.filter((_, at) => writesOf(at) > 0)
-  if (clients.reduce((sum, _, at) => sum + writesOf(at), 0) < defaultBounds.writesPerMinuteMax * clientShareMin) return
+  const clientWrites = clients.reduce((sum, _, at) => sum + writesOf(at), 0)
+  const couldCauseHotLoop = clientWrites >= defaultBounds.writesPerMinuteMax * clientShareMin
+  if (!couldCauseHotLoop) return
   const examined = new Set<string | undefined>()
   // The clients are still running, so more objects can reach the limit in the meantime.
   const next = (): Violation | undefined =>
@@ -52,7 +54,10 @@ export async function excuseOwnWrites(
   }
 }
 
-/** A client in a pod has that pod's service account. One on the host can be any user but a service account, node or component. */
+/**
+ * Returns a test of whether a user name is this client's. A client in a pod has that pod's service account. One on the host can be any user
+ * but a service account, node or component.
+ */
 async function identityOf(cluster: FaultTarget, { pod }: PlanClient): Promise<(user: string) => boolean> {
   if (!pod) return (user) => !user.startsWith('system:')
   const host = await findPod(cluster, pod).catch(() => undefined)

@@ -3,14 +3,14 @@ import type { HistoryReader } from '../../checks/histories/history-reader.js'
 import { isRead } from '../../checks/histories/signatures.js'
 import { exposedKeys, lastFailures, type Stream, streamsOf, succeededAfter } from '../../checks/histories/streams.js'
 
-/** A stream has been given up once it is silent for this many times the longest pause of any stream. */
-const pauses = 3
+/** The client has abandoned a stream that is silent for this many times the longest pause of any stream, and at least `silenceMsMin`. */
+const silenceFactor = 3
 const silenceMsMin = 2_000
 
 export class RecoveryWait {
   readonly #history: HistoryReader
   readonly #line: number
-  /** Reads often stop while writes fail, so silence counts only from this line. */
+  /** The last line at which the client was seen failing. Reads often stop while writes fail, so silence counts only from there. */
   #failingUntil: number
 
   /** `line` marks the cluster's recovery. */
@@ -20,31 +20,42 @@ export class RecoveryWait {
     this.#failingUntil = line
   }
 
+  /** Whether the client may be stopped: it works again, and each of its streams has succeeded since the recovery or was abandoned. */
   isOver(): boolean {
-    const [history, line] = [this.#history, this.#line]
+    const history = this.#history
+    const line = this.#line
     const { kinds, keys, processes } = streamsOf(history, line)
     if (this.#isWaitingForSuccess() || kinds.some((stream) => lastFailures(stream).length > 0)) {
       this.#failingUntil = history.lines.length
       return false
     }
     const streams = [...kinds, ...keys, ...processes]
-    const silenceMs = streams.reduce((most, stream) => Math.max(most, pauses * this.#longestPauseMs(stream)), silenceMsMin)
-    const isRecent = (last: number): boolean =>
-      history.timeOf(history.lines.length) - history.timeOf(Math.max(last, this.#failingUntil)) < silenceMs
+    const longestPauseMs = streams.reduce((longest, stream) => Math.max(longest, this.#longestPauseMs(stream)), 0)
+    const silenceMs = Math.max(silenceFactor * longestPauseMs, silenceMsMin)
     // A client that has not read so far does it when its stdin is closed.
-    if (kinds.some(({ name }) => name === 'reads') && isRecent(line) && exposedKeys(history, line).unread.length > 0) return false
-    return streams.every(({ operations }) => succeededAfter(operations, line) || !isRecent(operations.at(-1)?.end ?? history.lines.length))
+    const mayStillRead = kinds.some(({ name }) => name === 'reads') && this.#workingMsSince(line) < silenceMs
+    if (mayStillRead && exposedKeys(history, line).unread.length > 0) return false
+    const isAbandoned = ({ operations }: Stream): boolean => {
+      const lastEnd = operations.at(-1)?.end
+      return lastEnd !== undefined && this.#workingMsSince(lastEnd) >= silenceMs
+    }
+    return streams.every((stream) => succeededAfter(stream.operations, line) || isAbandoned(stream))
   }
 
-  /** The client is silent, an operation hangs, or no write has got through, which includes a `cas` that is always rejected. */
+  /** For how long the client has printed lines without failing, counted from `line` at the earliest. */
+  #workingMsSince(line: number): number {
+    const history = this.#history
+    return history.timeOf(history.lines.length) - history.timeOf(Math.max(line, this.#failingUntil))
+  }
+
   #isWaitingForSuccess(): boolean {
     const { model, operations } = this.#history
     const writes = operations.filter(({ input }) => !isRead(model, input))
-    return (
-      !succeededAfter(operations, this.#line) ||
-      operations.some(({ call, end }) => call < this.#line && end === undefined) ||
-      (writes.at(-1)?.outcome !== 'ok' && !succeededAfter(writes, this.#line))
-    )
+    const hasSucceeded = succeededAfter(operations, this.#line)
+    const hasHungOperation = operations.some(({ call, end }) => call < this.#line && end === undefined)
+    // This includes a `cas` that is always rejected.
+    const areWritesFailing = writes.at(-1)?.outcome !== 'ok' && !succeededAfter(writes, this.#line)
+    return !hasSucceeded || hasHungOperation || areWritesFailing
   }
 
   #longestPauseMs({ operations }: Stream): number {

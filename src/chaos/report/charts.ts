@@ -1,5 +1,6 @@
 /** The report's charts, as inline SVG. They share one time axis, so that a fault lines up with its effects. */
 
+import { grouped } from '../../base/lists.js'
 import { formatDuration } from '../../checks/duration.js'
 import { logAnchor, logTitle } from '../../checks/report/diagnostics.js'
 import { text } from '../../checks/report/parts.js'
@@ -90,15 +91,15 @@ export function logBands({ diagnostics, startedAt, lengthMs }: ChaosResult): Ban
 const linked = (anchor: string | undefined, mark: string): string => (anchor ? `<a href="#${anchor}">${mark}</a>` : mark)
 
 export function timelineChart(bands: readonly Band[], lengthMs: number, format = formatDuration): string {
-  const rows = bandKinds.flatMap((kind) =>
-    [...new Set(bands.filter((band) => band.kind === kind).map(({ row }) => row))].map((row) => ({ kind, row })),
-  )
+  const rows = bandKinds.flatMap((kind) => {
+    const ofKind = bands.filter((band) => band.kind === kind)
+    return [...grouped(ofKind, ({ row }) => row)].map(([row, own]) => ({ kind, row, own }))
+  })
   if (rows.length === 0) return '<p>Nothing.</p>'
   const rowHeight = 22
   const height = rows.length * rowHeight + 28
-  const parts = rows.map(({ kind, row }, i) => {
+  const parts = rows.map(({ kind, row, own }, i) => {
     const y = i * rowHeight + 4
-    const own = bands.filter((band) => band.kind === kind && band.row === row)
     const marks = own.map(({ fromMs, toMs, title, anchor }) =>
       linked(
         anchor,

@@ -29,21 +29,27 @@ export interface Anomaly {
 const contextShown = 5
 const problemsShown = 8
 const valuesShown = 8
+const charactersShown = 120
 
-const clipped = (text: string): string => (text.length > 120 ? `${text.slice(0, 117)}...` : text)
+const clipped = (text: string): string => (text.length > charactersShown ? `${text.slice(0, charactersShown - '...'.length)}...` : text)
+const isWrite = ({ input }: ClientOperation): boolean => input.value !== null
 
+/** Lists the first few values, as in `1, 2, 3, 4, 5, 6, 7, 8 and 92 more`. */
 export function describeValues(values: readonly unknown[]): string {
   const shown = clipped(values.slice(0, valuesShown).map(show).join(', '))
   return values.length > valuesShown ? `${shown} and ${values.length - valuesShown} more` : shown
 }
 
+/** Describes an operation, as in `write 3` or `read → 3`. */
 export function textOf({ input: { f, value }, output }: ClientOperation): string {
   if (value !== null) return `${f} ${show(value)}`
   return clipped(`${f} → ${Array.isArray(output) ? `[${describeValues(output)}]` : show(output)}`)
 }
 
+/** Builds an anomaly. `problems` has the wrong operations and what is wrong with each, and `context` has others to show beside them. */
 export function anomalyOf(summary: string, context: readonly ClientOperation[], problems: ReadonlyMap<ClientOperation, string>): Anomaly {
-  const all = [...new Set([...context, ...[...problems.keys()].slice(0, problemsShown)])].sort((a, b) => a.call - b.call)
+  const wrong = [...problems.keys()].slice(0, problemsShown)
+  const all = [...new Set([...context, ...wrong])].sort((a, b) => a.call - b.call)
   const key = all[0]?.input.key
   const operations = all.map((operation): ShownOperation => {
     const problem = problems.get(operation)
@@ -62,22 +68,26 @@ export function anomalyOf(summary: string, context: readonly ClientOperation[], 
 export const contextOf = (all: readonly ClientOperation[], read: ClientOperation): ClientOperation[] =>
   all.filter(({ outcome, call }) => outcome === 'ok' && call < read.call).slice(-contextShown)
 
-/** `all` are the client's operations on the key, and `model` is the one that was searched. */
+/** Turns the counterexample of a search into an anomaly, in terms of the client's own operations on the key, `all`. */
 export function explain(all: readonly ClientOperation[], { model }: Translation, found: Counterexample<unknown, unknown>): Anomaly {
   const byCall = new Map(all.map((operation) => [operation.call, operation]))
   const original = ({ call }: { readonly call: number }): ClientOperation => byCall.get(call) as ClientOperation
   const prefix = found.prefix.map(original)
-  const lastWrite = prefix.findLast(({ input }) => input.value !== null)
-  // An operation that is still running when the first one has returned could have come later.
+  // Blame the operation that returned first. The others were still running then, so they could have come later.
   const [first] = found.unplaced.toSorted((a, b) => (a.operation.return ?? 0) - (b.operation.return ?? 0))
-  const problems = new Map<ClientOperation, string>()
-  for (const { operation, expected } of first ? [first, ...found.unplaced] : []) {
-    const isWrongValue = original(operation).input.value === null
-    problems.set(original(operation), isWrongValue ? `expected ${model.describeOutput?.(expected)}` : `cannot come next: ${found.state}`)
-  }
   const culprit = first && original(first.operation)
-  const summary = `no order explains ${culprit ? `${textOf(culprit)} in line ${culprit.return}` : 'the history'}; ${clipped(found.state)}`
-  // The write that a stale read saw.
-  const source = prefix.findLast(({ input }) => input.value !== null && input.value === culprit?.output)
-  return anomalyOf(summary, [...[source, lastWrite].flatMap((write) => write ?? []), ...prefix.slice(-contextShown)], problems)
+  const problems = new Map<ClientOperation, string>()
+  for (const unplaced of first ? [first, ...found.unplaced.slice(0, problemsShown)] : []) {
+    const operation = original(unplaced.operation)
+    problems.set(
+      operation,
+      isWrite(operation) ? `cannot come next: ${found.state}` : `expected ${model.describeOutput?.(unplaced.expected)}`,
+    )
+  }
+  // For a stale read, show the write that it saw and the one that it should have seen.
+  const writes = prefix.filter(isWrite)
+  const writeSeen = writes.findLast(({ input }) => input.value === culprit?.output)
+  const context = [writeSeen, writes.at(-1), ...prefix.slice(-contextShown)].filter((one) => one !== undefined)
+  const subject = culprit ? `${textOf(culprit)} in line ${culprit.return}` : 'the history'
+  return anomalyOf(`no order explains ${subject}; ${clipped(found.state)}`, context, problems)
 }

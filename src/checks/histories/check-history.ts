@@ -3,7 +3,7 @@ import { decide, type Obligation, type Outcome, outOfScope, type Problem, proble
 import { count } from '../report/parts.js'
 import type { Anomaly } from './anomaly.js'
 import { checkKeys, type HistoryCheckOptions } from './check-keys.js'
-import { unaccounted } from './direct/key-check.js'
+import { type Lost, returnOf, unaccounted } from './direct/key-check.js'
 import { evidenceOf } from './evidence.js'
 import type { ClientOperation, HistoryReader } from './history-reader.js'
 import { type CheckedModel, dequeued, isRead, isTransactional, type ModelName, observes } from './signatures.js'
@@ -42,12 +42,15 @@ export interface Loss {
   readonly lines: readonly number[]
 }
 
+/** The result of checking the values that the client read. */
 interface ValueCheck extends Pick<HistoryResult, 'anomaly' | 'loss'> {
+  /** Met if the check reached a verdict that rests on at least one operation. */
   readonly consistency: Obligation
+  /** What the check left out. */
   readonly caveats: readonly Obligation[]
 }
 
-const transactions: ValueCheck = {
+const uncheckedTransactions: ValueCheck = {
   consistency: unmeasured('Troupe does not check the isolation or the values of transactions: save the history and check it with Elle'),
   caveats: [],
 }
@@ -56,16 +59,14 @@ export async function checkHistory(history: HistoryReader, options: HistoryCheck
   return (await assessHistory(history, options)).result
 }
 
-/** Also returns the failures and obligations behind the result, which a run adds to its own. */
+/** Like checkHistory(), but also returns the failures and obligations behind the result, which a chaos run adds to its own. */
 export async function assessHistory(
   history: HistoryReader,
   options: HistoryCheckOptions,
 ): Promise<{ result: HistoryResult; failures: Problem[]; obligations: Obligation[] }> {
   const { model, operations } = history
   const total = (wanted: ClientOperation['outcome']): number => operations.filter(({ outcome }) => outcome === wanted).length
-  const { consistency, caveats, ...found } = isTransactional(model) ? transactions : await checkValues(model, operations, options)
-  const { anomaly } = found
-  const order = history.hasTimeGoneBack ? ['the "time" fields are out of order, and only the order of the lines counts'] : []
+  const { consistency, caveats, ...found } = isTransactional(model) ? uncheckedTransactions : await checkValues(model, operations, options)
   const incomplete = whyIncomplete(history)
   const evidence = evidenceOf(history)
   const obligations = [
@@ -73,55 +74,71 @@ export async function assessHistory(
     ...(incomplete ? [unmeasured(incomplete)] : [consistency, ...evidence.obligations]),
     ...caveats,
   ]
-  const illegal = anomaly && problemWith({ kind: 'client' }, 'not linearizable', anomaly.summary)
-  const failures = [...(illegal ? [illegal, ...order.map((message) => ({ ...illegal, message }))] : []), ...evidence.failures]
+  const failures = [...failuresOf(found.anomaly, history), ...evidence.failures]
   const counts = { ok: total('ok'), fail: total('failed'), info: total('unknown') }
   const reasons = failures.map(({ message }) => message)
   return { result: { model, operations: counts, ...decide(reasons, obligations), ...found }, failures, obligations }
 }
 
+/** Reports an anomaly, with a hint if the cause may be that the history's lines are out of order. */
+function failuresOf(anomaly: Anomaly | undefined, { hasTimeGoneBack }: HistoryReader): Problem[] {
+  if (!anomaly) return []
+  const failure = problemWith({ kind: 'client' }, 'not linearizable', anomaly.summary)
+  const hint = { ...failure, message: 'the "time" fields are out of order, and only the order of the lines counts' }
+  return hasTimeGoneBack ? [failure, hint] : [failure]
+}
+
 async function checkValues(model: CheckedModel, operations: readonly ClientOperation[], options: HistoryCheckOptions): Promise<ValueCheck> {
+  // Reading from a queue changes it too.
   const mayChange = ({ input }: ClientOperation): boolean => model === 'queue' || !isRead(model, input)
   const effective = operations.filter((one) => isOk(one) || (one.outcome === 'unknown' && mayChange(one)))
   const keys = groupBy(effective, ({ input }) => input.key).map((key) => key.operations)
   const unread = keys.reduce((sum, part) => sum + unreadWrites(model, part).length, 0)
   const successes = operations.filter(isOk)
   const acknowledged = successes.filter(({ input }) => !isRead(model, input)).length
-  const { anomaly, undecided, weaker, lost: losses, obligations } = await checkKeys(model, keys, options)
+  const { anomaly, undecided, weaker, lost, obligations } = await checkKeys(model, keys, options)
+  const loss = totalLoss(lost, acknowledged)
+
+  // A pass needs a write that a read has confirmed. An anomaly is a verdict even without one.
+  const confirmedWrites = undecided ? 0 : acknowledged - unread
+  const property = weaker ? `${weaker.checked}, in` : 'linearizability of'
+  const consistency = {
+    measured: anomaly ? successes.length : confirmedWrites,
+    met: `${property} ${count(successes.length, 'successful operation')}, with the model ${model}`,
+    unmet: undecided ?? whyNothingConfirmed(operations.length, acknowledged),
+  }
+  const caveats = [...obligations]
+  if (weaker && !anomaly) caveats.push(outOfScope(weaker.notChecked))
+  if (unread > 0)
+    caveats.push(outOfScope(`${unread} of the acknowledged writes, which no ${model === 'queue' ? 'drain' : 'read'} followed`))
+  return { ...(anomaly && { anomaly }), ...(loss && { loss }), consistency, caveats }
+}
+
+/** Adds up the losses of the keys. Returns undefined if nothing was lost. */
+function totalLoss(losses: readonly Lost[], acknowledged: number): Loss | undefined {
   const lost = losses.reduce((sum, one) => sum + one.count, 0)
+  if (lost === 0) return undefined
   const lines = losses.flatMap(({ writes }) => writes.map(({ call }) => call)).sort((a, b) => a - b)
   const atLeast = losses.some((one) => one.count !== one.writes.length)
-  return {
-    ...(anomaly && { anomaly }),
-    ...(lost > 0 && { loss: { lost, acknowledged, ...(atLeast && { atLeast }), lines } }),
-    consistency: {
-      measured: anomaly ? successes.length : undecided ? 0 : acknowledged - unread,
-      met: `${weaker ? `${weaker.checked}, in` : 'linearizability of'} ${count(successes.length, 'successful operation')}, with the model ${model}`,
-      unmet: undecided ?? whyEmpty(operations.length, acknowledged),
-    },
-    caveats: [
-      ...obligations,
-      ...(weaker && !anomaly ? [outOfScope(weaker.notChecked)] : []),
-      ...(unread > 0
-        ? [outOfScope(`${unread} of the acknowledged writes, which no ${model === 'queue' ? 'drain' : 'read'} followed`)]
-        : []),
-    ],
-  }
+  return { lost, acknowledged, ...(atLeast && { atLeast }), lines }
 }
 
 function whyIncomplete(history: HistoryReader): string | undefined {
   const end = history.marked('end')
-  return end?.value ?? history.problem ?? (history.marks.length > 0 && !end ? 'the history stops before the end of its run' : undefined)
+  const isCutOff = history.marks.length > 0 && !end
+  return end?.value ?? history.problem ?? (isCutOff ? 'the history stops before the end of its run' : undefined)
 }
 
-function whyEmpty(operations: number, writes: number): string {
+function whyNothingConfirmed(operations: number, writes: number): string {
   if (operations === 0) return 'the history has no operations'
   return writes === 0 ? 'no write succeeded' : 'no successful read followed a write of the same key'
 }
 
+/** Returns the acknowledged writes of one key that no read followed, so that their loss would go unnoticed. */
 function unreadWrites(model: ModelName, part: readonly ClientOperation[]): ClientOperation[] {
   const lastRead = part.findLast((one) => isOk(one) && observes(model, one))?.call ?? 0
   const writes = part.filter((one) => isOk(one) && !isRead(model, one.input))
-  const open = model === 'queue' ? unaccounted(writes, part.flatMap(dequeued)) : writes
-  return open.filter(({ return: returned = 0 }) => returned > lastRead)
+  // A value that came out of a queue needs no further read.
+  const unconfirmed = model === 'queue' ? unaccounted(writes, part.flatMap(dequeued)) : writes
+  return unconfirmed.filter((write) => returnOf(write) > lastRead)
 }

@@ -1,6 +1,6 @@
-/** Checks each key of a history with its model's own check, and searches the keys that this leaves open. */
+/** Checks each key of a history: first with the model's direct check (direct/), and then with the search if that leaves the key open. */
 import type { Obligation } from '../../base/obligations.js'
-import { searchLinearizable } from '../invariants/linearizable.js'
+import { type Linearizability, searchLinearizable } from '../invariants/linearizable.js'
 import { show } from '../report/parts.js'
 import { explain } from './anomaly.js'
 import { checkCounter } from './direct/counter.js'
@@ -14,7 +14,7 @@ import type { CheckedModel } from './signatures.js'
 import type { Translation } from './translate.js'
 
 export interface HistoryCheckOptions {
-  /** Of the search, for all keys together. Default: 5,000,000, or 200,000 for a counter. */
+  /** The most steps that the search may take for all keys together. Default: 5,000,000, or 200,000 if a direct check gave a verdict. */
   readonly stepsMax?: number | undefined
   /** Called every few thousand steps. The check ends as inconclusive if it resolves with false. */
   readonly pause?: () => Promise<boolean>
@@ -23,9 +23,11 @@ export interface HistoryCheckOptions {
 /** The operations on one key in call order, without those that had no effect and returned nothing. */
 type Part = readonly ClientOperation[]
 type Conclusion = Pick<KeyCheck, 'anomaly' | 'weaker' | 'undecided'>
-type OpenKey = KeyCheck & { readonly part: Part; readonly search: () => Translation }
+type CheckedKey = KeyCheck & { readonly part: Part }
+/** A key that goes on to the search. */
+type OpenKey = CheckedKey & { readonly search: () => Translation }
 
-const checks: Readonly<Record<CheckedModel, (part: Part) => KeyCheck>> = {
+const directChecks: Readonly<Record<CheckedModel, (part: Part) => KeyCheck>> = {
   register: checkRegister,
   'key-value': checkKeyValue,
   set: checkSet,
@@ -33,32 +35,30 @@ const checks: Readonly<Record<CheckedModel, (part: Part) => KeyCheck>> = {
   queue: checkQueue,
 }
 
-/** The search is short where the model's own check has already given a verdict. */
+/** The search is short where a direct check has already given a verdict. */
 const stepsMaxDefault = { needed: 5_000_000, optional: 200_000 }
 const searchMiBMax = 512
 /** Keys that are not decided within this many steps wait until the others have been searched. */
 const firstRoundSteps = 100_000
+/** Each further round gives a key this many times the steps. */
+const roundGrowth = 8
 const operationsPerPause = 10_000
 const cancelled = { undecided: 'the check was cancelled' }
 
+/** Returns one conclusion for all keys, with at most one anomaly, and the lost writes and the obligations of every key. */
 export async function checkKeys(
   model: CheckedModel,
   parts: readonly Part[],
   options: HistoryCheckOptions,
 ): Promise<Conclusion & { lost: Lost[]; obligations: Obligation[] }> {
-  const keys: (KeyCheck & { readonly part: Part })[] = []
-  let sincePause = 0
-  for (const part of parts) {
-    if (sincePause >= operationsPerPause && (await options.pause?.()) !== false) sincePause = 0
-    keys.push({ part, ...(sincePause >= operationsPerPause ? cancelled : checks[model](part)) })
-    sincePause += part.length
-  }
+  const keys = await checkDirectly(model, parts, options)
   // A loss is the anomaly to lead with.
   keys.sort((a, b) => (b.lost?.count ?? 0) - (a.lost?.count ?? 0))
   const failed = keys.find((key) => key.anomaly)
+  // One anomaly decides the history. The search can then only explain it better.
   const open = (failed ? [failed] : keys).filter((key): key is OpenKey => key.search !== undefined)
   const undecided = keys.find((key) => key.undecided)?.undecided
-  const searched = await search(open, options)
+  const searched = await searchKeys(open, options)
   return {
     anomaly: searched.anomaly ?? failed?.anomaly,
     undecided: undecided ?? searched.undecided,
@@ -68,30 +68,66 @@ export async function checkKeys(
   }
 }
 
-async function search(keys: readonly OpenKey[], options: HistoryCheckOptions): Promise<Conclusion> {
-  const { stepsMax = stepsMaxDefault[keys.every((key) => key.weaker ?? key.anomaly) ? 'optional' : 'needed'], pause } = options
-  let [open, left] = [keys, stepsMax]
+async function checkDirectly(model: CheckedModel, parts: readonly Part[], { pause }: HistoryCheckOptions): Promise<CheckedKey[]> {
+  const keys: CheckedKey[] = []
+  let operationsSincePause = 0
+  for (const part of parts) {
+    if (operationsSincePause >= operationsPerPause) {
+      if ((await pause?.()) === false) return [...keys, { part, ...cancelled }]
+      operationsSincePause = 0
+    }
+    keys.push({ part, ...directChecks[model](part) })
+    operationsSincePause += part.length
+  }
+  return keys
+}
+
+/** Searches the keys in rounds of growing length, until one has an anomaly, all are linearizable, or a limit is reached. */
+async function searchKeys(keys: readonly OpenKey[], options: HistoryCheckOptions): Promise<Conclusion> {
+  const hasDirectVerdict = keys.every((key) => key.weaker || key.anomaly)
+  const stepsMax = options.stepsMax ?? (hasDirectVerdict ? stepsMaxDefault.optional : stepsMaxDefault.needed)
+  let stepsLeft = stepsMax
+  let open = keys
   let weaker: KeyCheck['weaker']
-  for (let roundSteps = keys.length > 1 ? firstRoundSteps : stepsMax; open.length > 0; roundSteps *= 8) {
-    const hard: OpenKey[] = []
+  for (let stepsPerKey = keys.length > 1 ? firstRoundSteps : stepsMax; open.length > 0; stepsPerKey *= roundGrowth) {
+    const stillOpen: OpenKey[] = []
     for (const key of open) {
       const translation = key.search()
-      const limits = { stepsMax: Math.min(roundSteps, left), bytesMax: searchMiBMax * 2 ** 20 }
-      const steps = searchLinearizable(translation.model, translation.operations, limits)
-      let step = steps.next()
-      for (; !step.done; step = steps.next()) if ((await pause?.()) === false) return cancelled
-      left -= step.value.steps
-      if (step.value.verdict === 'illegal') return { anomaly: explain(key.part, translation, step.value.counterexample) }
-      if (step.value.verdict === 'unknown') hard.push(key)
+      const result = await searchKey(translation, Math.min(stepsPerKey, stepsLeft), options)
+      if (!result) return cancelled
+      stepsLeft -= result.steps
+      if (result.verdict === 'illegal') return { anomaly: explain(key.part, translation, result.counterexample) }
+      if (result.verdict === 'unknown') stillOpen.push(key)
       if (translation.isLenient) weaker ??= key.weaker
     }
-    open = hard
-    if (left <= 0 || roundSteps >= stepsMax) break
+    open = stillOpen
+    const canSearchLonger = stepsLeft > 0 && stepsPerKey < stepsMax
+    if (!canSearchLonger) break
   }
-  if (open.every((key) => key.weaker)) return { weaker: weaker ?? open[0]?.weaker }
-  const key = open[0]?.part[0]?.input.key
-  const limit = left <= 0 ? `${stepsMax} steps` : `${searchMiBMax} MiB`
-  const advice = 'use more keys, fewer processes or unique values'
-  const separator = open[0]?.part.some(({ input }) => input.f === 'append') ? ' that end with a separator' : ''
-  return { undecided: `the search${key ? ` for the key ${show(key)}` : ''} reached its limit of ${limit}; ${advice}${separator}` }
+  // A key that the search did not decide still passes if its direct check proved a weaker property.
+  const undecided = open.find((key) => !key.weaker)
+  if (!undecided) return { weaker: weaker ?? open[0]?.weaker }
+  return { undecided: describeLimit(undecided.part, stepsLeft <= 0 ? `${stepsMax} steps` : `${searchMiBMax} MiB`) }
+}
+
+/** Runs the search for one key. Resolves with undefined if it was cancelled. */
+async function searchKey(
+  { model, operations }: Translation,
+  stepsMax: number,
+  { pause }: HistoryCheckOptions,
+): Promise<Linearizability<unknown, unknown> | undefined> {
+  const search = searchLinearizable(model, operations, { stepsMax, bytesMax: searchMiBMax * 2 ** 20 })
+  while (true) {
+    const { done, value } = search.next()
+    if (done) return value
+    if ((await pause?.()) === false) return undefined
+  }
+}
+
+function describeLimit(part: Part, limit: string): string {
+  const key = part[0]?.input.key
+  const search = key ? `the search for the key ${show(key)}` : 'the search'
+  const hasAppends = part.some(({ input }) => input.f === 'append')
+  const values = hasAppends ? 'unique values that end with a separator' : 'unique values'
+  return `${search} reached its limit of ${limit}; use more keys, fewer processes or ${values}`
 }

@@ -1,24 +1,33 @@
 /** Converts a history of transactions to the EDN that Elle and elle-cli read. */
 import { type ClientOperation, HistoryReader } from './history-reader.js'
-import { isTransactional, type MicroOperation, type ModelName } from './signatures.js'
+import { isTransactional, type MicroOperation, type ModelName, withoutResults } from './signatures.js'
 
 const types = { ok: 'ok', failed: 'fail', unknown: 'info' } as const
 
-const edn = (value: unknown): string =>
-  value === null ? 'nil' : Array.isArray(value) ? `[${value.map(edn).join(' ')}]` : JSON.stringify(value)
+function edn(value: unknown): string {
+  if (value === null) return 'nil'
+  return Array.isArray(value) ? `[${value.map(edn).join(' ')}]` : JSON.stringify(value)
+}
 
-/** One map for each line. Elle needs integer processes, a new process after an unknown outcome, and keys of one type. */
+/**
+ * Returns one line for each invocation and completion, such as:
+ *
+ *     {:index 0, :type :invoke, :process 0, :f :txn, :value [[:append "x" 1] [:r "y" nil]]}
+ *
+ * Elle needs integer processes, a new process after an unknown outcome, and keys of one type.
+ */
 export function formatForElle({ operations, lines }: HistoryReader): string {
   const invoked = ({ input }: ClientOperation): MicroOperation[] => input.value as MicroOperation[]
   const hasTextKeys = operations.some((one) => invoked(one).some(([, key]) => typeof key === 'string'))
   const processes = new Map<string, number>()
-  let unused = 0
+  let nextProcess = 0
   const events = operations.flatMap((operation) => {
+    // An operation that never completed gets an `info` after the last line.
     const { client, outcome, output, call, end = lines.length + 1 } = operation
-    const process = processes.get(client) ?? unused++
+    const process = processes.get(client) ?? nextProcess++
     if (outcome === 'unknown') processes.delete(client)
     else processes.set(client, process)
-    const steps = invoked(operation).map(([f, key, value]): MicroOperation => [f, key, f === 'r' ? null : value])
+    const steps = withoutResults(invoked(operation))
     return [
       { line: call, type: 'invoke', process, steps },
       { line: end, type: types[outcome], process, steps: (output as MicroOperation[] | undefined) ?? steps },

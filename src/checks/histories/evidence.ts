@@ -2,86 +2,127 @@
  * What a history must show besides linearizability: the client was active during the faults, recovered, and read its data back. It uses
  * only the history and its marks, so a saved history gets the verdict of its run.
  */
+import { bisect } from '../../base/lists.js'
 import { type Obligation, outOfScope, type Problem, problemWith, unmeasured } from '../../base/obligations.js'
 import { count, show, some } from '../report/parts.js'
-import type { HistoryReader } from './history-reader.js'
+import type { ClientOperation, HistoryReader } from './history-reader.js'
 import { isRead, isTransactional, observes } from './signatures.js'
 import { exposedKeys, groupBy, isOk, lastFailures, type Stream, streamsOf, succeededAfter } from './streams.js'
 
-/** Fewer failures in a row can be chance, such as conflicts between transactions. */
+/** A stream is stuck after this many failures in a row. Fewer can be a coincidence, such as conflicts between transactions. */
 const failuresMin = 3
+/** A key or process counts as abandoned if the client last used it within this share of the lines after the faults. */
+const abandonedShare = 0.75
 const never = Number.POSITIVE_INFINITY
 
+/** The line in which the run's last wait ended: the observation period, or else the wait for the cluster to recover. */
 const lastWaitLine = (history: HistoryReader): number | undefined => (history.marked('observed') ?? history.marked('settled'))?.line
+/** Names that moment in a message. */
 const lastWait = (history: HistoryReader): string => (history.marked('observed') ? 'the observation period' : 'the last fault')
 const timeoutAfter = ({ marks }: HistoryReader, line: number) => marks.find((mark) => mark.f === 'timeout' && mark.line > line)
 
+/** Returns a failure if the client did not recover, and the obligations that a pass must meet. */
 export function evidenceOf(history: HistoryReader): { failures: Problem[]; obligations: Obligation[] } {
   // A pod can go on serving for a while after it was killed, and data can be lost later still. So only what follows the waits counts.
   const line = lastWaitLine(history) ?? history.lastFaultLine
-  const stuck = stuckStreams(history, line).map((stream) => {
-    const failures = lastFailures(stream)
-    return `none of the last ${failures.length} ${stream.name} succeeded, from line ${failures[0]?.call} on`
-  })
-  const unrecovered = stuck.length > 0 ? [problemWith({ kind: 'client' }, 'did not recover', some(stuck, '; '))] : []
-  const timeout = timeoutAfter(history, line)
-  const excuse = timeout?.value ? ` (${timeout.value})` : ''
-  const isFailure = timeout !== undefined && !excuse
+  const activity = [...duringFaults(history), ...hungOperations(history)]
   const recovery = history.lastFaultLine > 0 ? [...readBack(history, line), writesAgain(history, line)] : withoutFaults(history)
-  return {
-    failures: isFailure ? unrecovered : [],
-    obligations: [
-      ...(isFailure ? [] : unrecovered.map(({ message }) => unmeasured(message + excuse))),
-      ...duringFaults(history),
-      ...hungOperations(history),
-      ...(isFailure && stuck.length > 0 ? [] : recovery),
-    ],
-  }
+  const stuck = stuckStreams(history, line)
+  if (stuck.length === 0) return { failures: [], obligations: [...activity, ...recovery] }
+
+  // A stuck client fails only if the run waited the full time for it, and knows no other cause. Otherwise it is inconclusive.
+  const problem = problemWith({ kind: 'client' }, 'did not recover', some(stuck.map(describeStuck), '; '))
+  const timeout = timeoutAfter(history, line)
+  const otherCause = timeout?.value
+  if (timeout && !otherCause) return { failures: [problem], obligations: activity }
+  const message = otherCause ? `${problem.message} (${otherCause})` : problem.message
+  return { failures: [], obligations: [unmeasured(message), ...activity, ...recovery] }
 }
 
-/** The streams that were still failing at the end. */
+function describeStuck(stream: Stream): string {
+  const failures = lastFailures(stream)
+  return `none of the last ${failures.length} ${stream.name} succeeded, from line ${failures[0]?.call} on`
+}
+
+/**
+ * Returns the streams that were still failing at the end: all reads or all writes, or else single keys and processes. `line` is where the
+ * client should have recovered, or 0 in a history without faults.
+ */
 function stuckStreams(history: HistoryReader, line: number): Stream[] {
-  const { kinds, keys, processes } = streamsOf(history, line || never)
-  const keepsFailing = (stream: Stream): boolean => {
-    let [inARow, lastEnd] = [0, 0]
-    // Operations that fail together, as when the client stops, count as one.
-    for (const { call, end = 0 } of lastFailures(stream)) if (end > line && call > lastEnd) [inARow, lastEnd] = [inARow + 1, end]
-    return inARow >= failuresMin
-  }
+  const hasFaults = line > 0
+  const { kinds, keys, processes } = streamsOf(history, hasFaults ? line : never)
+  const keepsFailing = (stream: Stream): boolean => failuresInARow(stream, line) >= failuresMin
   if (kinds.some(keepsFailing)) return kinds.filter(keepsFailing)
-  const lastQuarter = line + 0.75 * ((timeoutAfter(history, line)?.line ?? history.lines.length) - line)
-  const isInUse = ({ operations }: Stream): boolean => (operations.at(-1)?.end ?? never) > lastQuarter
-  const parts = line > 0 ? [...keys, ...processes].filter(({ operations }) => !succeededAfter(operations, line)) : keys
-  return parts.filter((stream) => keepsFailing(stream) && isInUse(stream))
+  const lastLine = timeoutAfter(history, line)?.line ?? history.lines.length
+  const abandonedUpTo = line + abandonedShare * (lastLine - line)
+  const isInUse = ({ operations }: Stream): boolean => (operations.at(-1)?.end ?? never) > abandonedUpTo
+  const suspects = hasFaults ? [...keys, ...processes].filter(({ operations }) => !succeededAfter(operations, line)) : keys
+  return suspects.filter((stream) => keepsFailing(stream) && isInUse(stream))
 }
 
+/** Counts the failures after `line` that end a stream. Operations that fail together, as when the client stops, count as one. */
+function failuresInARow(stream: Stream, line: number): number {
+  let failures = 0
+  let previousEnd = 0
+  for (const { call, end = 0 } of lastFailures(stream)) {
+    if (end > line && call > previousEnd) {
+      failures++
+      previousEnd = end
+    }
+  }
+  return failures
+}
+
+/** Requires that some operation ran during the faults, and notes each step during which none succeeded. */
 function duringFaults(history: HistoryReader): Obligation[] {
-  const { operations, marks } = history
-  const [from, to = never] = [history.marked('start')?.line, history.marked('healed')?.line]
+  const from = history.marked('start')?.line
   if (from === undefined) return []
-  const successes = operations.filter(isOk)
-  const stops = new Map(marks.filter(({ f }) => f === 'stop').map(({ id, line }) => [id, line]))
-  const lasting = marks.filter(({ f, id }) => f === 'start' && stops.has(id))
-  const served = lasting.filter(({ id, line }) => successes.some(({ call, end = 0 }) => call > line && end < (stops.get(id) ?? 0)))
-  const unserved = lasting.filter(({ value }) => !served.some((other) => other.value === value))
+  const to = history.marked('healed')?.line ?? never
+  const overlapping = history.operations.filter(({ call, end = never }) => call < to && end > from)
   return [
-    { measured: operations.filter(({ call, end = never }) => call < to && end > from).length, unmet: 'no operation ran during the faults' },
-    ...unserved.map(({ value }) => outOfScope(`the time of step "${value}", in which no operation succeeded`)),
+    { measured: overlapping.length, unmet: 'no operation ran during the faults' },
+    ...stepsWithoutSuccess(history).map((step) => outOfScope(`the time of step "${step}", in which no operation succeeded`)),
   ]
 }
 
+/** Returns the names of the steps whose faults lasted for some time, but never from the call to the return of a successful operation. */
+function stepsWithoutSuccess({ operations, marks }: HistoryReader): (string | undefined)[] {
+  const stopLines = new Map(marks.filter(({ f }) => f === 'stop').map(({ id, line }) => [id, line]))
+  const faults = marks.filter(({ f, id }) => f === 'start' && stopLines.has(id))
+  const hasSuccessBetween = indexSuccesses(operations)
+  const servedFaults = faults.filter(({ id, line }) => hasSuccessBetween(line, stopLines.get(id) as number))
+  const servedSteps = new Set(servedFaults.map(({ value }) => value))
+  return faults.map(({ value }) => value).filter((step) => !servedSteps.has(step))
+}
+
+/** Returns a function that tells, in logarithmic time, whether a successful operation ran entirely between two lines. */
+function indexSuccesses(operations: readonly ClientOperation[]): (from: number, to: number) => boolean {
+  const successes = operations.filter(isOk)
+  // For each success, the earliest end among it and those that were called later.
+  const earliestEnds: number[] = []
+  for (const { end = never } of successes.toReversed()) earliestEnds.push(Math.min(end, earliestEnds.at(-1) ?? never))
+  earliestEnds.reverse()
+  return (from, to) => {
+    const firstCalled = bisect(0, successes.length, (index) => (successes[index] as ClientOperation).call > from)
+    return (earliestEnds[firstCalled] ?? never) < to
+  }
+}
+
+/** Requires that every operation from before the end of the last wait has completed. */
 function hungOperations(history: HistoryReader): Obligation[] {
   const settled = lastWaitLine(history) ?? 0
   const hung = history.operations.find(({ call, end }) => call < settled && end === undefined)
   return hung ? [unmeasured(`the ${hung.input.f} of process ${show(hung.client)} in line ${hung.call} never completed`)] : []
 }
 
+/** Requires that every key whose data a fault could have destroyed was read after `line`. */
 function readBack(history: HistoryReader, line: number): Obligation[] {
   if (isTransactional(history.model)) return []
   const verb = history.model === 'queue' ? 'drain' : 'read'
   const { all, unread } = exposedKeys(history, line)
   if (all.length === 0) return [unmeasured('no write succeeded before the last fault ended')]
-  const which = unread.join('') === '' ? 'its data' : `${unread.length} of ${count(all.length, 'key')} (${some(unread.map(show))})`
+  const isUnnamed = unread.every((key) => key === '')
+  const which = isUnnamed ? 'its data' : `${unread.length} of ${count(all.length, 'key')} (${some(unread.map(show))})`
   const overwritten = overwrittenKeys(history, new Set(all))
   return [
     {
@@ -96,12 +137,14 @@ function readBack(history: HistoryReader, line: number): Obligation[] {
   ]
 }
 
+/** Counts the keys that were overwritten after the last fault before anything read them, which would hide a loss. */
 function overwrittenKeys({ model, operations, lastFaultLine }: HistoryReader, keys: ReadonlySet<string>): number {
   const later = operations.filter((one) => isOk(one) && one.call > lastFaultLine && keys.has(one.input.key))
   const decisive = later.filter((one) => observes(model, one) || one.input.f === 'write' || one.input.f === 'put')
   return groupBy(decisive, ({ input }) => input.key).filter(({ operations: [first] }) => first && !observes(model, first)).length
 }
 
+/** Requires that a write succeeded after `line`. */
 function writesAgain(history: HistoryReader, line: number): Obligation {
   const { model, operations } = history
   const writes = operations.filter(({ input }) => !isRead(model, input))

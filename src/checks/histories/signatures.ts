@@ -11,7 +11,13 @@ export const isTransactional = (model: ModelName): model is TransactionModel => 
 /** One read or write in a transaction. */
 export type MicroOperation = readonly [f: 'r' | 'w' | 'append', key: string | number, value: unknown]
 
+/** Returns a transaction as it was invoked, with null for the result of each read. */
+export const withoutResults = (steps: readonly MicroOperation[]): MicroOperation[] =>
+  steps.map(([f, key, value]) => [f, key, f === 'r' ? null : value])
+
+/** What a client requested. */
 export interface Invocation {
+  /** The name of the operation, such as `read`. */
   readonly f: string
   /** Each key is an independent object. The default is ''. */
   readonly key: string
@@ -20,16 +26,17 @@ export interface Invocation {
 }
 
 interface ValueType {
+  /** Describes the type in an error message. */
   readonly expected: string
   accepts(value: unknown): boolean
 }
 
-/** A read has its value in the completion, a transaction in both lines, and any other operation in the invocation. */
+/** The type of an operation's value. A read has the value in its completion, a write in its invocation, and a transaction in both. */
 interface Signature extends ValueType {
   readonly isRead: boolean
 }
 
-/** JSON.parse rounds a larger number, which would make different values equal. */
+/** Accepts a string, or a number below 2^53. JSON.parse rounds a larger number, which would make different values equal. */
 const isScalar = (value: unknown): boolean =>
   typeof value === 'string' || (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER)
 
@@ -43,20 +50,25 @@ const pair: ValueType = {
 }
 
 const write = (type: ValueType): Signature => ({ ...type, isRead: false })
-/** Null is a key that does not exist. */
+/** Any read may also return null, for a key that does not exist. */
 const read = ({ expected, accepts }: ValueType): Signature => ({
   expected: `${expected}, or null`,
   accepts: (value) => value === null || accepts(value),
   isRead: true,
 })
 
+/** The signature of a transaction whose writes are named `writes`, and whose reads return a `result`. */
 function transaction(writes: MicroOperation[0], result: ValueType): Signature {
-  const isStep = ([f, key, value]: readonly unknown[]): boolean =>
-    (text.accepts(key) || integer.accepts(key)) && (f === 'r' ? value === null || result.accepts(value) : f === writes && isScalar(value))
+  function isStep(step: unknown): boolean {
+    if (!Array.isArray(step) || step.length !== 3) return false
+    const [f, key, value] = step
+    if (!text.accepts(key) && !integer.accepts(key)) return false
+    if (f === 'r') return value === null || result.accepts(value)
+    return f === writes && isScalar(value)
+  }
   return write({
     expected: `a list of ["${writes}", key, value] and ["r", key, result], where a key is a string or an integer, and a result is null or ${result.expected}`,
-    accepts: (value) =>
-      Array.isArray(value) && value.length > 0 && value.every((step) => Array.isArray(step) && step.length === 3 && isStep(step)),
+    accepts: (value) => Array.isArray(value) && value.length > 0 && value.every(isStep),
   })
 }
 
@@ -70,7 +82,7 @@ export const signatures: Readonly<Record<ModelName, Readonly<Record<string, Sign
   'rw-register': { txn: transaction('w', scalar) },
 }
 
-/** Includes dequeues and drains, and transactions that only read. */
+/** Whether an operation writes no value. That includes dequeues, drains and transactions that only read. */
 export const isRead = (model: ModelName, { f, value }: Invocation): boolean =>
   isTransactional(model) ? (value as MicroOperation[]).every(([step]) => step === 'r') : (signatures[model][f]?.isRead ?? false)
 
@@ -84,4 +96,7 @@ export const observes = (model: ModelName, { input, output }: Completed): boolea
   input.f === 'dequeue' ? output === null : isRead(model, input) || input.f === 'cas'
 
 /** The values that an operation took from a queue. */
-export const dequeued = ({ output = null }: Completed): unknown[] => (output === null ? [] : Array.isArray(output) ? output : [output])
+export function dequeued({ output = null }: Completed): unknown[] {
+  if (output === null) return []
+  return Array.isArray(output) ? output : [output]
+}

@@ -14,9 +14,10 @@ export interface Stream {
 
 export const isOk = ({ outcome }: ClientOperation): boolean => outcome === 'ok'
 
-/** A healthy application rejects a `cas` too, so this is a sign neither of an outage nor of a recovery. */
+/** Whether an operation is a failed compare-and-swap. A healthy application has those too, so they show neither outage nor recovery. */
 export const isRejectedCas = ({ input, outcome }: ClientOperation): boolean => input.f === 'cas' && outcome === 'failed'
 
+/** Whether an operation that was called after `line` succeeded. */
 export const succeededAfter = (operations: readonly ClientOperation[], line: number): boolean =>
   (operations.findLast(isOk)?.call ?? 0) > line
 
@@ -24,7 +25,10 @@ export function groupBy(operations: readonly ClientOperation[], nameOf: (operati
   return [...grouped(operations, nameOf)].map(([name, operations]) => ({ name, operations }))
 }
 
-/** `keys` and `processes` have only the streams that began before `line`, because some clients use new ones all the time. */
+/**
+ * Splits a history in three ways: `kinds` into reads and writes, `keys` into the reads and the writes of each key, and `processes` by
+ * process. The last two have only the streams that began before `line`, because some clients use new keys or processes all the time.
+ */
 export function streamsOf({ model, operations }: HistoryReader, line: number): Record<'kinds' | 'keys' | 'processes', Stream[]> {
   const all = operations.filter((operation) => !isRejectedCas(operation))
   const kinds = groupBy(all, ({ input }) => (isRead(model, input) ? 'reads' : 'writes'))
@@ -44,7 +48,10 @@ export function lastFailures({ operations }: Stream): ClientOperation[] {
   return operations.slice(operations.findLastIndex(isOk) + 1).filter(({ end }) => end !== undefined)
 }
 
-/** The keys with a write from before the end of the last fault, and those among them that were not read after `line`. */
+/**
+ * Returns the keys whose data a fault could have destroyed: those written before the last fault ended. `unread` has the ones among them
+ * that were not read after `line`.
+ */
 export function exposedKeys({ model, operations, lastFaultLine }: HistoryReader, line: number): { all: string[]; unread: string[] } {
   const [written, read] = [new Set<string>(), new Set<string>()]
   for (const operation of operations.filter(isOk)) {

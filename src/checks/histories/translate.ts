@@ -1,9 +1,9 @@
 /**
- * Translates the operations on one key for a model of invariants/models. A write with an unknown outcome doubles the search, so one that no
- * read has seen is left out: if it can be ordered at all, it can be ordered last.
+ * Prepares a client's operations on one key for the search, as the inputs and outputs of a model in invariants/models/.
+ *
+ * Each write with an unknown outcome can double the search. One that nothing has seen is left out, because it may never have happened.
  */
 
-import { bisect } from '../../base/lists.js'
 import type { Operation } from '../history.js'
 import type { Model } from '../invariants/model.js'
 import { type CounterInput, counterModel } from '../invariants/models/counter.js'
@@ -18,51 +18,72 @@ export interface Translation {
   readonly isLenient?: boolean
 }
 
+type RegisterOperation = Operation<RegisterInput, RegisterOutput>
+
 export function asRegister(all: readonly ClientOperation[]): Translation {
-  const operations = all.map((operation): Operation<RegisterInput, RegisterOutput> => {
-    const { f, value } = operation.input
-    if (f === 'read') return { ...operation, input: { type: f }, output: { type: 'value', value: operation.output as Scalar | null } }
-    if (f === 'write') return { ...operation, input: { type: f, value: value as Scalar }, output: { type: 'done' } }
-    const [from, to] = value as [Scalar | null, Scalar]
-    return { ...operation, input: { type: 'cas', from, to }, output: { type: 'swapped', swapped: true } }
-  })
-  const seen = new Set(
-    operations.map(({ input, output }) => (input.type === 'cas' ? input.from : output?.type === 'value' && output.value)),
-  )
-  const matters = ({ input, outcome }: (typeof operations)[number]): boolean =>
-    outcome === 'ok' || input.type === 'read' || seen.has(input.type === 'cas' ? input.to : input.value)
+  const operations = all.map(toRegisterOperation)
+  const seen = new Set<Scalar | null>()
+  for (const { input, output } of operations) {
+    if (input.type === 'cas') seen.add(input.from)
+    if (output?.type === 'value') seen.add(output.value)
+  }
+  function matters({ input, outcome }: RegisterOperation): boolean {
+    if (outcome === 'ok' || input.type === 'read') return true
+    return seen.has(input.type === 'cas' ? input.to : input.value)
+  }
   return { model: registerModel, operations: operations.filter(matters) }
 }
 
-/** The most characters that are searched for the values of unknown writes. */
-const scannedMax = 1e9
-
-export function asKeyValue(all: readonly ClientOperation[]): Translation {
-  const texts = [...new Set(all.map(({ output }) => String(output ?? '')))].sort()
-  const seen = texts.join('\n')
-  let scanned = 0
-  const operations = all
-    .filter(({ input, outcome }) => outcome === 'ok' || (scanned += seen.length) > scannedMax || seen.includes(String(input.value)))
-    .map((operation) => {
-      const { f, key, value } = operation.input
-      return { ...operation, input: { type: f, key, value } as KeyValueInput, output: f === 'get' ? (operation.output ?? '') : null }
-    })
-  // States that no read begins with are all alike. Their keys keep their length, from which the search estimates its memory.
-  const key = (state: string): string =>
-    texts[bisect(0, texts.length, (at) => (texts[at] as string) >= state)]?.startsWith(state) ? `=${state}` : ' '.repeat(state.length)
-  return { model: { ...keyValueModel, key }, operations }
+function toRegisterOperation(operation: ClientOperation): RegisterOperation {
+  const { f, value } = operation.input
+  if (f === 'read') return translated(operation, { type: f }, { type: 'value', value: operation.output as Scalar | null })
+  if (f === 'write') return translated(operation, { type: f, value: value as Scalar }, { type: 'done' })
+  const [from, to] = value as [Scalar | null, Scalar]
+  return translated(operation, { type: 'cas', from, to }, { type: 'swapped', swapped: true })
 }
 
-export function asCounter(all: readonly ClientOperation[]): Translation {
-  const instantOf = ({ call, return: returned }: ClientOperation): number => returned ?? call
-  const operations: Operation<CounterInput, number | null>[] = []
-  let [up, down] = [0, 0]
-  for (const operation of all.toSorted((a, b) => instantOf(a) - instantOf(b))) {
-    const [value, seen] = [Number(operation.input.value), Number(operation.output ?? 0)]
-    if (operation.input.f === 'read') operations.push({ ...operation, input: { type: 'read', seen, up, down }, output: seen })
-    else if (operation.outcome === 'ok') operations.push({ ...operation, input: { type: 'add', value }, output: null })
-    else if (value > 0) up += value
-    else down -= value
+/** Looking for an unknown write scans all that was read. After this many characters, the remaining writes are kept without looking. */
+const scannedCharactersMax = 1e9
+
+export function asKeyValue(all: readonly ClientOperation[]): Translation {
+  const textRead = ({ output }: ClientOperation): string => String(output ?? '')
+  const texts = [...new Set(all.map(textRead))].sort()
+  // A text that the next one begins with adds nothing.
+  const everythingRead = texts.filter((text, index) => !texts[index + 1]?.startsWith(text)).join('\n')
+  let scannedCharacters = 0
+  function matters({ input, outcome }: ClientOperation): boolean {
+    if (outcome === 'ok') return true
+    scannedCharacters += everythingRead.length
+    return scannedCharacters > scannedCharactersMax || everythingRead.includes(String(input.value))
   }
-  return { model: counterModel, operations, isLenient: up + down > 0 }
+  const operations = all.filter(matters).map((operation) => {
+    const { f, value } = operation.input
+    return translated(operation, { type: f, value } as KeyValueInput, f === 'get' ? textRead(operation) : null)
+  })
+  return { model: keyValueModel(texts), operations }
+}
+
+/** Leaves out every add with an unknown outcome. Instead, each read carries the sums of those that were called before it returned. */
+export function asCounter(all: readonly ClientOperation[]): Translation {
+  const returnOrCall = (operation: ClientOperation): number => operation.return ?? operation.call
+  const operations: Operation<CounterInput, number | null>[] = []
+  const unknown = { up: 0, down: 0 }
+  for (const operation of all.toSorted((a, b) => returnOrCall(a) - returnOrCall(b))) {
+    if (operation.input.f === 'read') {
+      const seen = Number(operation.output ?? 0)
+      operations.push(translated(operation, { type: 'read', seen, ...unknown }, seen))
+      continue
+    }
+    const value = Number(operation.input.value)
+    if (operation.outcome === 'ok') operations.push(translated(operation, { type: 'add', value }, null))
+    else unknown[value > 0 ? 'up' : 'down'] += Math.abs(value)
+  }
+  return { model: counterModel, operations, isLenient: unknown.up + unknown.down > 0 }
+}
+
+/** Copies an operation with another input and output. It lists the fields, because spreading the operation is much slower. */
+function translated<Input, Output>(operation: ClientOperation, input: Input, output: Output): Operation<Input, Output> {
+  const { client, outcome, call } = operation
+  if (operation.return === undefined) return { client, outcome, call, input, output }
+  return { client, outcome, call, input, output, return: operation.return }
 }

@@ -14,7 +14,8 @@ import type { Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
 import { checkHistory } from '../../checks/histories/check-history.js'
 import { formatForElle } from '../../checks/histories/elle.js'
-import { HistoryReader, historyMiBMax } from '../../checks/histories/history-reader.js'
+import { HistoryReader } from '../../checks/histories/history-reader.js'
+import { checkLimits, historyMiBMax } from '../../checks/histories/limits.js'
 import { isTransactional, type ModelName } from '../../checks/histories/signatures.js'
 import { anomalyLines, describeCounts } from '../../checks/report/history.js'
 import { formatSections, without } from '../../checks/report/parts.js'
@@ -40,14 +41,23 @@ interface CheckOptions {
   readonly json?: boolean
 }
 
+function readHistory(path: string, model: ModelName): HistoryReader {
+  const invalid = (problem: string): Error => new CodedError('InvalidHistory', `Invalid history "${path}": ${problem}`)
+  // The limit applies to the client's own lines, and a run adds others.
+  const text = readTextFile(path, { role: 'the history', maxMiB: 2 * historyMiBMax })
+  const exceeded = checkLimits(text)
+  if (exceeded) throw invalid(exceeded)
+  const history = new HistoryReader(model)
+  history.write(text)
+  history.end()
+  if (history.problem) throw invalid(history.problem)
+  return history
+}
+
 /** Checks a saved history. The exit code reflects the outcome. */
 export async function check({ model, maxSteps, elle, report, json = false }: CheckOptions, path: string): Promise<number> {
   if (elle && !isTransactional(model)) throw new CodedError('InvalidOption', '--elle needs the model list-append or rw-register')
-  const history = new HistoryReader(model)
-  // The reader applies the limit to the client's own lines, and a run adds others.
-  history.write(readTextFile(path, { role: 'the history', maxMiB: 2 * historyMiBMax }))
-  history.end()
-  if (history.problem) throw new CodedError('InvalidHistory', `Invalid history "${path}": ${history.problem}`)
+  const history = readHistory(path, model)
   const result = await checkHistory(history, { stepsMax: maxSteps })
   if (elle) await writeText(elle, formatForElle(history))
   if (report) await writeText(report, reportHistoryHtml(path, result, history))

@@ -70,7 +70,7 @@ export function addChaos(program: Command, run: Run): void {
     .description('Check that a saved history of operations is linearizable; the exit code is the verdict')
     .argument('<history>', 'File with one JSON object for each invocation and completion')
     .addOption(new Option('--model <model>', 'Data type of the operations').choices(modelNames).makeOptionMandatory())
-    .option('--max-steps <n>', 'Give up after this many steps of the search (default: 5000000, or 200000 for a counter)', integer)
+    .option('--max-steps <n>', 'Give up after this many steps of the search (default: 5000000, or 200000 after a direct verdict)', integer)
     .option('--elle <file>', 'Write a history of transactions to this file as EDN, for Elle')
     .option('--report <file>', 'Write an HTML report to this file')
     .option('--json', 'Print the result as JSON')

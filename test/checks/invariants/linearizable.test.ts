@@ -10,10 +10,9 @@ import { createRandom, type Random } from '../../../src/base/random.js'
 import { createHistoryRecorder, mergeHistories, type Operation } from '../../../src/checks/history.js'
 import { checkLinearizable, describeCounterexample } from '../../../src/checks/invariants/linearizable.js'
 import type { Model } from '../../../src/checks/invariants/model.js'
-
-import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../../../src/checks/invariants/models/key-value.js'
 import { type RegisterInput, type RegisterOutput, registerModel } from '../../../src/checks/invariants/models/register.js'
 import { noReference, reference } from '../../api/reference.js'
+import { type KeyValueInput, type KeyValueOutput, keyValueModel } from './key-value-model.js'
 
 const skip = noReference
 const only = process.env['CHECK_SEED']

@@ -6,99 +6,129 @@ import { type Anomaly, contextOf } from '../anomaly.js'
 import type { ClientOperation } from '../history-reader.js'
 import { isOk } from '../streams.js'
 import { asCounter } from '../translate.js'
-import { type KeyCheck, type Lost, returnOf, written, wrongRead } from './key-check.js'
+import { byReturn, type KeyCheck, type Lost, precedes, written, wrongRead } from './key-check.js'
 import { findInversion, reordered } from './real-time.js'
 
 const isRead = ({ input }: ClientOperation): boolean => input.f === 'read'
-const amountOf = (operation: ClientOperation): number => Number(written(operation) ?? operation.output ?? 0)
-const sizeOf = (adds: readonly ClientOperation[]): number => adds.reduce((sum, add) => sum + Math.abs(amountOf(add)), 0)
+const isAdd = ({ input }: ClientOperation): boolean => input.f === 'add'
+const amountOf = (add: ClientOperation): number => Number(written(add))
+const valueRead = (read: ClientOperation): number => Number(read.output ?? 0)
+const absoluteSum = (adds: readonly ClientOperation[]): number => adds.reduce((sum, add) => sum + Math.abs(amountOf(add)), 0)
 
 const weaker = {
   checked: 'the bounds that adds and earlier reads set for each read',
   notChecked: 'linearizability of a counter with adds of different amounts; use one amount for an exact check',
 }
 
-export function checkCounter(given: readonly ClientOperation[]): KeyCheck {
-  const all = given.filter((one) => written(one) !== 0)
-  const [reads, adds] = [all.filter(isRead), all.filter((one) => !isRead(one))]
-  if (!Number.isSafeInteger(sizeOf(adds))) return { undecided: 'the amounts added to a counter sum to 2^53 or more' }
-  const anomaly = findOutOfBounds(all)
-  if (anomaly) return { anomaly, lost: lostAdds(adds, reads.at(-1) as ClientOperation) }
-  const [amount = 1, other] = new Set(adds.map(amountOf))
-  if (other !== undefined) return { weaker, search: () => asCounter(all) }
-  const order: unknown[] = []
-  let counted = 0
-  for (const read of reads.toSorted((a, b) => (amountOf(a) - amountOf(b)) / amount)) {
-    if (amountOf(read) % amount !== 0)
-      return { anomaly: wrongRead(read, `has the unexpected value ${read.output}: every add is of ${amount}`) }
-    for (; counted < amountOf(read) / amount; counted++) order.push(amount)
-    order.push(read)
-  }
-  const found = findInversion(all, (one) => written(one) ?? one, order)
-  return { anomaly: found && reordered(found) }
+export function checkCounter(all: readonly ClientOperation[]): KeyCheck {
+  const operations = all.filter((one) => isRead(one) || amountOf(one) !== 0)
+  const adds = operations.filter(isAdd)
+  if (!Number.isSafeInteger(absoluteSum(adds))) return { undecided: 'the amounts added to a counter sum to 2^53 or more' }
+  const anomaly = findOutOfBounds(operations)
+  if (anomaly) return { anomaly, lost: lostAdds(adds, operations.findLast(isRead) as ClientOperation) }
+  const amounts = new Set(adds.map(amountOf))
+  if (amounts.size > 1) return { weaker, search: () => asCounter(operations) }
+  const [amount = 1] = amounts
+  return { anomaly: findDisorder(operations, amount) }
 }
 
-/** Bounds on the sum of the increments, or of the decrements, that have taken effect. */
+/** Checks the order of a counter whose adds all have one amount. If that is 2, reads of 2 and 6 need: add, read → 2, add, add, read → 6. */
+function findDisorder(operations: readonly ClientOperation[], amount: number): Anomaly | undefined {
+  const addsSeenBy = (read: ClientOperation): number => valueRead(read) / amount
+  const order: ('add' | ClientOperation)[] = []
+  let addsInOrder = 0
+  for (const read of operations.filter(isRead).sort((a, b) => addsSeenBy(a) - addsSeenBy(b))) {
+    if (valueRead(read) % amount !== 0) return wrongRead(read, `has the unexpected value ${read.output}: every add is of ${amount}`)
+    for (; addsInOrder < addsSeenBy(read); addsInOrder++) order.push('add')
+    order.push(read)
+  }
+  const inversion = findInversion(operations, (one) => (isAdd(one) ? 'add' : one), order)
+  return inversion && reordered(inversion)
+}
+
+/** Bounds on the sum of the increments that have taken effect so far, or on that of the decrements. Both sums are positive. */
 class Total {
-  /** The adds that were called. */
+  /** The upper bound: the sum of all adds that were called. */
   most = 0
+  /** The sum of the adds that have returned. */
   #acknowledged = 0
-  /** The adds that were called and will succeed. */
-  #promised = 0
-  /** What reads have shown: in all, and of the adds with an unknown outcome. */
-  #shown = 0
-  #shownUnknown = 0
+  /** The sum of the called adds that succeed, whether or not they have returned yet. */
+  #successful = 0
+  /** The highest total that a read has proved. */
+  #proved = 0
+  /** How much of a proved total must have come from adds with an unknown outcome. */
+  #provedUnknown = 0
 
+  /** The lower bound. */
   get least(): number {
-    return Math.max(this.#shown, this.#acknowledged + this.#shownUnknown)
+    return Math.max(this.#proved, this.#acknowledged + this.#provedUnknown)
   }
 
-  call(add: ClientOperation): void {
+  onCall(add: ClientOperation): void {
     this.most += Math.abs(amountOf(add))
-    if (isOk(add)) this.#promised += Math.abs(amountOf(add))
+    if (isOk(add)) this.#successful += Math.abs(amountOf(add))
   }
 
-  acknowledge(add: ClientOperation): void {
+  onReturn(add: ClientOperation): void {
     this.#acknowledged += Math.abs(amountOf(add))
   }
 
-  show(least: number): void {
-    this.#shown = Math.max(this.#shown, least)
-    this.#shownUnknown = Math.max(this.#shownUnknown, least - this.#promised)
+  proveAtLeast(total: number): void {
+    this.#proved = Math.max(this.#proved, total)
+    this.#provedUnknown = Math.max(this.#provedUnknown, total - this.#successful)
   }
 }
 
+/** The lower bounds of the increments and the decrements when a read was called. */
+type Certain = Readonly<Record<'up' | 'down', number>>
+
+/**
+ * Replays the calls and returns, and finds the first read that is too low or too high. A read must count what was certain at its call,
+ * and may count what was called before its return. If `add 5` has returned and `add -2` is running, it must lie between 3 and 5.
+ */
 function findOutOfBounds(all: readonly ClientOperation[]): Anomaly | undefined {
   const [up, down] = [new Total(), new Total()]
   const totalOf = (add: ClientOperation): Total => (amountOf(add) > 0 ? up : down)
-  const leastAtCall = new Map<ClientOperation, [up: number, down: number]>()
+  const certainAtCall = new Map<ClientOperation, Certain>()
   let called = 0
-  let previous: ClientOperation[] = []
-  for (const one of all.filter(isOk).sort((a, b) => returnOf(a) - returnOf(b))) {
-    for (let next = all[called]; next && next.call < returnOf(one); next = all[++called])
-      if (isRead(next)) leastAtCall.set(next, [up.least, down.least])
-      else totalOf(next).call(next)
-    const atCall = leastAtCall.get(one)
-    if (!atCall) {
-      totalOf(one).acknowledge(one)
+  let previousRead: ClientOperation[] = []
+  for (const returned of all.filter(isOk).sort(byReturn)) {
+    // First replay the calls that come before this return.
+    for (let next = all[called]; next && !precedes(returned, next); next = all[++called]) {
+      if (isAdd(next)) totalOf(next).onCall(next)
+      else certainAtCall.set(next, { up: up.least, down: down.least })
+    }
+    if (isAdd(returned)) {
+      totalOf(returned).onReturn(returned)
       continue
     }
-    const [upLeast, downLeast] = atCall
-    const [value, least, most] = [amountOf(one), upLeast - down.most, up.most - downLeast]
-    const bound = value < least ? `${least} or more` : value > most && `${most} or less`
-    if (bound) return wrongRead(one, `has ${value}, but the counter is at ${bound}`, [...previous, ...contextOf(all, one)])
-    up.show(value + downLeast)
-    down.show(upLeast - value)
-    previous = [one]
+    const value = valueRead(returned)
+    const certain = certainAtCall.get(returned) as Certain
+    const lowest = certain.up - down.most
+    const highest = up.most - certain.down
+    if (value < lowest || value > highest) {
+      const bound = value < lowest ? `${lowest} or more` : `${highest} or less`
+      return wrongRead(returned, `has ${value}, but the counter is at ${bound}`, [...previousRead, ...contextOf(all, returned)])
+    }
+    // The value is the increments minus the decrements, so a lower bound on either gives one on the other.
+    up.proveAtLeast(value + certain.down)
+    down.proveAtLeast(certain.up - value)
+    previousRead = [returned]
   }
   return undefined
 }
 
-/** The fewest adds that the last read lacks. With both signs, a lost increment looks like a duplicated decrement. */
-function lostAdds(adds: readonly ClientOperation[], last: ClientOperation): Lost | undefined {
-  const [sign = 1, other] = new Set(adds.map((add) => Math.sign(amountOf(add))))
-  const due = adds.filter((add) => returnOf(add) < last.call)
-  const shortfall = sizeOf(due) - Math.max(0, sign * amountOf(last))
-  const largest = due.reduce((most, add) => Math.max(most, sign * amountOf(add)), 1)
-  return other === undefined && shortfall > 0 ? { count: Math.ceil(shortfall / largest), writes: [] } : undefined
+/**
+ * Counts the fewest adds that the last read can lack. After adds of 3, 3 and 1, a read of 3 is short by 4, which takes two adds.
+ * Returns undefined if the adds have both signs, because a lost increment then looks like a duplicated decrement.
+ */
+function lostAdds(adds: readonly ClientOperation[], lastRead: ClientOperation): Lost | undefined {
+  const signs = new Set(adds.map((add) => Math.sign(amountOf(add))))
+  if (signs.size > 1) return undefined
+  const [sign = 1] = signs
+  const acknowledged = adds.filter((add) => precedes(add, lastRead))
+  const counted = Math.max(0, sign * valueRead(lastRead))
+  const shortfall = absoluteSum(acknowledged) - counted
+  const largestAdd = acknowledged.reduce((largest, add) => Math.max(largest, Math.abs(amountOf(add))), 1)
+  return shortfall > 0 ? { count: Math.ceil(shortfall / largestAdd), writes: [] } : undefined
 }

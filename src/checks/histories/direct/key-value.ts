@@ -1,5 +1,7 @@
 /**
- * Decides the linearizability of a string under get, put and append. A read spells out a put and the order of the appends after it.
+ * Decides the linearizability of a string under get, put and append. A read spells out a put and the order of the appends after it:
+ * "p,b,a," shows `put "p,"`, then `append "b,"`, then `append "a,"`. The reads must agree on that order, and real time must allow it.
+ *
  * The key is left to the search if a read can be split in two ways, or if it has both puts and repeated values.
  */
 
@@ -9,16 +11,21 @@ import { type Anomaly, contextOf, describeValues } from '../anomaly.js'
 import type { ClientOperation } from '../history-reader.js'
 import { isOk } from '../streams.js'
 import { asKeyValue } from '../translate.js'
-import { type KeyCheck, lacks, nameOf, returnOf, unaccounted, written, wrongRead } from './key-check.js'
-import { findInversion, reordered } from './real-time.js'
+import { type KeyCheck, lacks, nameOf, precedes, returnOf, unaccounted, written, wrongRead } from './key-check.js'
+import { findInversion, reordered, sortBlocks } from './real-time.js'
 import { type Split, splitTexts } from './split-text.js'
 
 type ByValue = ReadonlyMap<string, readonly ClientOperation[]>
 
+/** A get, with its text split into the written values. */
 interface Read extends Split {
   readonly get: ClientOperation
 }
 
+/** The reads that begin with the same put, or with none, shortest first. */
+type Epoch = readonly Read[]
+
+/** The operations on one key, indexed for the checks. */
 interface Key {
   readonly operations: readonly ClientOperation[]
   readonly puts: ByValue
@@ -26,16 +33,18 @@ interface Key {
   readonly reads: readonly Read[]
 }
 
+const hasUnexpectedText = ({ rest }: Read): boolean => rest !== ''
 const textRead = ({ output }: ClientOperation): string => (output ?? '') as string
+/** Appends of one value share a label, because a read cannot tell them apart. */
 const labelOf = (operation: ClientOperation): unknown => (operation.input.f === 'append' ? written(operation) : operation)
 
 export function checkKeyValue(all: readonly ClientOperation[]): KeyCheck {
-  const key = keyOf(all)
+  const key = indexKey(all)
   if (!key) return { search: () => asKeyValue(all) }
-  const last = key.reads.at(-1)
-  const loss = last?.rest === '' && findLoss(key, last)
+  const lastRead = key.reads.at(-1)
+  const loss = lastRead && !hasUnexpectedText(lastRead) && findLoss(key, lastRead)
   if (loss) return loss
-  const unexpected = key.reads.findLast(({ rest }) => rest !== '')
+  const unexpected = key.reads.findLast(hasUnexpectedText)
   if (unexpected) {
     const { get, rest } = unexpected
     return { anomaly: wrongRead(get, `has unexpected text, which was not written: ${show(rest)}`, contextOf(all, get)) }
@@ -45,61 +54,106 @@ export function checkKeyValue(all: readonly ClientOperation[]): KeyCheck {
   return { anomaly: findContradiction(key, epochs) ?? findDisorder(key, epochs) }
 }
 
-function keyOf(all: readonly ClientOperation[]): Key | undefined {
-  const firstChange = all.find(written)?.call ?? Number.POSITIVE_INFINITY
-  const changesNothing = (one: ClientOperation): boolean => written(one) === '' && (one.input.f === 'append' || returnOf(one) < firstChange)
-  const operations = all.filter((one) => !changesNothing(one))
-  const byName = grouped(operations, ({ input }) => input.f)
-  const byValue = (f: string): ByValue => grouped(byName.get(f) ?? [], (one) => written(one) as string)
-  const [puts, appends, gets] = [byValue('put'), byValue('append'), byName.get('get') ?? []]
-  const hasRepeats = puts.has('') || puts.size + appends.size + gets.length < operations.length
-  if (puts.size > 0 && hasRepeats) return undefined
-  const splits = splitTexts(gets.map(textRead), puts.keys(), appends.keys())
-  return splits && { operations, puts, appends, reads: gets.map((get) => ({ get, ...(splits.get(textRead(get)) as Split) })) }
+/** Leaves out each append of "", and each put of "" that returned while the key was still empty. */
+function withoutEmptyWrites(all: readonly ClientOperation[]): ClientOperation[] {
+  const firstChange = all.find((one) => one.input.f !== 'get' && written(one) !== '')
+  const isBeforeAnyChange = (put: ClientOperation): boolean => !firstChange || precedes(put, firstChange)
+  const changesNothing = (one: ClientOperation): boolean => written(one) === '' && (one.input.f === 'append' || isBeforeAnyChange(one))
+  return all.filter((one) => !changesNothing(one))
 }
 
-/** A read must have every write that lies between its put and itself. */
+/** Indexes the operations and splits the reads. Returns undefined if the reads do not identify their writes. */
+function indexKey(all: readonly ClientOperation[]): Key | undefined {
+  const operations = withoutEmptyWrites(all)
+  const byName = grouped(operations, ({ input }) => input.f)
+  const byValue = (f: string): ByValue => grouped(byName.get(f) ?? [], (one) => written(one) as string)
+  const puts = byValue('put')
+  const appends = byValue('append')
+  const gets = byName.get('get') ?? []
+  const writeCount = operations.length - gets.length
+  // A put of "" repeats the starting value.
+  const hasRepeats = puts.has('') || puts.size + appends.size < writeCount
+  if (puts.size > 0 && hasRepeats) return undefined
+  const splits = splitTexts(gets.map(textRead), puts.keys(), appends.keys())
+  if (!splits) return undefined
+  const reads = gets.map((get) => ({ get, ...(splits.get(textRead(get)) as Split) }))
+  return { operations, puts, appends, reads }
+}
+
+/** Finds the writes that a read lacks, although they ran entirely between its put and itself. */
 function findLoss({ operations, puts, appends }: Key, { get, base, appended }: Read): KeyCheck | undefined {
   const [put] = puts.get(base) ?? []
-  const due = operations.filter((one) => one.input.f !== 'get' && one.call > (put ? returnOf(put) : 0) && returnOf(one) < get.call)
+  const putReturn = put ? returnOf(put) : 0
+  const due = operations.filter((one) => one.input.f !== 'get' && one.call > putReturn && precedes(one, get))
   const missing = unaccounted(due, appended)
   if (missing.length === 0) return undefined
-  const writes = missing.filter((one) => (appends.get(written(one) as string)?.length ?? 1) === 1)
+  const isRepeated = (write: ClientOperation): boolean => (appends.get(written(write) as string) ?? []).length > 1
+  const writes = missing.filter((write) => !isRepeated(write))
   const anomaly = lacks(get, missing, `${due.length} acknowledged ${puts.size > 0 ? 'writes' : 'appends'}`)
   return { anomaly, lost: { count: missing.length, writes } }
 }
 
-/** An epoch has the reads of one put, shortest first. Each must be a prefix of the last, and an append can take effect only once. */
-function findContradiction(key: Key, epochs: readonly Read[][]): Anomaly | undefined {
-  const readers = new Map<string, ClientOperation>()
+/** Finds reads that no order of the writes can produce, whatever their timing. */
+function findContradiction(key: Key, epochs: readonly Epoch[]): Anomaly | undefined {
+  const seenInEarlierEpoch = new Map<string, ClientOperation>()
   for (const epoch of epochs) {
-    const { get, appended } = epoch.at(-1) as Read
-    const duplicated = [...tally(appended)].filter(([value, count]) => count > (key.appends.get(value)?.length ?? 0))
-    if (duplicated.length > 0) return wrongRead(get, `has duplicated values: ${describeValues(duplicated.map(([value]) => value))}`)
-    const fork = epoch.find((other) => other.appended.some((one, at) => one !== appended[at]))
-    if (fork) {
-      const at = fork.appended.findIndex((one, i) => one !== appended[i])
-      return wrongRead(get, `has ${show(appended[at])} where ${nameOf(fork.get)} has ${show(fork.appended[at])}`, [fork.get])
-    }
-    for (const value of epochs.length > 1 ? appended : []) {
-      const other = readers.get(value)
+    const longest = epoch.at(-1) as Read
+    const anomaly = findDuplicate(key, longest) ?? findFork(epoch, longest)
+    if (anomaly) return anomaly
+    const { get, appended } = longest
+    for (const value of appended) {
+      const other = seenInEarlierEpoch.get(value)
       if (other) return wrongRead(get, `has the duplicated value ${show(value)}, which ${nameOf(other)} has after another put`, [other])
-      readers.set(value, get)
     }
+    for (const value of appended) seenInEarlierEpoch.set(value, get)
   }
   return undefined
 }
 
-function findDisorder(key: Key, epochs: readonly Read[][]): Anomaly | undefined {
-  const blocks = epochs.map((epoch) => blockOf(key, epoch))
-  const order = key.puts.size > 0 ? sortBlocks(key, blocks) : blocks
-  const found = findInversion(key.operations, labelOf, order.flat().map(labelOf))
-  const stale = key.reads.find(({ get }) => get === found?.later)
-  return (stale && findLoss(key, stale)?.anomaly) ?? (found && reordered(found))
+/** Finds the values that a read has more often than they were appended. */
+function findDuplicate({ appends }: Key, { get, appended }: Read): Anomaly | undefined {
+  const timesAppended = (value: string): number => appends.get(value)?.length ?? 0
+  const values = [...tally(appended)].filter(([value, timesRead]) => timesRead > timesAppended(value)).map(([value]) => value)
+  return values.length > 0 ? wrongRead(get, `has duplicated values: ${describeValues(values)}`) : undefined
 }
 
-/** The operations of an epoch in order. Nothing can come between them. The first append of a value stands for any of them. */
-function blockOf({ puts, appends }: Key, epoch: readonly Read[]): ClientOperation[] {
+/** Finds a read that is not a prefix of the longest one in its epoch, such as "ac" beside "abc". */
+function findFork(epoch: Epoch, longest: Read): Anomaly | undefined {
+  for (const { get, appended } of epoch) {
+    const fork = appended.findIndex((value, index) => value !== longest.appended[index])
+    if (fork !== -1)
+      return wrongRead(longest.get, `has ${show(longest.appended[fork])} where ${nameOf(get)} has ${show(appended[fork])}`, [get])
+  }
+  return undefined
+}
+
+/** Checks the order that the reads spell out against real time. */
+function findDisorder(key: Key, epochs: readonly Epoch[]): Anomaly | undefined {
+  const inversion = findInversion(key.operations, labelOf, orderOf(key, epochs).map(labelOf))
+  if (!inversion) return undefined
+  // A read that took effect too early is easier to understand as one that lacks writes.
+  const staleRead = key.reads.find(({ get }) => get === inversion.later)
+  const loss = staleRead && findLoss(key, staleRead)
+  return loss?.anomaly ?? reordered(inversion)
+}
+
+/** Returns the operations in the order of their effects. The epoch without a put comes first. */
+function orderOf(key: Key, epochs: readonly Epoch[]): ClientOperation[] {
+  const blocks = epochs.map((epoch) => blockOf(key, epoch))
+  if (key.puts.size === 0) return blocks.flat()
+  const beginsWithPut = ([first]: readonly ClientOperation[]): boolean => first?.input.f === 'put'
+  const initial = blocks.filter((block) => !beginsWithPut(block))
+  // A write that no read has seen can go between any two epochs, so it is a block of its own.
+  const seen = new Set(blocks.flat())
+  const unseen = key.operations.filter((one) => isOk(one) && !seen.has(one)).map((write) => [write])
+  return [...initial, ...sortBlocks([...blocks.filter(beginsWithPut), ...unseen])].flat()
+}
+
+/**
+ * Returns an epoch's operations in order. The reads "pa" and "pab" give: put "p", append "a", the first get, append "b", the second get.
+ * If a value was appended several times, its first append stands for each of them.
+ */
+function blockOf({ puts, appends }: Key, epoch: Epoch): ClientOperation[] {
   const block = [...(puts.get(epoch[0]?.base ?? '') ?? [])]
   let length = 0
   for (const { get, appended } of epoch) {
@@ -108,21 +162,4 @@ function blockOf({ puts, appends }: Key, epoch: readonly Read[]): ClientOperatio
     block.push(get)
   }
   return block
-}
-
-/**
- * A block must precede another if its first return precedes the other's last call. Unless that also holds in reverse, its sum of the two
- * is the smaller one. A write that no read has seen is a block of its own.
- */
-function sortBlocks({ operations }: Key, blocks: readonly ClientOperation[][]): ClientOperation[][] {
-  const seen = new Set(blocks.flat())
-  const sumOf = (block: readonly ClientOperation[]): number =>
-    block.reduce((first, one) => Math.min(first, returnOf(one)), Number.POSITIVE_INFINITY) +
-    block.reduce((last, { call }) => Math.max(last, call), 0)
-  return [
-    ...blocks.map((block) => ({ block, rank: block[0]?.input.f === 'put' ? sumOf(block) : 0 })),
-    ...operations.filter((one) => isOk(one) && !seen.has(one)).map((one) => ({ block: [one], rank: sumOf([one]) })),
-  ]
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ block }) => block)
 }

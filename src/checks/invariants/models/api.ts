@@ -23,9 +23,10 @@ export interface ApiRules {
   readonly availableMin?: number
 }
 
+/** An object in the model's state. */
 interface Stored extends ObjectView {
-  /** Its resourceVersion is higher than this, also while no response has shown it. */
-  readonly after: number
+  /** The highest resourceVersion before the object's last write. Its own must be higher. */
+  readonly versionBefore: number
   /** The managers that have applied its value. */
   readonly managers: readonly string[]
 }
@@ -66,7 +67,7 @@ function matches({ hasOtherWriters }: ApiRules, expected: ApiOutput, seen: ApiOu
   const fields = (one: ObjectView): unknown[] => [
     one.name,
     one.uid,
-    hasOtherWriters || one.version,
+    hasOtherWriters ? 'any version' : one.version,
     one.value,
     one.finalizers,
     one.isDeleting,
@@ -77,12 +78,13 @@ function matches({ hasOtherWriters }: ApiRules, expected: ApiOutput, seen: ApiOu
 const find = ({ objects }: State, name: string): Stored | undefined => objects.find((one) => one.name === name)
 const isTaken = ({ objects }: State, value: string): boolean => objects.some((one) => one.value === value)
 
+/** Returns the state with the named object set to `object`, or removed if that is undefined. */
 function replace({ objects, version }: State, name: string, object: Stored | undefined): State {
   const next = [...objects.filter((one) => one.name !== name), ...(object ? [object] : [])]
   return { objects: next.sort((a, b) => (a.name < b.name ? -1 : 1)), version: Math.max(version, object?.version ?? 0) }
 }
 
-/** Returns the object with this name, or all objects. */
+/** Applies a get of the named object, or a list without a name. `shown` has the objects in the real response. */
 function read(rules: ApiRules, before: State, shown: readonly ObjectView[], name?: string): Step<State, ApiOutput> {
   const state = shown.reduce((known, view) => learn(rules, known, view), before)
   if (name === undefined) return { state, output: { type: 'objects', objects: state.objects } }
@@ -95,12 +97,15 @@ function learn(rules: ApiRules, state: State, view: ObjectView): State {
   const object = find(state, view.name)
   if (!object) return state
   const uid = object.uid ?? view.uid
-  const version = object.version ?? (!rules.hasOtherWriters && (view.version ?? 0) > object.after ? view.version : undefined)
-  const value = rules.isValueAssigned && object.value === '' && !isTaken(state, view.value) ? view.value : object.value
+  const isNewVersion = !rules.hasOtherWriters && (view.version ?? 0) > object.versionBefore
+  const version = object.version ?? (isNewVersion ? view.version : undefined)
+  const mayAssignValue = rules.isValueAssigned && object.value === '' && !isTaken(state, view.value)
+  const value = mayAssignValue ? view.value : object.value
   if (uid === object.uid && version === object.version && value === object.value) return state
   return replace(state, view.name, { ...object, uid, version, value })
 }
 
+/** Applies a write. `shown` has the object in the real response, if there was one. */
 function write(rules: ApiRules, before: State, input: Write, shown: readonly ObjectView[]): Step<State, ApiOutput> {
   const { name } = input
   const old = find(before, name)
@@ -108,7 +113,8 @@ function write(rules: ApiRules, before: State, input: Write, shown: readonly Obj
   if (effect === 'remove') return { state: replace(before, name, undefined), output: { type: 'done' } }
   if (effect !== 'nothing' && 'refusal' in effect) return { state: before, output: { type: 'refused', reason: effect.refusal } }
   const base = old ?? { name, uid: undefined, value: '', finalizers: [], isDeleting: false, managers: [] }
-  const state = effect === 'nothing' ? before : replace(before, name, { ...base, ...effect, version: undefined, after: before.version })
+  const state =
+    effect === 'nothing' ? before : replace(before, name, { ...base, ...effect, version: undefined, versionBefore: before.version })
   const returnsObject = input.type !== 'delete' && input.type !== 'bind' && input.type !== 'evict'
   return returnsObject ? read(rules, state, shown, name) : { state, output: { type: 'done' } }
 }

@@ -34,7 +34,12 @@ export const registerModel: Model<Scalar | null, RegisterInput, RegisterOutput> 
   changesNothing: (input, output) => input.type === 'read' || (output.type === 'swapped' && !output.swapped),
   key: (state) => JSON.stringify(state),
   describeState: (state) => `the register holds ${show(state)}`,
-  describe: (input) =>
-    input.type === 'read' ? 'read' : input.type === 'write' ? `write ${show(input.value)}` : `cas ${show(input.from)} to ${show(input.to)}`,
-  describeOutput: (output) => (output.type === 'value' ? show(output.value) : output.type === 'swapped' ? String(output.swapped) : 'done'),
+  describe(input) {
+    if (input.type === 'cas') return `cas ${show(input.from)} to ${show(input.to)}`
+    return input.type === 'write' ? `write ${show(input.value)}` : 'read'
+  },
+  describeOutput(output) {
+    if (output.type === 'value') return show(output.value)
+    return output.type === 'swapped' ? String(output.swapped) : 'done'
+  },
 }

@@ -50,10 +50,7 @@ export function createStoreModel(
     apply: (state, input) =>
       input.type === 'range' ? { state, output: { type: 'range', ...rangeOf(state, input) } } : applyTxn(state, input),
     accepts,
-    // A transaction counts as read-only if the branch that ran has only ranges.
-    changesNothing: (input, output) =>
-      output.type === 'range' ||
-      (input.type === 'txn' && (output.succeeded ? input.success : input.failure).every(({ type }) => type === 'range')),
+    changesNothing,
     key: (state) => `${state.revision} ${state.hash}`,
     equal: (a, b) => a.revision === b.revision && a.shards.every((shard, at) => isSameShard(shard, b.shards[at])),
     describeState: (state) => `the store is at revision ${state.revision}`,
@@ -63,6 +60,14 @@ export function createStoreModel(
         ? `${output.succeeded ? 'succeeded' : 'failed'} at revision ${output.revision} ${JSON.stringify(output.results)}`
         : `${output.count} keys at revision ${output.revision} ${JSON.stringify(output.items)}`,
   }
+}
+
+/** A transaction counts as read-only if the branch that ran has only ranges. */
+function changesNothing(input: StoreInput, output: StoreOutput): boolean {
+  if (output.type === 'range') return true
+  if (input.type !== 'txn') return false
+  const branch = output.succeeded ? input.success : input.failure
+  return branch.every(({ type }) => type === 'range')
 }
 
 /** Returns the items of a range, ordered by key. */
@@ -76,8 +81,10 @@ export function rangeOf(
     if (item) found.push(item)
   } else for (const shard of state.shards) for (const item of shard.values()) if (isInRange(item.key, range)) found.push(item)
   found.sort((a, b) => compareKeys(a.key, b.key))
+  // A limit of 0 means no limit.
   const { limit = 0 } = range
-  const items = range.countOnly ? [] : limit > 0 ? found.slice(0, limit) : found
+  const limited = limit > 0 ? found.slice(0, limit) : found
+  const items = range.countOnly ? [] : limited
   return {
     revision: state.revision,
     items: range.keysOnly ? items.map((item) => ({ ...item, value: '' })) : items,
@@ -110,7 +117,7 @@ function applyTxn(state: StoreState, { compare, success, failure }: StoreInput &
 function applyOperation(draft: Draft, operation: RecordedOperation): RecordedResult {
   switch (operation.type) {
     case 'range':
-      return { type: 'range', ...rangeOf(draft.now(), operation) }
+      return { type: 'range', ...rangeOf(draft.state(), operation) }
     case 'put': {
       const { key, value, lease = 0 } = operation
       const before = draft.get(key)
@@ -119,14 +126,14 @@ function applyOperation(draft: Draft, operation: RecordedOperation): RecordedRes
       return operation.previous && before ? { type: 'put', previous: before } : { type: 'put' }
     }
     case 'delete': {
-      const { items } = rangeOf(draft.now(), { key: operation.key, ...(operation.end === undefined ? {} : { end: operation.end }) })
+      const { items } = rangeOf(draft.state(), { key: operation.key, ...(operation.end === undefined ? {} : { end: operation.end }) })
       for (const { key } of items) draft.set(key, undefined)
       return { type: 'delete', deleted: items.length, previous: operation.previous ? items : [] }
     }
   }
 }
 
-/** An absent key has version and revisions 0. Any comparison with its value fails. */
+/** Evaluates one comparison of a transaction. An absent key has version and revisions 0, and any comparison with its value fails. */
 function holds(item: RecordedItem | undefined, { target, is, value }: RecordedCompare): boolean {
   const own = target === 'value' ? item?.value : (item?.[target] ?? 0)
   if (own === undefined) return false
@@ -166,12 +173,8 @@ class Draft {
   }
 
   /** Returns the state that a range inside the transaction sees, which includes the transaction's writes and their revision. */
-  now(): StoreState {
-    return this.#shards ? { revision: this.revision, hash: this.#hash, shards: this.#shards } : this.#before
-  }
-
   state(): StoreState {
-    return this.now()
+    return this.#shards ? { revision: this.revision, hash: this.#hash, shards: this.#shards } : this.#before
   }
 }
 
@@ -219,10 +222,12 @@ function shardAt(key: string): number {
   return (hashText(key) >>> 0) % shardsCount
 }
 
+/** Hashes an item. A state's hash is the XOR of these, so a write updates it in one step. The multipliers only spread the bits. */
 function hashOf({ key, value, modRevision, version }: RecordedItem): number {
   return Math.imul(hashText(key) ^ Math.imul(hashText(value), 31) ^ Math.imul(modRevision, 0x9e3779b1) ^ version, 0x85ebca6b)
 }
 
+/** The 32-bit FNV-1a hash, with its high bits folded into the low ones that select a shard. */
 function hashText(text: string): number {
   let hash = 0x811c9dc5
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
