@@ -234,7 +234,7 @@ t.test('a service account token is valid until the account is deleted', async (t
       body: JSON.stringify({ spec: { token: text, ...(audiences ? { audiences } : {}) } }),
     })
   t.match((await review(token)).json.status, { authenticated: true, user: { username: 'system:serviceaccount:default:robot' } })
-  t.match((await review(token, ['vault'])).json.status, { authenticated: undefined, user: {}, error: /audiences/ })
+  t.matchOnly((await review(token, ['vault'])).json.status, { user: {}, error: /audiences/ })
   t.strictSame((await review('x')).json.status, { user: {}, error: 'invalid bearer token' })
   t.match((await review('')).json, { code: 400, message: 'token is required for TokenReview in authentication' })
   const keys = (await get('/openid/v1/jwks')).json.keys
@@ -304,7 +304,7 @@ t.test('access reviews are validated and evaluated', async (t) => {
       message: /^\.authorization\.k8s\.io "" is invalid: \[spec.*\[0\]\.values: Required value.*\[0\]\.key: Invalid value: "-"/,
     },
   )
-  t.match((await accessReview('SelfSubjectRulesReview', { namespace: 'default' })).spec, {}, 'the response has an empty spec')
+  t.strictSame((await accessReview('SelfSubjectRulesReview', { namespace: 'default' })).spec, {}, 'the response has an empty spec')
   t.match(await accessReview('SelfSubjectRulesReview', {}), { code: 400, message: 'no namespace on request' })
 })
 

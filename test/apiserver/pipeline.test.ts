@@ -95,12 +95,11 @@ t.test('resolve() finds the kind, and rejects unknown paths and unsupported meth
     ['GET', '/api/v1/namespaces/x/nodes'],
     ['GET', '/api/v1/namespaces/x/pods/p/nothing'],
     ['GET', '/api/v1/namespaces/x/pods/p/status/more'],
-  ] as const)
-    t.match(
-      statusOf(() => at(method, path)),
-      { code: 404, message: 'the server could not find the requested resource', details: {} },
-      path,
-    )
+  ] as const) {
+    const status = statusOf(() => at(method, path))
+    t.match(status, { code: 404, message: 'the server could not find the requested resource' }, path)
+    t.strictSame(status.details, {}, path)
+  }
   for (const [method, path] of [
     ['DELETE', '/api/v1/pods'],
     ['POST', '/api/v1/pods'],
@@ -302,10 +301,9 @@ t.test("Forbidden messages match upstream's", async (t) => {
     forbiddenRequest({ user, ...pods('list', '') }, 'why').message,
     'pods is forbidden: User "bob" cannot list resource "pods" in API group "" at the cluster scope: why',
   )
-  t.match(forbiddenRequest({ user, verb: 'get', path: '/x' }, '').status, {
-    message: 'forbidden: User "bob" cannot get path "/x"',
-    details: {},
-  })
+  const { status } = forbiddenRequest({ user, verb: 'get', path: '/x' }, '')
+  t.equal(status.message, 'forbidden: User "bob" cannot get path "/x"')
+  t.strictSame(status.details, {})
 })
 
 t.test('users cannot grant permissions that they do not hold', async (t) => {

@@ -87,7 +87,10 @@ t.test('resize changes only resources, within the validation rules', async (t) =
     spec.containers[0].image = 'other'
     spec.hostname = 'h'
   })
-  t.match(resized, { metadata: { generation: 2 }, spec: { containers: [{ image: 'i', resources: { requests: { cpu: '1500m' } } }, {}] } })
+  t.match(resized, {
+    metadata: { generation: 2 },
+    spec: { containers: [{ image: 'i', resources: { requests: { cpu: '1500m' } } }, Object] },
+  })
   t.notOk(resized.spec.hostname, 'other fields are ignored')
   const message = async (change: (pod: Loose) => void): Promise<string> => (await resize(422, change)).message
   t.equal(

@@ -177,7 +177,7 @@ t.test('all four patch types are applied', async (t) => {
     { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 's' }, spec },
     patchHeaders('apply'),
   )
-  t.match(applied.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
+  t.match(applied.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': Object } } }])
   const conflict = await harness.must(
     409,
     'PATCH',

@@ -78,6 +78,7 @@ t.test('each model gets the right verdict, and the saved history gets the same',
       const { verdict, clients } = await run(behave, { model })
       const { name: _name, history, ...live } = clients[0]
       t.match(verdict, { outcome, reasons }, `${model}: ${title}`)
+      if (reasons.length === 0) t.strictSame(verdict.reasons, [], title)
       t.same(await check(model, history), live)
     }
 })

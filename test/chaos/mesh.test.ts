@@ -105,7 +105,7 @@ t.test("a Workflow's deadline cuts its children short", async (t) => {
     ['0+10000', '10000+5000'],
   )
   const plan = parsePlan(mesh('Schedule', { schedule: '*/5 * * * *', type: 'Workflow', workflow }))
-  t.match(plan, { durationMs: 900_000, steps: [{}, { schedule: { offsetMs: 10_000, exclusiveMs: 15_000 } }] })
+  t.match(plan, { durationMs: 900_000, steps: [Object, { schedule: { offsetMs: 10_000, exclusiveMs: 15_000 } }] })
   t.same(parsePlan(JSON.parse(JSON.stringify(plan))), plan)
 })
 

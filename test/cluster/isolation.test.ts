@@ -12,7 +12,9 @@ const untilRestarted = (name) =>
 
 t.test('a dormant proxy or controller has the details that programs read from an active one', async (t) => {
   t.has(await actor('proxy-node-1'), { dormant: true, details: { shared: false, listening: 0, connections: 0 } })
-  t.has(await actor('cronjob-controller'), { dormant: true, details: { controller: 'cronjob-controller', queue: 0, caches: [] } })
+  const controller = await actor('cronjob-controller')
+  t.has(controller, { dormant: true, details: { controller: 'cronjob-controller', queue: 0 } })
+  t.strictSame(controller.details.caches, [])
 })
 
 t.test('a kill or a fault activates a dormant controller and restarts it alone', async (t) => {

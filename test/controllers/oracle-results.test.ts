@@ -30,7 +30,7 @@ t.test('in a cluster', { timeout: 300_000 }, (t) =>
       ])
       await evict(client, 'db-1')
       t.match(fieldsOf(await get(api.podDisruptionBudgets, 'db'), 'kube-apiserver'), {
-        'f:status': { 'f:disruptionsAllowed': {}, 'f:conditions': { 'k:{"type":"DisruptionAllowed"}': { 'f:reason': {} } } },
+        'f:status': { 'f:disruptionsAllowed': Object, 'f:conditions': { 'k:{"type":"DisruptionAllowed"}': { 'f:reason': Object } } },
       })
       await allowed()
       await create(api.podDisruptionBudgets, { metadata: { name: 'second' }, spec: { selector, minAvailable: 0 } })

@@ -109,7 +109,7 @@ t.test("the status counts the observed pods and keeps a failure's transition tim
   t.match(failed.conditions, [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'quota', lastTransitionTime: formatTime(now) },
   ])
-  t.match(replicaSetStatus({ ...replicaSet(3), status: failed }, [], { message: 'again' }, now + 5000).conditions, failed.conditions ?? [])
+  t.strictSame(replicaSetStatus({ ...replicaSet(3), status: failed }, [], { message: 'again' }, now + 5000).conditions, failed.conditions)
   t.equal(replicaSetStatus({ ...replicaSet(3), status: failed }, [], undefined, now).conditions, undefined)
   t.end()
 })

@@ -38,7 +38,7 @@ t.test('the shortest timer starts an election, which dropped requests can spoil'
 
 t.test('a leader that is cut off cannot commit, and loses its entry', async (t) => {
   const { servers, leaders, act, play, feed } = await open('actions=0.timeout.S1_200.cut.S1_200.write.S1&at=1200')
-  t.match(leaders(), [{ name: 'S1', commit: 1, log: [{}, { value: 'a' }] }, { commit: 2 }])
+  t.match(leaders(), [{ name: 'S1', commit: 1, log: [Object, { value: 'a' }] }, { commit: 2 }])
   await act('write', leaders()[1].name)
   await act('rejoin', 'S1')
   await play(500)

@@ -58,7 +58,8 @@ t.test('CustomResourceValidationRules: an unchanged value that violates a newer 
   const change = (a: number, b: number) => harness.ask('PATCH', `${widgets}/one`, { spec: { a, b } }, patchHeaders('merge'))
   const broken = 'spec.a: Invalid value: 1: failed rule: self > 5'
   let answer = await change(1, 2)
-  for (let b = 3; answer.warnings.length === 0; b++) {
+  // The new rule applies once the API server has seen the changed definition.
+  for (let b = 3; b < 30 && answer.warnings.length === 0; b++) {
     await harness.pass(1_000)
     answer = await change(1, b)
   }

@@ -196,11 +196,7 @@ t.test('an object is normalized as a round trip through Go would', async (t) => 
     'Pod',
     '{"metadata":{"name":"p","creationTimestamp":null,"labels":{},"annotations":{"a":""}},"spec":{"hostNetwork":false,"containers":[{"name":"c","image":"","env":[],"resources":{"limits":{"cpu":"1000m","memory":1024}},"securityContext":{"runAsUser":0,"privileged":false}}]},"status":null}',
   )
-  t.match(
-    object,
-    { metadata: { labels: {} }, spec: { containers: [{ env: { length: 0 } }] } },
-    'validation still sees empty lists and maps',
-  )
+  t.strictSame([object.metadata.labels, object.spec.containers[0].env], [{}, []], 'validation still sees empty lists and maps')
   t.same(omitEmpty(object, schemaOf('v1', 'Pod').schema), {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -63,7 +63,9 @@ function compareDocuments(t: Test, registry: Registry, isOn: IsOn): number {
 t.test('a group or version that is not served has no document', async (t) => {
   t.equal(apiGroup(registry, 'example.com'), undefined)
   t.equal(apiResourceList(registry, 'apps', 'v2'), undefined)
-  t.match(aggregatedDiscovery(registry, 'api'), { items: [{ metadata: {}, versions: [{ version: 'v1', freshness: 'Current' }] }] })
+  const [coreGroup] = aggregatedDiscovery(registry, 'api').items
+  t.match(coreGroup.versions, [{ version: 'v1', freshness: 'Current' }])
+  t.strictSame(coreGroup.metadata, {}, 'the core group has no name')
 })
 
 t.test('storageVersionHash identifies a resource’s storage version', async (t) => {

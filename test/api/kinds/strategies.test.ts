@@ -63,7 +63,7 @@ t.test('a Pod’s omitted fields are defaulted', (t) => {
     serviceAccount: 'old',
     overhead: { cpu: '1m' },
     volumes: [
-      { emptyDir: {} },
+      { emptyDir: Object },
       { hostPath: { type: '' } },
       { projected: { defaultMode: 420, sources: [{ serviceAccountToken: { expirationSeconds: 3600 } }] } },
     ],
@@ -168,7 +168,7 @@ t.test('matchLabelKeys are merged into selectors when a Pod is created', (t) => 
       { key: 'b', operator: 'NotIn', values: ['2'] },
     ],
   })
-  t.notMatch(pod.spec, { topologySpreadConstraints: [{ labelSelector: {} }] }, 'an absent selector stays absent')
+  t.notMatch(pod.spec, { topologySpreadConstraints: [{ labelSelector: Object }] }, 'an absent selector stays absent')
   t.end()
 })
 

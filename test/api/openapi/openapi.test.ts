@@ -139,7 +139,7 @@ t.test('schemas include enums and item defaults', async (t) => {
     enum: ['Always', 'Never', 'OnFailure'],
     description: '\n\nPossible enum values:\n - `"Always"`\n - `"Never"`\n - `"OnFailure"`',
   })
-  t.match(of('PodSpec')['containers'], { items: { default: {}, allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Container' }] } })
+  t.strictSame(of('PodSpec')['containers'].items, { default: {}, allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Container' }] })
   t.match(of('ServiceSpec')['ipFamilies'], { items: { default: '', enum: ['', 'IPv4', 'IPv6'] } })
 })
 

@@ -369,7 +369,7 @@ t.test('ownership of replicas carries over to and from the Scale', async (t) => 
   const pathsIn = { 'apps/v1': ['spec', 'replicas'] }
   const live = apply(undefined, deployment({ labels: { a: '1' } }, { replicas: 1 }), 'one').object
   const scale = scaleManagedFields(live.metadata.managedFields, pathsIn)
-  t.match(scale, [{ manager: 'one', operation: 'Apply', apiVersion: 'autoscaling/v1', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
+  t.match(scale, [{ manager: 'one', operation: 'Apply', apiVersion: 'autoscaling/v1', fieldsV1: { 'f:spec': { 'f:replicas': Object } } }])
   const taken = [
     {
       manager: 'hpa',
@@ -382,8 +382,8 @@ t.test('ownership of replicas carries over to and from the Scale', async (t) => 
   ]
   const parent = parentManagedFields({ parent: live.metadata.managedFields, scale: taken, paths: pathsIn, apiVersion: 'apps/v1' })
   t.match(parent, [
-    { manager: 'one', fieldsV1: { 'f:metadata': { 'f:labels': { 'f:a': {} } } } },
-    { manager: 'hpa', apiVersion: 'apps/v1', subresource: 'scale', fieldsV1: { 'f:spec': { 'f:replicas': {} } } },
+    { manager: 'one', fieldsV1: { 'f:metadata': { 'f:labels': { 'f:a': Object } } } },
+    { manager: 'hpa', apiVersion: 'apps/v1', subresource: 'scale', fieldsV1: { 'f:spec': { 'f:replicas': Object } } },
   ])
   t.strictSame(
     parentManagedFields({ parent: live.metadata.managedFields, scale, paths: pathsIn, apiVersion: 'apps/v1' }),

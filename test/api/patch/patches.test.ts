@@ -82,9 +82,10 @@ t.test('a JSON patch that does not apply is rejected without a reason', async (t
     } catch (error) {
       t.match(
         (error as ApiError).status,
-        { code: 422, reason: 'Invalid', message: 'the server rejected our request due to an error in our request', details: {} },
+        { code: 422, reason: 'Invalid', message: 'the server rejected our request due to an error in our request' },
         JSON.stringify(patch),
       )
+      t.strictSame((error as ApiError).status.details, {})
     }
   }
   t.throws(() => applyJsonPatch({}, {}), {

@@ -129,7 +129,7 @@ t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on delet
     podIP: /^127\.244\.7\.\d+$/,
     hostIP: '127.244.7.1',
     containerStatuses: [
-      { name: 'main', ready: true, started: true, restartCount: 0, state: { running: {} }, containerID: /^troupe:\/\/[0-9a-f]{64}$/ },
+      { name: 'main', ready: true, started: true, restartCount: 0, state: { running: Object }, containerID: /^troupe:\/\/[0-9a-f]{64}$/ },
     ],
   })
   t.equal(condition(found, 'PodReadyToStartContainers')?.status, 'True')

@@ -54,8 +54,8 @@ t.test('a working machine', async (t) => {
     runtime: 'oci',
     nftables: { status: 'ok' },
     oci: { status: 'ok' },
-    cgroups: {},
-    egress: {},
+    cgroups: Object,
+    egress: Object,
     chaos: { status: 'ok' },
   })
   t.same(readdirSync(home), ['bin'], 'the doctor leaves nothing behind')

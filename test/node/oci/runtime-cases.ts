@@ -51,7 +51,9 @@ t.test('images share layers, and containers cannot change them', async (t) => {
 })
 
 t.test("the image's configuration", async (t) => {
-  t.match(await runtime.pullImage('app', [], { policy: 'Never' }), { id: /app@sha256:/, user: 'app', warnings: [] })
+  const pulled = await runtime.pullImage('app', [], { policy: 'Never' })
+  t.match(pulled, { id: /app@sha256:/, user: 'app' })
+  t.strictSame(pulled.warnings, [])
   await t.rejects(runtime.pullImage('absent', [], { policy: 'Never' }), { code: 'ErrImageNeverPull' })
   t.equal(await output('', { ...app, command: [] }), 'entry cmd')
   t.equal(await output('', { ...app, command: [], args: ["it's $A"] }), "entry it's $A")
