@@ -102,16 +102,3 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
 }
 
 const noTimer: Timer = { cancel() {} }
-
-/**
- * Wraps a clock so that timer callbacks run through `guard`, which defers them while the actor is paused and drops them once it has
- * stopped.
- */
-export function guardClock(clock: Clock, guard: (run: () => void) => void): Clock {
-  return {
-    now: () => clock.now(),
-    monotonic: () => clock.monotonic(),
-    after: (delayMs, run, purpose) => clock.after(delayMs, () => guard(run), purpose),
-    every: (periodMs, run) => clock.every(periodMs, () => guard(run)),
-  }
-}

@@ -14,7 +14,7 @@ import { Session, type SessionHost } from './session.js'
 /** How long a dead peer's link is left open, so that the peer's last responses are still read. */
 export const linkCloseGraceMs = 40
 
-interface Parts {
+export interface PeersOptions {
   readonly self: Address
   readonly platform: Platform
   readonly directory: Directory
@@ -30,16 +30,16 @@ export class Peers {
   /** The session used to send to each peer, by name. A dead incarnation's session is replaced, never reused. */
   readonly #sessions = new Map<string, Session>()
   readonly #host: SessionHost
-  readonly #parts: Parts
+  readonly #options: PeersOptions
   readonly #directory: Directory
   #sessionCount = 0
   #links = 0
   #stopped = false
 
-  constructor(host: SessionHost, parts: Parts) {
+  constructor(host: SessionHost, options: PeersOptions) {
     this.#host = host
-    this.#parts = parts
-    this.#directory = parts.directory
+    this.#options = options
+    this.#directory = options.directory
   }
 
   ref<P extends Protocol>(name: string): ActorRef<P> {
@@ -53,7 +53,8 @@ export class Peers {
       cast: (method, params) => {
         const session = this.#sessionWith(name)
         if (session) session.cast(method, params)
-        else this.#parts.deadLetters.add({ reason: 'not-running', from: formatAddress(this.#parts.self), to: name, type: 'cast', method })
+        else
+          this.#options.deadLetters.add({ reason: 'not-running', from: formatAddress(this.#options.self), to: name, type: 'cast', method })
       },
       stream: (method, params, options = {}) => {
         const session = this.#sessionWith(name) ?? this.#deadSession(name)
@@ -72,7 +73,7 @@ export class Peers {
     const session = new Session(this.#host, name, ++this.#sessionCount, address.incarnation)
     this.#sessions.set(name, session)
     this.open.add(session)
-    this.#parts.platform.connect(address).then(
+    this.#options.platform.connect(address).then(
       (link) => session.attach(this.#withFaults(link)),
       (error) => session.shut('ActorNotRunning', messageOf(error)),
     )
@@ -82,7 +83,7 @@ export class Peers {
   #deadSession(name: string): Session {
     const session = new Session(this.#host, name, ++this.#sessionCount)
     // Deferred, so that the caller receives its stream before the stream ends.
-    this.#parts.platform.defer(() => session.shut('ActorNotRunning', 'it is not running'))
+    this.#options.platform.defer(() => session.shut('ActorNotRunning', 'it is not running'))
     return session
   }
 
@@ -116,6 +117,11 @@ export class Peers {
     if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
   }
 
+  /** The sessions on which this actor waits for a response. */
+  awaited(): Session[] {
+    return [...this.open].filter(({ pending }) => pending > 0)
+  }
+
   failCall(wait: string, message: string): void {
     const [serial, id] = wait.split('.').map(Number)
     for (const session of this.open) if (session.serial === serial) session.failCall(id ?? 0, 'Deadlock', message)
@@ -123,15 +129,15 @@ export class Peers {
 
   #withFaults(link: Link): Link {
     if (link.peer.role === recorderRole) return link
-    const { clock, random } = this.#parts.platform
+    const { clock, random } = this.#options.platform
     const { name } = link.peer
-    const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#parts.signal }
-    return createFaultyLink(link, { faults: this.#parts.faults, clock, random: random.fork(`faults/${name}/${++this.#links}`), late })
+    const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#options.signal }
+    return createFaultyLink(link, { faults: this.#options.faults, clock, random: random.fork(`faults/${name}/${++this.#links}`), late })
   }
 
   /** Ends every session. No other is opened or accepted afterwards. */
   stop(): void {
-    for (const session of [...this.open]) session.shut('ActorDown', `"${this.#parts.self.name}" stopped`)
+    for (const session of [...this.open]) session.shut('ActorDown', `"${this.#options.self.name}" stopped`)
     this.#stopped = true
   }
 }

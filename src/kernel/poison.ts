@@ -159,27 +159,3 @@ export function culpritOf(envelope: RequestEnvelope, from: string): Culprit {
     preview: text.length > previewCharsMax ? `${text.slice(0, previewCharsMax)}…` : text,
   }
 }
-
-/** An incarnation's copy of its parked messages. */
-export interface PoisonFilter {
-  replace(parked: PoisonState['parked']): void
-  blocks(envelope: RequestEnvelope): boolean
-}
-
-export function createPoisonFilter(monotonic: () => number): PoisonFilter {
-  /** Expiry times by method, then by digest. Methods without a parked message skip the cost of hashing. */
-  let until = new Map<string, Map<string, number>>()
-  return {
-    replace(parked) {
-      until = new Map()
-      for (const { method, digest, forMs } of parked)
-        until.set(method, (until.get(method) ?? new Map<string, number>()).set(digest, monotonic() + forMs))
-    },
-    blocks({ type, method, params }) {
-      const digests = until.get(method)
-      if (!digests) return false
-      const end = digests.get(digestOf([type, method, params]))
-      return end !== undefined && monotonic() < end
-    },
-  }
-}

@@ -1,4 +1,4 @@
-/** What a host can ask of an actor that it has started. actor.ts implements it. */
+/** What a host can ask of an actor that it has started. actor-lifecycle.ts implements it. */
 import type { ActivityQuery, ActivityReport } from './activity.js'
 import type { MonitorEvent } from './context.js'
 import type { DeadLetterReport } from './dead-letters.js'

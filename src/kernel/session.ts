@@ -20,6 +20,12 @@ import { createStreamEnd, type StreamHandle } from './stream-end.js'
 import type { StreamRequest, Tracer } from './tracer.js'
 import type { ReportedWait } from './wait-graph.js'
 
+/** An incoming envelope, and the session on which it arrived. */
+export interface Message {
+  readonly session: Session
+  readonly envelope: Envelope
+}
+
 export interface SessionHost {
   after(delayMs: number, run: () => void): Timer
   readonly tracer: Tracer
