@@ -74,7 +74,7 @@ const drainMs = 2_000
 export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiServerPorts> = {
   role: 'apiserver',
   async init(context, config, given) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const ports = { ...given, ...(config.podNetwork && given.throughPodNetwork?.(config.podNetwork)) }
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)

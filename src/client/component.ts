@@ -29,7 +29,7 @@ export function runComponent<T>(
   let running: { readonly scope: Scope; readonly result: T } | undefined
   whileLeading(actor, election, (transport) => {
     const watches = new KeptWatches(actor, createClient({ transport, clock: actor.clock, userAgent }))
-    function follow(phase = actor.resets?.state.phase): void {
+    function follow(phase = actor.resets.state.phase): void {
       if (phase === 'held' || phase === 'restored') {
         watches.detachAll()
         running?.scope.close()
@@ -37,14 +37,14 @@ export function runComponent<T>(
         return
       }
       // If the reset ended while the component was still held, its caches may be behind, so it lists again.
-      if (actor.resets?.state.phase === 'running') watches.closeUnused()
+      if (actor.resets.state.phase === 'running') watches.closeUnused()
       if (running) return
       const scope = openScope(actor)
       const context: InformerContext = { ...scope.context, watches }
       const client = createClient({ transport: scoped(transport, context.signal), clock: context.clock, userAgent, fieldManager })
       running = { scope, result: start(context, client) }
     }
-    actor.resets?.onPhase(follow, actor.signal)
+    actor.resets.onPhase(follow, actor.signal)
     follow()
   })
   return () => running?.result

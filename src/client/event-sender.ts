@@ -46,11 +46,11 @@ export function createEventSender(context: Context, source: string): EventSender
     giveUp?.abort()
     wake?.()
   }
-  resets?.onPhase(dropAll, signal)
+  resets.onPhase(dropAll, signal)
 
   async function write({ name, patch, create }: EventWrite): Promise<void> {
-    const began = resets?.state.resets
-    const isObsolete = (): boolean => signal.aborted || resets?.state.resets !== began
+    const began = resets.state.resets
+    const isObsolete = (): boolean => signal.aborted || resets.state.resets !== began
     for (let attempt = 1; attempt <= attemptsMax && !isObsolete(); attempt++)
       try {
         if (patch)

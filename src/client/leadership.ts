@@ -51,7 +51,7 @@ export function whileLeading(context: Context, election: Election | undefined, s
     return
   }
   const { signal } = context
-  context.supervise?.({ type: 'activate', name: electorName })
+  context.supervise({ type: 'activate', name: electorName })
   context.spawn('leadership', async () => {
     for (;;) {
       const terms = context.actor<ElectorProtocol>(electorName).stream('lead', election, { signal })[Symbol.asyncIterator]()
@@ -59,7 +59,7 @@ export function whileLeading(context: Context, election: Election | undefined, s
       if (first && !first.done) {
         start(fenced(transport, first.value))
         await terms.next().catch(() => undefined)
-        if (!signal.aborted) context.finish?.()
+        if (!signal.aborted) context.finish()
         return
       }
       await sleep(context.clock, reconnectMs, signal)

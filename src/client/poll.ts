@@ -24,7 +24,7 @@ export async function pollUntil({ context, resource, firstMs, maxMs, purpose }: 
   let pause = new AbortController()
   let [named, seen] = [0, 0]
   onAbort(context.signal, () => pause.abort(), polling.signal)
-  context.activity?.declare((goals) => {
+  context.activity.declare((goals) => {
     named = Math.max(named, goals[resourceKeyOf(resource)] ?? 0)
     if (seen >= named) return []
     pause.abort()
@@ -47,7 +47,7 @@ export async function pollUntil({ context, resource, firstMs, maxMs, purpose }: 
 /** Runs `read` when settled() names a change of the resource that no earlier read has seen, and makes it wait. `read` must not reject. */
 export function readWhenSettling(context: Context, resource: ResourceType, read: () => Promise<void>): void {
   let [seen, isReading] = [0, false]
-  context.activity?.declare((goals, kinds) => {
+  context.activity.declare((goals, kinds) => {
     const goal = goals[resourceKeyOf(resource)] ?? 0
     if (!kinds.includes('check') || seen >= goal) return []
     if (!isReading) {

@@ -105,9 +105,9 @@ class ListWatcher<T extends ApiObject> implements Reflector {
       this.#retry?.skip.abort()
     }
     signal.addEventListener('abort', interrupt, { once: true })
-    actor?.activity?.declare((goals) => this.#tasks(goals), signal)
+    actor?.activity.declare((goals) => this.#tasks(goals), signal)
     // A reset may have removed the cause of the failures.
-    actor?.resets?.onPhase((phase) => phase !== 'running' && this.#forgetFailures(), signal)
+    actor?.resets.onPhase((phase) => phase !== 'running' && this.#forgetFailures(), signal)
     while (!signal.aborted)
       try {
         if (this.#relistWanted) await this.#list()
@@ -234,5 +234,5 @@ function checkReflector(position: string, next: string): void {
 /** The options that a reflector takes from the actor in which it runs. */
 export function reflectorEnvironment(context: Context): Omit<ReflectorOptions<ApiObject>, 'client' | 'resource' | 'select' | 'sink'> {
   const { clock, random, log, signal } = context
-  return { clock, random, log, signal, actor: context, problem: (key, message) => context.problem?.(key, message) }
+  return { clock, random, log, signal, actor: context, problem: (key, message) => context.problem(key, message) }
 }

@@ -21,7 +21,7 @@ export interface Context {
   /** The actor's time and timers. They are virtual in the simulator. */
   readonly clock: Clock
   /** A clock that ignores clock advances (offset-clock.ts). Use it for I/O timeouts. */
-  readonly steadyClock?: Clock
+  readonly steadyClock: Clock
   /** The actor's seeded random numbers. */
   readonly random: Random
   /** Generates identifiers. */
@@ -50,23 +50,23 @@ export interface Context {
   crash(error: unknown): void
   /**
    * Asks the host to stop this actor because its work is done. Instance.terminate runs and the exit reason is 'shutdown'. A permanent child
-   * is restarted. Absent when there is no host.
+   * is restarted.
    */
-  finish?(): void
+  finish(): void
   /** Asks the supervisor to start or release the thread of an on-demand worker. Requests arrive in order. */
-  supervise?(request: SupervisorRequest): void
+  supervise(request: SupervisorRequest): void
   /** Reports a lasting problem, such as a stuck informer, in `troupe ps` and `status`. An undefined message clears the key. */
-  problem?(key: string, message: string | undefined): void
-  /** The injected faults, for components that implement a fault layer themselves. Absent when there is no host. */
-  readonly faults?: Faults
-  /** Records exchanges with clients that are not actors. Absent when there is no host. */
-  readonly outside?: OutsideTracer
-  /** Declares work that the kernel cannot see. Absent when there is no host. */
-  readonly activity?: Activity
-  /** Absent when there is no host. */
-  readonly resets?: Resets
+  problem(key: string, message: string | undefined): void
+  /** The injected faults, for components that implement a fault layer themselves. */
+  readonly faults: Faults
+  /** Records exchanges with clients that are not actors. */
+  readonly outside: OutsideTracer
+  /** Declares work that the kernel cannot see. */
+  readonly activity: Activity
+  /** The phase of the cluster's reset, for components that must pause or forget something during one. */
+  readonly resets: Resets
   /** Lifts the listener limit of a signal that stands in for `signal`. */
-  manyListeners?(signal: AbortSignal): void
+  manyListeners(signal: AbortSignal): void
 }
 
 export interface SupervisorRequest {

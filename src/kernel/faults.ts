@@ -65,7 +65,7 @@ export interface Faults {
   /** Returns the active faults of a layer, oldest first. */
   of<L extends FaultLayer>(layer: L): readonly FaultOf<L>[]
   /** Whether any fault is active. */
-  any?(): boolean
+  any(): boolean
   /** Calls `listener` after each change. */
   onChange(listener: () => void): { cancel(): void }
   /** Counts a hit: one occasion on which the fault took effect. */

@@ -65,11 +65,11 @@ export class ResetTracker implements Resets {
 }
 
 /** Returns a getter for a value that is created again after each checkpoint and reset, so that every test starts with the same one. */
-export function forgetful<T>(resets: Resets | undefined, create: () => T): () => T {
-  let state = resets?.state
+export function forgetful<T>(resets: Resets, create: () => T): () => T {
+  let state = resets.state
   let value = create()
   return () => {
-    if (state !== resets?.state) [state, value] = [resets?.state, create()]
+    if (state !== resets.state) [state, value] = [resets.state, create()]
     return value
   }
 }

@@ -17,7 +17,7 @@ export function openScope(parent: Context): Scope {
   const { signal } = closing
   const timers = new Set<Timer>()
   let isClosed = false
-  parent.manyListeners?.(signal)
+  parent.manyListeners(signal)
   onAbort(parent.signal, () => closing.abort(parent.signal.reason), signal)
 
   function own(timer: Timer): Timer {

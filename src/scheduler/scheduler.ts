@@ -123,7 +123,7 @@ class SchedulerLoop {
         if (plugin === 'SchedulingGates') this.#statuses.update(pod, { reason: 'SchedulingGated', message: gatedMessage })
       },
     })
-    context.activity?.declare(() => this.#queue.tasks(), context.signal)
+    context.activity.declare(() => this.#queue.tasks(), context.signal)
     this.#binding = {
       clock: context.clock,
       signal: context.signal,
@@ -277,7 +277,7 @@ class SchedulerLoop {
   }
 
   #busy<T>(what: string, promise: Promise<T>): Promise<T> {
-    this.#context.activity?.during({ kind: 'work', what }, promise, this.#context.signal)
+    this.#context.activity.during({ kind: 'work', what }, promise, this.#context.signal)
     return promise
   }
 

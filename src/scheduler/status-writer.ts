@@ -37,7 +37,7 @@ export interface StatusWriterOptions {
 
 export function createStatusWriter({ context, client, pod: newest }: StatusWriterOptions): StatusWriter {
   const queue = createWorkQueue(context.clock)
-  context.activity?.declare(queue.tasks, context.signal)
+  context.activity.declare(queue.tasks, context.signal)
   const updates = new Map<string, { readonly uid: string; readonly change: StatusUpdate }>()
   context.signal.addEventListener('abort', () => queue.shutDown(), { once: true })
 

@@ -97,7 +97,7 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
   const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: name })
   const cached: Client = { ...client, list: (resource, options) => client.list(resource, { ...options, resourceVersion: '0' }) }
   const queue = createWorkQueue(context.clock)
-  context.activity?.declare(queue.tasks, context.signal)
+  context.activity.declare(queue.tasks, context.signal)
   const informers = new Map<string, Informer<ApiObject>>()
   const informerOf = (resource: ResourceType): Informer<ApiObject> => {
     const key = idOf(resource)

@@ -16,7 +16,7 @@ import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
 import { countEvaluations } from './own-invariant.js'
 import { awaitControllers, reportControllers } from './own-progress.js'
-import type { ScenarioContext } from './scenario-context.js'
+import type { ScenarioContext } from './public-context.js'
 import { runChecked } from './scenarios/checkers.js'
 import type { Scenario } from './scenarios/scenario.js'
 

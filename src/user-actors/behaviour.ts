@@ -158,7 +158,7 @@ function createActorContext(
       checkName(name, names)
       return context.monitor(name, ({ type }) => invoke('monitor', () => listener(type)))
     },
-    stop: () => context.finish?.(),
+    stop: () => context.finish(),
     expose(read) {
       checkUsage(() => check('expose(): the argument', read, callback))
       onExpose(read)

@@ -71,7 +71,7 @@ export class ConvergenceWatch {
       signal,
       spawn: (...args) => context.spawn(...args),
       monitor: (...args) => context.monitor(...args),
-      finish: () => context.finish?.(),
+      finish: () => context.finish(),
       clock: { now: () => clock.now(), monotonic: () => clock.monotonic(), after: timerOf('after'), every: timerOf('every') },
       actor: (name) => ({
         cast: (method, message) => context.actor(name).cast(method, message),

@@ -167,7 +167,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
     parts: {
       runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
-      scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'scenarios/scenario', 'scenarios/catalog'],
+      scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'public-context', 'scenarios/scenario', 'scenarios/catalog'],
       tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
       recordings: ['manifests/recording', 'manifests/refusal', 'manifests/objects', 'manifests/service-ranges', 'manifests/types'],
       manifests: ['manifests/check', 'manifests/types', 'manifests/finding-id', 'manifests/report/'],

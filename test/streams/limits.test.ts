@@ -16,6 +16,7 @@ import { ByteQueue } from '../../src/http/byte-queue.js'
 import { createStreamEnd } from '../../src/kernel/stream-end.js'
 import { readFrames, writeFrame } from '../../src/node/dns/drivers/frames.js'
 import { serveConnection, serveSession } from '../../src/node/kubelet/stream-relay.js'
+import { nullHost } from '../support/null-host.js'
 
 function manualContext() {
   const timers = new Set()
@@ -127,7 +128,8 @@ t.test('a slow follower of the journal learns how many entries it missed', async
 t.test('Events beyond the queue are counted', async (t) => {
   const [peer, counts, { signal }] = [stalledPeer(), [], new AbortController()]
   const log = { warn: (_, { count }) => counts.push(count) }
-  const context = { ...manualContext(), log, signal, random: createRandom('1'), spawn: (_, run) => run() }
+  const manual = manualContext()
+  const context = { ...nullHost(manual.clock), ...manual, log, signal, random: createRandom('1'), spawn: (_, run) => run() }
   const recorder = createEventRecorder({ context, client: { create: peer.write }, component: 'test' })
   for (let pod = 0; pod < 1_007; pod++) recorder.event({ kind: 'Pod', name: `p${pod}`, namespace: 'default' }, 'Normal', 'Seen', '')
   await turn().then(peer.readAll)

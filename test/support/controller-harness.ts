@@ -16,6 +16,7 @@ import type { Transport } from '../../src/client/transport.js'
 import { type Controller, type ControllerPorts, runController } from '../../src/controllers/framework/controller.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createMemoryApi, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
+import { nullHost } from './null-host.js'
 import type { Loose } from './resource-harness.js'
 import { testedVersion } from './version.js'
 
@@ -64,6 +65,7 @@ export function createControllerHarness(
     let crash: unknown
     const own = random.fork(`${name}#${actors.length}`)
     const context: Context = {
+      ...nullHost(clock),
       self: { role: 'controller', name, incarnation: 1 },
       clock,
       random: own,
@@ -74,8 +76,6 @@ export function createControllerHarness(
       actor: () => {
         throw new CodedError('ActorNotRunning', 'There are no other actors here')
       },
-      running: () => [],
-      monitor: () => ({ cancel() {} }),
       spawn(_label, run) {
         run().catch((error) => {
           if (!stop.signal.aborted) crash ??= error

@@ -68,7 +68,7 @@ export const echoActor: Behaviour<EchoProtocol, { initFails?: boolean; initTakes
           return {}
         },
         finish() {
-          context.finish?.()
+          context.finish()
           return {}
         },
         exit: () => process.exit(7),
@@ -112,7 +112,7 @@ export const echoActor: Behaviour<EchoProtocol, { initFails?: boolean; initTakes
         },
         casts: () => notes,
         clock: () => ({ clock: context.clock.now() }),
-        problem: ({ message }) => context.problem?.('test', message) ?? null,
+        problem: ({ message }) => context.problem('test', message) ?? null,
         sent: () => sent,
       },
       casts: { note: (params) => void notes.push(params) },

@@ -17,6 +17,7 @@ import type { Context } from '../../src/kernel/context.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
 import { recordExit, recordingLogger } from './crashes.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
+import { nullHost } from './null-host.js'
 
 /** Untyped response JSON. A test that reads a missing field fails anyway. */
 // biome-ignore lint/suspicious/noExplicitAny: responses of every kind pass through here
@@ -99,6 +100,7 @@ export async function createResourceHarness(
   }
   const random = timeline.random.fork(`context/${store.revision}`)
   const context: Context = {
+    ...nullHost(timeline.clock),
     self: { role: 'apiserver', name: 'apiserver', incarnation: 1 },
     clock: timeline.clock,
     random,
@@ -110,7 +112,6 @@ export async function createResourceHarness(
       throw new Error(`nobody plays ${name}`)
     },
     running: () => options.running ?? [],
-    monitor: () => ({ cancel() {} }),
     spawn: (_label, run) => void run().catch(crash),
     crash,
   }

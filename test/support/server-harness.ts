@@ -40,6 +40,7 @@ import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { httpForwarding, httpOutbound } from './egress.js'
 import { type Ran, run } from './kubectl.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
+import { nullHost } from './null-host.js'
 
 /** The untyped result of JSON.parse, so that tests can read any field. */
 type Parsed = ReturnType<typeof JSON.parse>
@@ -85,6 +86,7 @@ export async function createServerHarness({ actors = {}, staticTokens = [], api 
   const clock = createSystemClock({ unref: true })
   const random = createRandom(1)
   const context: Context = {
+    ...nullHost(clock),
     self: { role: 'apiserver', name: 'apiserver', incarnation: 1 },
     clock,
     random,
@@ -101,8 +103,6 @@ export async function createServerHarness({ actors = {}, staticTokens = [], api 
       if (!fake) throw new Error(`no fake actor is named ${name}`)
       return { name, ...fake } as never
     },
-    running: () => [],
-    monitor: () => ({ cancel() {} }),
     spawn: (_label, run) =>
       void run().catch((error: unknown) => {
         if (!stopping.signal.aborted) throw error

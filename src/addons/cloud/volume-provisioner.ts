@@ -50,7 +50,7 @@ export const volumeProvisioner = (disks: Disks): Controller => ({
 
 /** A reset can bring back a volume whose disk has been deleted. It gets an empty one. */
 export async function restoreDisk({ context }: ControllerKit, disks: Disks, disk: string): Promise<void> {
-  if (context.resets?.state.phase === 'restarted') await disks.create(disk)
+  if (context.resets.state.phase === 'restarted') await disks.create(disk)
 }
 
 async function provision(kit: ControllerKit, disks: Disks, claim: PersistentVolumeClaim): Promise<PersistentVolume> {

@@ -115,7 +115,7 @@ export class IngressReconciler {
     this.#compiled = new WeakSet(all)
     for (const ingress of all) this.#kit.queue.add(keyOf(ingress))
     const failed = this.#listeners.find(({ error }) => error)
-    this.#kit.context.problem?.('listen', failed?.notice?.message)
+    this.#kit.context.problem('listen', failed?.notice?.message)
     return failed || !isPublished ? { requeueAfterMs: listenRetryMs } : {}
   }
 
@@ -126,7 +126,7 @@ export class IngressReconciler {
       () => undefined,
       (error) => `Cannot open the ports for pods; retrying: ${messageOf(error)}`,
     )
-    this.#kit.context.problem?.('pod-network', problem)
+    this.#kit.context.problem('pod-network', problem)
     return problem === undefined
   }
 

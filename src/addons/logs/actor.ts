@@ -27,7 +27,7 @@ const lastFlushMs = 2_000
 export const logsActor: Behaviour<LogsProtocol, LogsConfig, LogsPorts> = {
   role: 'addon',
   async init(context, config, ports) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const transport = createActorTransport(context)
     const client = createClient({ transport, clock: context.clock, userAgent: context.self.name })
     const events = createEventRecorder({ context, client, component: context.self.name })
@@ -43,7 +43,7 @@ export const logsActor: Behaviour<LogsProtocol, LogsConfig, LogsPorts> = {
     let searches = 0
     return {
       calls: {
-        idle: () => searches === 0 && collector.isIdle && !exporter?.pending && !context.faults?.any?.(),
+        idle: () => searches === 0 && collector.isIdle && !exporter?.pending && !context.faults.any(),
         append: ({ session, lines }) => inOrder(() => appendActorLines(store, `actors/${session}`, lines)),
       },
       streams: {

@@ -74,7 +74,7 @@ export class Exporter {
       } catch (error) {
         // Elasticsearch's client puts the cause on a later line, which kubectl does not print.
         const message = `Cannot export logs to ${this.#position.destination}: ${messageOf(error).replace(/\s+/g, ' ')}`
-        context.problem?.('export', message)
+        context.problem('export', message)
         this.#warn('LogExportFailed', message)
       }
       await sleep(context.clock, backoff.next(), context.signal)
@@ -102,7 +102,7 @@ export class Exporter {
     if (hasGap) this.#warn('LogsDropped', 'The size limit removed log lines before they were exported. Raise logs.maxSize')
     this.#position = { destination, segment: segment.number, offset: end }
     await store.saveState(positionFile, this.#position)
-    context.problem?.('export', undefined)
+    context.problem('export', undefined)
   }
 
   /** The sink has no object of its own. */

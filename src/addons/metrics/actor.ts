@@ -18,13 +18,13 @@ const pieceBytes = 256 * 1024
 export const metricsActor: Behaviour<MetricsProtocol> = {
   role: 'addon',
   init(context) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const { clock } = context
     const client = createClient({ transport: createActorTransport(context), clock, userAgent: context.self.name })
     const scraper = new Scraper(context, client)
     let lastRequestAt = Number.NEGATIVE_INFINITY
     return {
-      calls: { idle: () => clock.monotonic() - lastRequestAt > windowMsMax && !context.faults?.any?.() },
+      calls: { idle: () => clock.monotonic() - lastRequestAt > windowMsMax && !context.faults.any() },
       streams: {
         async read(request, stream) {
           lastRequestAt = clock.monotonic()

@@ -95,7 +95,7 @@ export class AddonApis {
     const late = new AbortController()
     const timer = context.clock.after(timeoutMs, () => late.abort(new Error(`no response within ${timeoutMs / 1000} s`)))
     const signal = AbortSignal.any([cancelled, late.signal])
-    const activate = (): void => context.supervise?.({ type: 'activate', name: actor })
+    const activate = (): void => context.supervise({ type: 'activate', name: actor })
     try {
       return await whenActive(context.clock, activate, signal, async () => {
         const pieces = []

@@ -141,7 +141,7 @@ export async function restoreSystemObjects(scope: RequestScope, system: readonly
     try {
       if (signal.aborted) return
       const created = createAbsent(scope, kept)
-      scope.context.activity?.during({ kind: 'work', what: purpose.what }, created, signal)
+      scope.context.activity.during({ kind: 'work', what: purpose.what }, created, signal)
       await created
     } catch (error) {
       if (!(error instanceof CodedError)) throw error

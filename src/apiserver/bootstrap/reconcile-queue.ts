@@ -26,7 +26,7 @@ export function startReconciler(
   const names = new Set<string>()
   const timers = new Map<string, Timer>()
   let wake = (): void => {}
-  const isHeld = (): boolean => context.resets?.state.phase === 'held'
+  const isHeld = (): boolean => context.resets.state.phase === 'held'
   const add = (name: string): void => {
     names.add(name)
     wake()
@@ -51,8 +51,8 @@ export function startReconciler(
     else requeue(name, retryMs, true)
   }
   signal.addEventListener('abort', () => wake(), { once: true })
-  context.resets?.onPhase(() => wake(), signal)
-  context.activity?.declare(() => [...names].map((name) => ({ kind: 'work', what: `${label}: reconciling ${name}` })), signal)
+  context.resets.onPhase(() => wake(), signal)
+  context.activity.declare(() => [...names].map((name) => ({ kind: 'work', what: `${label}: reconciling ${name}` })), signal)
   context.spawn(label, async () => {
     while (!signal.aborted) {
       const taken = isHeld() ? [] : [...names]
@@ -65,7 +65,7 @@ export function startReconciler(
           ),
         ),
       )
-      if (taken.length > 0) context.activity?.during({ kind: 'work', what: `${label}: reconciling ${taken[0]}` }, done, signal)
+      if (taken.length > 0) context.activity.during({ kind: 'work', what: `${label}: reconciling ${taken[0]}` }, done, signal)
       await done
       if ((names.size === 0 || isHeld()) && !signal.aborted)
         await new Promise<void>((resolve) => {

@@ -61,13 +61,13 @@ export function serveDefinitions(scope: RequestScope): void {
   })
 
   const retries = new Map<string, Timer>()
-  const isHeld = (): boolean => context.resets?.state.phase === 'held'
-  context.resets?.onPhase(() => {
+  const isHeld = (): boolean => context.resets.state.phase === 'held'
+  context.resets.onPhase(() => {
     for (const name of retries.keys()) queue.add(name)
     wake()
   }, context.signal)
   const describe = (name: string): string => `reconciling CustomResourceDefinition ${name}`
-  context.activity?.declare(() => [...queue].map((name) => ({ kind: 'work', what: describe(name) })), context.signal)
+  context.activity.declare(() => [...queue].map((name) => ({ kind: 'work', what: describe(name) })), context.signal)
 
   context.spawn('custom-resource-definitions', async () => {
     while (!context.signal.aborted) {
@@ -86,7 +86,7 @@ export function serveDefinitions(scope: RequestScope): void {
         if (!isHeld()) context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
         return false
       })
-      context.activity?.during({ kind: 'work', what: describe(name) }, isDone, context.signal)
+      context.activity.during({ kind: 'work', what: describe(name) }, isDone, context.signal)
       if (!(await isDone))
         retries.set(
           name,

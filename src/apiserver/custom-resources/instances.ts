@@ -15,10 +15,10 @@ export async function deleteInstances(scope: RequestScope, kind: Kind): Promise<
   const prefix = prefixOf(kind)
   const left = (): ReturnType<typeof resourceCache.range> => resourceCache.range(prefix, prefixEnd(prefix))
   const { resets } = scope.context
-  const began = resets?.state
+  const began = resets.state
   for (const item of left()) {
     // A reset may have brought the CRD back.
-    if (resets?.state !== began) return false
+    if (resets.state !== began) return false
     if (item.object.metadata.deletionTimestamp) continue
     const target: ResourceTarget = { type: 'resource', verb: 'delete', kind, namespace: item.namespace, name: item.name, rest: '' }
     try {

@@ -22,12 +22,9 @@ export interface FaultFilter {
   view(request: FaultRequest, handler: Handler): Handler
 }
 
-const noFaults: FaultFilter = { around: ({ incoming }, handle) => handle(incoming), view: (_request, handler) => handler }
-
 /** `revision` returns the watch cache's current revision. */
 export function createApiFaults(context: Context, registry: Registry, revision: () => number, setbacks?: Setbacks): FaultFilter {
   const { faults } = context
-  if (!faults) return noFaults
   const turns = new HitCounter(context.random.fork('api faults'))
   const hit = (id: string, request: FaultRequest): void => {
     faults.hit(id)
@@ -45,7 +42,7 @@ export function createApiFaults(context: Context, registry: Registry, revision: 
   async function observe(spec: ApiSpec & { type: 'observe' }, signal: AbortSignal): Promise<void> {
     const count = (counts.get(spec.id) ?? 0) + 1
     counts.set(spec.id, count)
-    faults?.hit(spec.id)
+    faults.hit(spec.id)
     if (count % spec.count === 0 && spec.holdMs > 0) await sleep(context.clock, spec.holdMs, signal).catch(() => undefined)
   }
 

@@ -110,7 +110,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
 
   async function serve(incoming: HttpRequest, authenticate: () => User | Promise<User>): Promise<HttpResponse> {
     const started = context.clock.monotonic()
-    const resetState = context.resets?.state
+    const resetState = context.resets.state
     const headers: Headers = { 'audit-id': incoming.headers['audit-id'] ?? auditIds(), 'cache-control': 'no-cache, private' }
     const { url } = incoming
     const mark = url.indexOf('?')
@@ -121,7 +121,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     let response: HttpResponse
     let auditContext: AuditContext | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
-    const trace = context.outside && !incoming.actor ? new ClientTrace(context.outside, incoming) : undefined
+    const trace = incoming.actor ? undefined : new ClientTrace(context.outside, incoming)
     try {
       const forKubelet = options.kubeletPort(incoming)
       info = forKubelet ?? requestInfo(incoming.method, path, query)
@@ -160,7 +160,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     } catch (error) {
       trace?.failed(error)
       if (info) options.setbacks?.recordFailure({ incoming, info }, error)
-      const overlapsReset = resetState !== context.resets?.state
+      const overlapsReset = resetState !== context.resets.state
       if (info && !overlapsReset)
         options.failures?.recordRequest({ info, user: requester, sender: incoming.actor as Sender | undefined }, error)
       response = errorResponse(options, error, { incoming, query, headers })
@@ -201,7 +201,7 @@ interface RequestContext {
   readonly headers: Headers
   readonly auditContext: AuditContext | undefined
   readonly waits: Waits
-  readonly resetState: ResetState | undefined
+  readonly resetState: ResetState
   readonly trace?: ClientTrace | undefined
 }
 

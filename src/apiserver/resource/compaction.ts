@@ -90,7 +90,7 @@ export async function compactRegularly({ context, store, watchCache, everyMs = e
 /** A test suite can write far more in one interval than the cluster ever holds, and nobody reads the history of much earlier tests. */
 function compactAfterResets({ context, store, watchCache }: CompactionOptions): void {
   let earlier = watchCache.revision
-  context.resets?.onPhase((phase) => {
+  context.resets.onPhase((phase) => {
     if (phase !== 'running' || watchCache.revision - earlier < revisionsKept) return
     const revision = earlier
     earlier = watchCache.revision

@@ -37,7 +37,7 @@ export async function expireEvents(options: {
     const inMs = Math.max(0, Math.floor(sweepAt - clock.monotonic()), oldest + lifetimeMs - clock.now())
     return Number.isFinite(inMs) ? [{ kind: 'expiry', what: 'deleting expired Events', inMs }] : []
   }
-  context.activity?.declare((_, kinds) => (kinds.includes('expiry') ? nextExpiry() : []), signal)
+  context.activity.declare((_, kinds) => (kinds.includes('expiry') ? nextExpiry() : []), signal)
   while (!signal.aborted) {
     sweepAt = clock.monotonic() + periodMs
     await sleep(clock, periodMs, signal).catch(() => {})

@@ -13,7 +13,7 @@ export function internalCall({ signal, resets }: Pick<Context, 'signal' | 'reset
     body: new Uint8Array(),
     user: { name: 'system:apiserver', groups: ['system:masters'] },
     signal,
-    resetState: resets?.state,
+    resetState: resets.state,
     warnings: [],
   }
 }

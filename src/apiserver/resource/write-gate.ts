@@ -7,7 +7,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import { withoutHeartbeat } from '../../api/meta/heartbeats.js'
 import { serviceUnavailable } from '../../api/meta/status.js'
 import type { Context } from '../../kernel/context.js'
-import { beforeAnyReset, type ResetPhase, type ResetState } from '../../kernel/resets.js'
+import type { ResetPhase, ResetState } from '../../kernel/resets.js'
 import type { ApiCall } from '../pipeline/request.js'
 import type { WriteProgress } from '../protocol.js'
 import type { Change, Committed, Committer, Write } from './commit.js'
@@ -27,16 +27,16 @@ export class WriteGate implements Committer {
   constructor(context: Context, next: Committer) {
     this.#context = context
     this.#next = next
-    context.resets?.onPhase((phase) => phase === 'running' && this.writers.clear(), context.signal)
+    context.resets.onPhase((phase) => phase === 'running' && this.writers.clear(), context.signal)
     // A reset reads the store only when these are in it.
-    context.activity?.declare(
+    context.activity.declare(
       () => (this.#state.phase === 'held' ? [...this.#inFlight].map((change) => ({ kind: 'cache', what: describe(change) })) : []),
       context.signal,
     )
   }
 
   get #state(): ResetState {
-    return this.#context.resets?.state ?? beforeAnyReset
+    return this.#context.resets.state
   }
 
   async commit(write: Write, caller?: Caller): Promise<Committed> {

@@ -175,7 +175,7 @@ async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | und
     return warn('InvalidSchedule', `invalid schedule: ${text} : ${messageOf(error)}`)
   }
   // A reset takes lastScheduleTime back, but not the clock. The times in between were not missed.
-  const at = due.at !== undefined && due.at > (kit.context.resets?.lastAt ?? 0) ? due.at : undefined
+  const at = due.at !== undefined && due.at > kit.context.resets.lastAt ? due.at : undefined
   if (due.isManyMissed && at === due.at)
     warn('TooManyMissedTimes', 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew')
   if (at !== undefined) {

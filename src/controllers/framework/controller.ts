@@ -106,9 +106,9 @@ export function runController(
 ): () => unknown {
   const tracked: Context = { ...context, clock: idle.clock }
   const queue = createWorkQueue(idle.clock)
-  context.activity?.declare(queue.tasks, context.signal)
+  context.activity.declare(queue.tasks, context.signal)
   const polled = new PolledKeys()
-  context.activity?.declare((goals, kinds) => polled.tasks(goals, kinds), context.signal)
+  context.activity.declare((goals, kinds) => polled.tasks(goals, kinds), context.signal)
   const awaited: Informer<ApiObject>[] = []
   const events = createEventRecorder({
     context: tracked,

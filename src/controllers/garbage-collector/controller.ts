@@ -107,7 +107,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
   const { clock, signal, log } = kit.context
   /** Set during the delay before a discovery. */
   let delay: AbortController | undefined
-  kit.context.activity?.declare(() => {
+  kit.context.activity.declare(() => {
     // Nobody should wait for a delay that only batches changes.
     delay?.abort()
     return delay ? [{ kind: 'work', what: 'discovering resources' }] : []
@@ -142,7 +142,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
 }
 
 /** A reset starts the collector with full caches, and no resource comes or goes until the reset ends. */
-const isInReset = ({ context }: ControllerKit): boolean => context.resets?.state.phase === 'restarted'
+const isInReset = ({ context }: ControllerKit): boolean => context.resets.state.phase === 'restarted'
 
 async function awaitFirstSync(kit: ControllerKit, state: State): Promise<void> {
   await new Promise<unknown>((resolve) => {

@@ -15,14 +15,14 @@ export const externalActor: Behaviour<ExternalProtocol, { readonly command: read
   init(context, { command }, ports) {
     const pids = new Map<number, number>()
     let wasPaused = false
-    context.faults?.onChange(() => {
-      const pause = context.faults?.of('actor').find(({ type }) => type === 'pause')
+    context.faults.onChange(() => {
+      const pause = context.faults.of('actor').find(({ type }) => type === 'pause')
       const isPaused = pause !== undefined
       if (isPaused === wasPaused) return
       wasPaused = isPaused
       for (const pid of pids.values()) ports.setSuspended(pid, isPaused)
       // The process's own timers are held too, which this actor cannot see.
-      if (pause && pids.size > 0) context.faults?.hit(pause.id)
+      if (pause && pids.size > 0) context.faults.hit(pause.id)
     })
     return {
       casts: {

@@ -40,7 +40,7 @@ const syncWaitMs = 4_000
 export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
   role: 'dns',
   init(context, config, ports) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
     const sockets = ports.sockets(config, context)
     const client = createClient({ transport, clock: context.clock, userAgent: 'coredns' })
@@ -69,11 +69,11 @@ export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
         try {
           await sockets.serve(config, resolveQuery)
           isListening = true
-          context.problem?.('listen', undefined)
+          context.problem('listen', undefined)
           return
         } catch (error) {
           // The address is briefly in use after the previous incarnation dies, so report only a lasting failure.
-          if (retryMs >= 1_000) context.problem?.('listen', `Cannot listen for DNS queries; retrying: ${messageOf(error)}`)
+          if (retryMs >= 1_000) context.problem('listen', `Cannot listen for DNS queries; retrying: ${messageOf(error)}`)
           await sleep(context.clock, retryMs, context.signal).catch(() => {})
         }
     }

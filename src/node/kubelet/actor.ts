@@ -191,8 +191,8 @@ class Kubelet {
     if (serviceInformer) context.spawn('services', () => serviceInformer.run())
     const started = this.#run()
     context.spawn('kubelet', () => started)
-    context.activity?.during({ kind: 'work', what: 'starting' }, started, context.signal)
-    context.activity?.declare(
+    context.activity.during({ kind: 'work', what: 'starting' }, started, context.signal)
+    context.activity.declare(
       () => [...this.#workers().flatMap((worker) => worker.tasks()), ...(runtime.simulation?.tasks() ?? [])],
       context.signal,
     )
@@ -268,7 +268,7 @@ class Kubelet {
     podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: remove })
     context.spawn('pods', () => podInformer.run())
     await unlessStopped(podInformer.synced(), context)
-    context.resets?.onPhase((phase) => this.#followReset(phase), context.signal)
+    context.resets.onPhase((phase) => this.#followReset(phase), context.signal)
     // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
     const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)
@@ -382,7 +382,7 @@ class Kubelet {
 function reportReservations({ context, config, recorder }: KubeletParts, info: RuntimeInfo): void {
   const problem = reservationProblem(config, info)
   if (!problem) return
-  context.problem?.('allocatable', problem)
+  context.problem('allocatable', problem)
   recorder.event(nodeReference(config), 'Warning', 'InvalidNodeAllocatable', problem)
 }
 

@@ -5,8 +5,8 @@ import type { Container, Runtime } from '../runtime/runtime.js'
 
 /** Counts a hit for each pod-failure fault on the pod, and returns whether there is one. */
 function hitFailures({ faults }: Context, podUid: string): boolean {
-  const failures = faults?.of('pod').filter(({ uid }) => uid === podUid) ?? []
-  for (const { id } of failures) faults?.hit(id)
+  const failures = faults.of('pod').filter(({ uid }) => uid === podUid)
+  for (const { id } of failures) faults.hit(id)
   return failures.length > 0
 }
 
@@ -29,13 +29,13 @@ export function enforcePodFailures(context: Context, runtime: Runtime): void {
     return killed.has(id)
   }
   const enforce = (): void => {
-    if (!context.faults?.of('pod').length) killed.clear()
+    if (!context.faults.of('pod').length) killed.clear()
     else
       killContainers(runtime, isTarget).catch((error: unknown) =>
         context.log.warn('cannot apply a pod-failure fault', { error: messageOf(error) }),
       )
   }
-  context.faults?.onChange(enforce)
+  context.faults.onChange(enforce)
   runtime.watch((event) => {
     if (event.type === 'up' || (event.type === 'container' && event.container.state.type === 'running')) enforce()
   })

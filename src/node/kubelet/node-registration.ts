@@ -92,7 +92,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         // While the runtime is down, keep its last info so that the node's capacity does not change.
         info = seen.info ?? info
         node = await ensureNode(because(parts, 'the kubelet registered its node'), info)
-        if (isLost) context.problem?.('node', undefined)
+        if (isLost) context.problem('node', undefined)
         isLost = false
         const before = node.status
         health = { problem, images, pressure: parts.pressure(), devices: parts.devices(before?.capacity) }
@@ -120,7 +120,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         if (context.signal.aborted) return
         if (codeOf(error) === 'NodeLost') {
           if (!isLost) context.log.warn(messageOf(error))
-          context.problem?.('node', messageOf(error))
+          context.problem('node', messageOf(error))
           isLost = true
         } else context.log.debug('node status not posted', { error: messageOf(error) })
         await (isLost ? pause(statusMs) : pause(500, asWork('retrying to report the status of its node')))
@@ -149,13 +149,12 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
 
 /** Also reports a failed or silent runtime as the actor's problem, which is visible without the API. */
 async function checkRuntime({ context, config, runtime }: RegistrationParts): ReturnType<typeof inspectRuntime> {
-  const reportSilence = () =>
-    context.problem?.('runtime', `The container runtime has not responded for ${runtimeSilenceMs / 1000} s or more`)
+  const reportSilence = () => context.problem('runtime', `The container runtime has not responded for ${runtimeSilenceMs / 1000} s or more`)
   const timer =
     config.runtime === 'sim' ? undefined : context.clock.after(runtimeSilenceMs, reportSilence, asWork('checking the container runtime'))
   const found = await inspectRuntime(runtime)
   timer?.cancel()
-  context.problem?.('runtime', found.problem)
+  context.problem('runtime', found.problem)
   return found
 }
 

@@ -21,7 +21,7 @@ export interface ObjectCache {
   list<T extends ApiObject>(resource: ResourceType<T>): Promise<readonly T[] | undefined>
 }
 
-export function createObjectCache(client: Client, clock: Clock, resets?: Resets): ObjectCache {
+export function createObjectCache(client: Client, clock: Clock, resets: Resets): ObjectCache {
   const current = forgetful(resets, () => new Map<string, { at: number; result: Promise<unknown> }>())
   function cached<R>(key: string, load: () => Promise<R>, since = 0): Promise<R | undefined> {
     const entries = current()

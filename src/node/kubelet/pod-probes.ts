@@ -51,7 +51,7 @@ export function createPodProbes(
         // Only the newest status is written, so a slow write could hide the state before the probe.
         if (isBrief && !record.ready) await untilReported().then(() => sleep(clock, briefWaitMs))
         const probing = runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
-        if (!record.ready) parts.context.activity?.during({ kind: 'container', what }, probing, parts.context.signal)
+        if (!record.ready) parts.context.activity.during({ kind: 'container', what }, probing, parts.context.signal)
         const result = await probing
         if (result.isError) {
           warn('Unhealthy', `errored and resulted in unknown state: ${result.message}`)

@@ -83,7 +83,7 @@ export class PodWorker {
     this.uid = pod.metadata.uid ?? ''
     this.state = state
     this.#parts = parts
-    parts.context.manyListeners?.(this.#removed.signal)
+    parts.context.manyListeners(this.#removed.signal)
     this.#setup = {
       volumes: new Map(),
       arrivedAt: clock.monotonic(),

@@ -58,7 +58,7 @@ export function keepRoutes(context: Context, client: Client, podSubnet: string, 
       const routes = routesOf(podSubnet, informer.cache.list())
       isActive ||= informer.hasSynced() && routes.length > 0
       const failures = isActive ? await write(podSubnet, routes).catch((error) => [`Cannot update routes: ${messageOf(error)}`]) : []
-      context.problem?.('routes', failures.length > 1 ? `${failures[0]} (and ${failures.length - 1} more)` : failures[0])
+      context.problem('routes', failures.length > 1 ? `${failures[0]} (and ${failures.length - 1} more)` : failures[0])
       await sleep(context.clock, resyncMs, wake.signal).catch(() => {})
     }
   })

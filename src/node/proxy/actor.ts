@@ -93,7 +93,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       timer = clock.after(delayMs, () => {
         timerAt = Number.POSITIVE_INFINITY
         const applied = apply().catch((error: unknown) => context.crash(error))
-        context.activity?.during({ kind: 'work', what: 'applying Services' }, applied, context.signal)
+        context.activity.during({ kind: 'work', what: 'applying Services' }, applied, context.signal)
       })
     }
     async function apply(): Promise<void> {

@@ -74,7 +74,7 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
       const next = new Promise<void>((resolve) => (changed = resolve))
       try {
         const synced = sync()
-        context.activity?.during({ kind: 'work', what: 'applying network rules' }, synced, context.signal)
+        context.activity.during({ kind: 'work', what: 'applying network rules' }, synced, context.signal)
         await synced
         await Promise.all([next, pause(syncIntervalMs)])
       } catch (error) {

@@ -10,7 +10,7 @@ import type { RoutesConfig } from './config.js'
 export const routesActor: Behaviour<NoProtocol, RoutesConfig, { readonly writeRoutes: WriteRoutes }> = {
   role: 'routes',
   init(context, { podSubnet }, { writeRoutes }) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: 'troupe-routes' })
     keepRoutes(context, client, podSubnet, writeRoutes)
     return {}

@@ -15,14 +15,13 @@ import type { DiskFault } from './protocol.js'
 type DiskSpec = { readonly id: string } & DiskFault
 
 export interface FaultyDiskOptions {
-  readonly faults: Faults | undefined
+  readonly faults: Faults
   readonly clock: Clock
   readonly random: Random
 }
 
-/** Returns `disk` unchanged if faults cannot be injected. */
 export function createFaultyDisk(disk: Disk, { faults, clock, random }: FaultyDiskOptions): Disk {
-  return faults ? new FaultyDisk(disk, faults, clock, random.fork('disk faults')) : disk
+  return new FaultyDisk(disk, faults, clock, random.fork('disk faults'))
 }
 
 class FaultyDisk implements Disk {

@@ -16,7 +16,6 @@ import type { PeerMessage } from '../peer-message.js'
 import type { StoreProtocol } from '../protocol.js'
 import { openWal } from '../wal.js'
 import { quarantine } from './quarantine.js'
-import { restartReplica } from './restart.js'
 
 export interface JoiningOptions {
   readonly settings: ReplicaSettings
@@ -58,7 +57,8 @@ export function createJoining(context: Context, { settings, disk, state, reason,
       await quarantine(disk)
       const { wal } = await openWal(disk, { replica: settings.id, member, cluster: settings.cluster })
       await wal.close()
-      restartReplica(context, 'StoreJoined', `Restarting the replica as member ${member}`)
+      // The next incarnation opens the new log.
+      context.finish()
     })
   }
 

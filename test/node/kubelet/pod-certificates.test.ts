@@ -35,7 +35,7 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
     config: {},
     context,
     client,
-    objects: createObjectCache(client, harness.clock),
+    objects: createObjectCache(client, harness.clock, context.resets),
     recorder: { event: (_object, _type, reason) => events.push(reason) },
     node: () => ({ metadata: { name: 'n1', uid: 'n-uid' } }),
     createKey: async () => ({ key: `key ${++keys}\n`, request: 'AAAA' }),

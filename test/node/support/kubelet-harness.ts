@@ -14,6 +14,7 @@ import type { Protocol } from '../../../src/kernel/protocol.js'
 import type { Stream } from '../../../src/kernel/stream.js'
 import { createSystemClock } from '../../../src/nodejs/system-clock.js'
 import type { MemoryApi } from '../../support/memory-api.js'
+import { nullHost } from '../../support/null-host.js'
 import { until as poll } from '../../support/until.js'
 
 /** Creates a standalone actor context on the system clock. `crashed` returns the first error that crashed the actor. */
@@ -24,6 +25,7 @@ export function realContext(role: string, name: string): { context: Context; sto
   const random = createRandom(`${name}/${process.pid}`)
   let crash: unknown
   const context: Context = {
+    ...nullHost(clock),
     self: { role, name, incarnation: 1 },
     clock,
     random,
@@ -34,8 +36,6 @@ export function realContext(role: string, name: string): { context: Context; sto
     actor: () => {
       throw new CodedError('ActorNotRunning', 'There are no other actors here')
     },
-    running: () => [],
-    monitor: () => ({ cancel() {} }),
     spawn(label, run) {
       run().catch((error) => {
         if (!ended.signal.aborted) crash ??= new Error(`${label}: ${String(error?.stack ?? error)}`)

@@ -190,3 +190,11 @@ delete read.spec.replicas
 delete (await client.get(await client.create(site))).spec.replicas
 read.spec.routes = [{ path: '/' }, ...site.spec.routes]
 read.spec.replicas = undefined
+
+// A test double of a scenario's context
+type Context = sim.ScenarioContext['context']
+declare const values: Pick<Context, 'self' | 'clock' | 'random' | 'ids' | 'log' | 'metrics' | 'signal' | 'actor'>
+const double: Context = { ...values, running: () => [], monitor: () => ({ cancel() {} }), spawn() {}, crash() {} }
+use<Context>({ ...double, faults: { of: () => [], onChange: () => ({ cancel() {} }), hit() {} } })
+use((own: sim.OwnScenario, real: sim.ScenarioContext) => own.run?.({ ...real, context: double }))
+use((behaviour: Parameters<sim.ScenarioContext['join']>[1]) => behaviour.init(double, undefined, undefined))

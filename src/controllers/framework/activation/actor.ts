@@ -62,7 +62,7 @@ class Demand implements TriggerTarget {
     if (!this.#isPrefilled) return this.fire()
     this.#context.spawn(`check ${resource.resource}`, async () => {
       const isUnchanged = isAsBootstrapped(this.#context, resource)
-      this.#context.activity?.during({ kind: 'work', what: `checking ${resource.resource}` }, isUnchanged, this.#context.signal)
+      this.#context.activity.during({ kind: 'work', what: `checking ${resource.resource}` }, isUnchanged, this.#context.signal)
       if (!(await isUnchanged)) this.fire()
     })
   }
@@ -71,11 +71,11 @@ class Demand implements TriggerTarget {
     this.#hasFired = true
     if (this.#isRequested) return
     this.#isRequested = true
-    this.#context.supervise?.({ type: 'activate', name: this.name })
+    this.#context.supervise({ type: 'activate', name: this.name })
   }
 
   async #releaseIfIdle(): Promise<void> {
-    if (this.isStandby) return this.#context.supervise?.({ type: 'release', name: this.name })
+    if (this.isStandby) return this.#context.supervise({ type: 'release', name: this.name })
     if (this.#releasesLeft === 0 || this.#isAsking || this.#triggers.some((holds) => holds() !== false)) return
     this.#isAsking = true
     this.#hasFired = false
@@ -87,14 +87,14 @@ class Demand implements TriggerTarget {
     if (!isIdle || this.#hasFired) return
     this.#isRequested = false
     this.#releasesLeft--
-    this.#context.supervise?.({ type: 'release', name: this.name })
+    this.#context.supervise({ type: 'release', name: this.name })
   }
 }
 
 export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
   role: 'controller',
   init(context, config) {
-    context.activity?.reportOnlyDeclared()
+    context.activity.reportOnlyDeclared()
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
     const [always, asLeader] = [new Collections(), new Collections()]
     const isElected = (name: string): boolean => config.elected?.names.includes(name) ?? false

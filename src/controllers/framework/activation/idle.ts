@@ -74,8 +74,8 @@ export class IdleTracker {
 
   #isQuiet(): boolean {
     const { clock, faults, resets } = this.#context
-    if (resets?.lastAt && clock.now() - resets.lastAt < afterResetMs) return false
-    return this.#pending === 0 && clock.monotonic() - this.#lastWorkAt >= quietMs && !faults?.any?.()
+    if (resets.lastAt && clock.now() - resets.lastAt < afterResetMs) return false
+    return this.#pending === 0 && clock.monotonic() - this.#lastWorkAt >= quietMs && !faults.any()
   }
 
   /** An empty queue proves nothing while a watch lags, so every informer lists again first. Lists are linearizable. */

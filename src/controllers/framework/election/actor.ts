@@ -60,7 +60,7 @@ class Campaign {
         () => undefined,
         (error: unknown) => `Cannot use the Lease ${namespace}/${name}: ${messageOf(error)}`,
       )
-      if (!signal.aborted) this.#context.problem?.(name, problem)
+      if (!signal.aborted) this.#context.problem(name, problem)
       // A request that was lost in an etcd election is repeated at once, within the renew deadline.
       await sleep(clock, Math.max(1, nextAt - clock.monotonic()), signal, asHeartbeat)
     }

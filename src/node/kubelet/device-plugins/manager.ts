@@ -137,7 +137,7 @@ export class DeviceManager {
     const { activity, signal } = this.#parts.context
     this.#release()
     const restored = this.plugins.restore()
-    activity?.during({ kind: 'work', what: 'checking its device plugins' }, restored, signal)
+    activity.during({ kind: 'work', what: 'checking its device plugins' }, restored, signal)
   }
 
   /** Forgets the plugins and pods that have gone. Call it after a scan of the registry. */

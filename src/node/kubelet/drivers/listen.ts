@@ -20,9 +20,9 @@ export const listen: Listen = (config, context, serve) => {
     const before = current
     try {
       current = readKeyPair(config, before)
-      context.problem?.('serving certificate', undefined)
+      context.problem('serving certificate', undefined)
     } catch (error) {
-      context.problem?.('serving certificate', messageOf(error))
+      context.problem('serving certificate', messageOf(error))
     }
     return current === before ? undefined : current
   }

@@ -1,0 +1,21 @@
+/** For a Context that a test builds without a host: no fault is injected, no reset begins, and requests and reports go nowhere. */
+import type { Clock } from '../../src/base/clock.js'
+import type { Context } from '../../src/kernel/context.js'
+import { createFaultSet } from '../../src/kernel/faults.js'
+import { beforeAnyReset } from '../../src/kernel/resets.js'
+
+export function nullHost(clock: Clock) {
+  return {
+    steadyClock: clock,
+    running: () => [],
+    monitor: () => ({ cancel() {} }),
+    finish() {},
+    supervise() {},
+    problem() {},
+    faults: createFaultSet(),
+    outside: { isRecording: () => false, record() {} },
+    activity: { declare() {}, during() {}, reportOnlyDeclared() {} },
+    resets: { state: beforeAnyReset, lastAt: 0, onPhase() {} },
+    manyListeners() {},
+  } satisfies Partial<Context>
+}
