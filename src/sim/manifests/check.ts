@@ -1,4 +1,7 @@
-/** Checks manifests: rehearses them under several seeds, and merges and shortens what the runs found. */
+/**
+ * Checks manifests. It runs the scenario once for each seed, merges the findings of these runs, and looks for the fewest steps that
+ * reproduce each finding. README.md in this folder defines the terms.
+ */
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
@@ -30,49 +33,65 @@ export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
   readonly onProgress?: ((message: string) => void) | undefined
 }
 
-/** Above this many pods, a check has fewer runs by default. */
+/** Above this many pods a run is slow, so by default the check uses two seeds and does not shorten its findings. */
 const smallPodsMax = 100
 /** Up to this many pods, a new thread spends much of its run on compiling, which keeps a second core busy. */
 const tinyPodsMax = 5
 const seedsMax = 1_000
 
-/** Rejects with code 'InvalidOption' or 'InvalidManifest'. */
+/** Runs a whole check. Rejects with code 'InvalidOption' or 'InvalidManifest'. */
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
   const prepared = prepare({ manifests, upgradeTo, recording: check.recording }, check)
   const { spec, pods } = prepared
-  const usualSeeds = pods <= smallPodsMax && prepared.after.some(({ object }) => dependsOnTies(object)) ? 4 : 2
-  const { seed = '1', seeds = usualSeeds, shrink = false, accepted = [], onProgress } = check
+  const defaultSeeds = defaultSeedsOf(prepared)
+  const { seed = '1', seeds = defaultSeeds, onProgress } = check
   const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
   const attempt = cachedAttempts(check, prepared)
+
   onProgress?.(`Rehearsing ${count(pods, 'pod')} on ${count(spec.nodes.length, 'node')} under ${count(seeds, 'seed')}`)
   let finished = 0
   const trials = await Promise.all(
     Array.from({ length: seeds }, async (_, i) => {
-      // Validation does not depend on the seed.
+      // Validation does not depend on the seed, so only the first run does it.
       const trial = await attempt(seedAt(seed, i), i === 0 ? steps : steps.filter((step) => step !== 'validate'))
       onProgress?.(`Finished ${++finished} of ${count(seeds, 'seed')}`)
       return trial
     }),
   )
-  const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
-  if (all.some(({ sighting }) => !sighting.isNote)) onProgress?.('Shortening the stories')
-  const witnesses = [...grouped(all, ({ sighting }) => findingId(sighting))].map(([id, same]) => {
-    const first = same.find(({ sighting }) => !sighting.isNote) ?? (same[0] as Witness)
-    if (first.sighting.isNote || accepted.some((entry) => accepts(entry.id, id))) return first
-    return shorten(first, shrink || pods <= smallPodsMax ? attempt : undefined, shrink)
-  })
+
+  const mayRerun = check.shrink || pods <= smallPodsMax
   return resultOf({
     prepared,
     trials,
-    witnesses: await Promise.all(witnesses),
-    accepted,
+    witnesses: await chooseWitnesses(check, trials, mayRerun ? attempt : undefined),
+    accepted: check.accepted ?? [],
     remarks,
     failOn: check.failOn ?? [],
     named: check.steps ?? [],
-    isDefaultSearch: seed === '1' && seeds >= usualSeeds,
+    isDefaultSearch: seed === '1' && seeds >= defaultSeeds,
   })
+}
+
+/** Chooses one run to show for each finding or note. The run of a finding that fails the check is shortened. */
+function chooseWitnesses(check: ManifestCheck, trials: readonly Trial[], attempt: Attempt | undefined): Promise<Witness[]> {
+  const { shrink = false, accepted = [], onProgress } = check
+  const isFinding = ({ sighting }: Witness): boolean => !sighting.isNote
+  const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
+  if (all.some(isFinding)) onProgress?.('Shortening the stories')
+  const byId = grouped(all, ({ sighting }) => findingId(sighting))
+  const chosen = [...byId].map(([id, candidates]) => {
+    const witness = candidates.find(isFinding) ?? (candidates[0] as Witness)
+    const isAccepted = accepted.some((entry) => accepts(entry.id, id))
+    return isFinding(witness) && !isAccepted ? shorten(witness, attempt, shrink) : witness
+  })
+  return Promise.all(chosen)
+}
+
+function defaultSeedsOf({ pods, after }: Prepared): number {
+  const isWorthMore = pods <= smallPodsMax && after.some(({ object }) => dependsOnTies(object))
+  return isWorthMore ? 4 : 2
 }
 
 /** Whether the scheduler's random choice among equal nodes can decide a finding. */
@@ -94,9 +113,12 @@ function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, ste
   if (steps?.length === 0) refuse('steps', steps, 'a list with at least one step')
 }
 
+/** Returns the function that executes runs. It limits their concurrency, and runs each combination of seed and steps only once. */
 function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { spec, pods }: Prepared): Attempt {
-  const limited = createLimiter(pods <= tinyPodsMax && seeds <= 2 ? Math.ceil(concurrency / 2) : concurrency)
+  const isMostlyCompiling = pods <= tinyPodsMax && seeds <= 2
+  const limited = createLimiter(isMostlyCompiling ? Math.ceil(concurrency / 2) : concurrency)
   const trials = new Map<string, Promise<Trial>>()
+  // Once a run has rejected, the queued ones reject with the same error instead of starting.
   let rejected: Promise<RunResult> | undefined
   const run: Attempt = async (seed, steps) => {
     const running = rejected ?? execute({ seed, rehearsal: { ...spec, steps } })

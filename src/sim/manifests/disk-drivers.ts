@@ -1,11 +1,11 @@
-/** What is known about storage drivers without their CSIDriver object. */
+/** Recognizes block storage, which attaches to one node at a time, by the name of its driver. Manifests seldom include a CSIDriver. */
 import type { PersistentVolumeSpec, Volume } from '../../api/types/core-v1.js'
 import { cloudDiskDriver } from '../../api/volumes/attachment.js'
 
-/** A StorageClass keeps its own provisioner in this annotation when it gets the built-in one. */
+/** The check gives each StorageClass the built-in provisioner, and keeps the original one in this annotation. */
 export const provisionerAnnotation = 'troupe.dev/provisioner'
 
-/** A disk that these provision usually stays in one zone. */
+/** The drivers whose disks can usually be attached only within one zone. */
 export const zonalDrivers: readonly string[] = [
   'kubernetes.io/aws-ebs',
   'kubernetes.io/azure-disk',
@@ -32,7 +32,7 @@ const otherDiskDrivers: readonly string[] = [
   'linodebs.csi.linode.com',
 ]
 
-/** Rook prefixes the name of Ceph's driver with a namespace. */
+/** Whether a driver provides block storage. Rook prefixes Ceph's driver with a namespace, as in rook-ceph.rbd.csi.ceph.com. */
 export const isDiskDriver = (name: string): boolean =>
   zonalDrivers.includes(name) || otherDiskDrivers.includes(name) || `.${name}`.endsWith('.rbd.csi.ceph.com')
 
@@ -40,7 +40,7 @@ const inTreeDisks = ['awsElasticBlockStore', 'azureDisk', 'cinder', 'fc', 'gcePe
 
 export const isInTreeDisk = (spec: PersistentVolumeSpec): boolean => inTreeDisks.some((source) => spec[source])
 
-/** The id of a cloud disk that a pod names without a claim, and that only one node can have. */
+/** Returns the id of a cloud disk that a pod names without a claim. Returns undefined for a volume that several nodes can share. */
 export function inlineDiskOf({ awsElasticBlockStore, azureDisk, cinder, gcePersistentDisk, vsphereVolume }: Volume): string | undefined {
   if (gcePersistentDisk) return gcePersistentDisk.readOnly ? undefined : gcePersistentDisk.pdName
   return awsElasticBlockStore?.volumeID ?? azureDisk?.diskURI ?? cinder?.volumeID ?? vsphereVolume?.volumePath

@@ -1,4 +1,7 @@
-/** Stands in for the storage drivers of a rehearsal: a disk is attached to one node, for as long as a pod on that node uses it. */
+/**
+ * Simulates the attachment of disks. A disk is attached to one node for as long as a pod on that node uses it, and pods on other nodes
+ * wait. For example, a Deployment's rollout stalls if its new pod lands on another node than the old pod that has the disk.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.js'
@@ -13,37 +16,42 @@ import type { RehearsalSpec } from './rehearsal-spec.js'
 /** A volume that is meant for one node at a time. */
 export interface Disk {
   readonly id: string
-  /** Of its claim, or of the pod's volume. */
+  /** The name of the claim, or else that of the pod's volume. */
   readonly name: string
-  /** The input shows that a second node cannot have it. Otherwise that is unknown, and the rehearsal allows it. */
+  /** Whether the input shows that only one node can attach it. If that is unknown, the rehearsal lets several nodes use it. */
   readonly isExclusive: boolean
-  /** Its real PersistentVolume would keep its pods in one zone. */
+  /** Whether a real cluster would tie it, and so its pods, to one zone. */
   readonly isZonal?: boolean
-  /** It is provisioned for the node of its first pod. */
+  /** Whether it is provisioned only when its first pod has a node (WaitForFirstConsumer). */
   readonly waitsForPod?: boolean
 }
 
-/** The kubelet does not wait for a volume that no container uses. */
+/** Whether a container uses the volume. The kubelet does not wait for other volumes. */
 const isMounted = ({ spec }: Pod, volume: Volume): boolean =>
   containersIn(spec ?? { containers: [] }).some(({ volumeMounts = [], volumeDevices = [] }) =>
     [...volumeMounts, ...volumeDevices].some(({ name }) => name === volume.name),
   )
 
-/** For this long, a pod lets the others attach a disk first. Otherwise the seed would decide which workload never gets it. */
+function diskWithoutClaim(volume: Volume): Disk | undefined {
+  const id = inlineDiskOf(volume)
+  return id ? { id, name: volume.name, isExclusive: true } : undefined
+}
+
+/** How long a new pod lets a pod with precedence attach their common disk first. */
 const yieldMs = 5_000
 
 interface DiskParts {
   readonly cluster: ClusterState
   readonly pods: PodTracker
   readonly spec: RehearsalSpec
-  /** In the order in which they were created. */
+  /** The workloads, in the order of their creation. */
   workloads(): readonly KubeObject[]
 }
 
 export class Disks {
   readonly #now: () => number
   readonly #run: DiskParts
-  /** By the name of a CSIDriver of the input. */
+  /** The `spec.attachRequired` of each CSIDriver in the input, by name. */
   readonly #attachRequired: ReadonlyMap<string, boolean>
   /** The node that last attached each disk. */
   readonly #nodes = new Map<string, string>()
@@ -56,6 +64,7 @@ export class Disks {
     this.#attachRequired = new Map(drivers.map((one) => [one.metadata.name, valueAt(one, 'spec', 'attachRequired') !== false]))
   }
 
+  /** Returns the disks among a pod's volumes. */
   of(pod: Pod): Disk[] {
     return pod.spec?.volumes?.flatMap((volume) => this.#diskOf(pod, volume) ?? []) ?? []
   }
@@ -64,7 +73,7 @@ export class Disks {
     return !isTerminal(pod) && this.of(pod).some((disk) => disk.id === id)
   }
 
-  /** Throws if another node has the disk, or could still get it first. */
+  /** Called by the kubelet before it mounts a volume. Throws if the pod must wait, and the kubelet then retries. */
   attach(pod: Pod, volume: Volume): void {
     const disk = this.#diskOf(pod, volume)
     if (!disk?.isExclusive) return
@@ -79,7 +88,10 @@ export class Disks {
     return state === 'starting' && this.of(pod).some((disk) => this.#holders(pod, disk).length > 0)
   }
 
-  /** A Job yields to every other user of its disk, and another workload yields to those that were created before it. */
+  /**
+   * Whether a pod must let another attach the disk first. Workloads that start together race for it, and the seed must not decide which one
+   * is reported as stuck. So a Job always loses, and of other workloads the one that was created first wins.
+   */
   #yields(pod: Pod, disk: Disk): boolean {
     const { pods } = this.#run
     if (this.#now() >= pods.createdMs(pod) + yieldMs) return false
@@ -87,10 +99,13 @@ export class Disks {
     if (this.#nodes.get(disk.id) === pod.spec?.nodeName) return false
     const usesDisk = (workload: KubeObject): boolean =>
       this.isUsedBy({ ...pod, metadata: workload.metadata, spec: podSpecOf(workload) }, disk)
-    const first = this.#run.workloads().find((one) => !isBatch(one) && replicasOf(one) > 0 && usesDisk(one))
-    return first !== undefined && !pods.present(describeObject(first)).some((one) => one.pod.metadata.uid === pod.metadata.uid)
+    const winner = this.#run.workloads().find((one) => !isBatch(one) && replicasOf(one) > 0 && usesDisk(one))
+    if (!winner) return false
+    const belongsToWinner = pods.present(describeObject(winner)).some((one) => one.pod.metadata.uid === pod.metadata.uid)
+    return !belongsToWinner
   }
 
+  /** Returns the pods that keep the disk attached to another node than this pod's. */
   #holders(pod: Pod, disk: Disk): TrackedPod[] {
     const node = this.#nodes.get(disk.id)
     if (node === undefined || node === pod.spec?.nodeName) return []
@@ -98,29 +113,32 @@ export class Disks {
   }
 
   #diskOf(pod: Pod, volume: Volume): Disk | undefined {
-    const [id, claimName] = [inlineDiskOf(volume), volume.persistentVolumeClaim?.claimName]
+    const claimName = volume.persistentVolumeClaim?.claimName
     const claim = claimName && this.#run.cluster.get<PersistentVolumeClaim>('PersistentVolumeClaim', pod.metadata.namespace, claimName)
-    const disk = claim ? this.#diskOfClaim(claim) : id ? { id, name: volume.name, isExclusive: true } : undefined
+    const disk = claim ? this.#diskOfClaim(claim) : diskWithoutClaim(volume)
     return disk?.isExclusive && !isMounted(pod, volume) ? undefined : disk
   }
 
-  /** As in upstream's IsMultiAttachAllowed(), the access modes of the volume count, and not those of its claim. */
+  /** Returns undefined if the claim's volume is known to allow several nodes. */
   #diskOfClaim(claim: PersistentVolumeClaim): Disk | undefined {
     const { namespace, name } = claim.metadata
     const volume = this.#run.cluster.get<PersistentVolume>('PersistentVolume', undefined, claim.spec?.volumeName ?? '')
     const source = volume?.spec ?? {}
-    if ((volume ?? claim).spec?.accessModes?.some((mode) => mode.endsWith('Many')) || source.nfs) return undefined
-    const isProvisioned = !volume || volume.metadata.name === `pvc-${claim.metadata.uid}`
+    // As in upstream's IsMultiAttachAllowed(), the access modes of a bound volume override those of its claim.
+    const allowsManyNodes = (volume ?? claim).spec?.accessModes?.some((mode) => mode.endsWith('Many'))
+    if (allowsManyNodes || source.nfs) return undefined
+    // A dynamically provisioned volume is named after its claim, and its class has the real driver.
+    const isDynamic = !volume || volume.metadata.name === `pvc-${claim.metadata.uid}`
     const storageClass = this.#run.cluster.get<KubeObject>('storage.k8s.io/StorageClass', undefined, classOfClaim(claim))
-    const driver = isProvisioned && storageClass ? annotationOf(storageClass, provisionerAnnotation) : (source.csi?.driver ?? '')
+    const driver = isDynamic && storageClass ? annotationOf(storageClass, provisionerAnnotation) : (source.csi?.driver ?? '')
     const attachRequired = this.#attachRequired.get(driver)
     if (attachRequired === false) return undefined
     return {
       id: `${namespace}/${name}`,
       name,
       isExclusive: attachRequired ?? (isDiskDriver(driver) || isInTreeDisk(source)),
-      waitsForPod: isProvisioned && storageClass?.['volumeBindingMode'] === 'WaitForFirstConsumer',
-      isZonal: isProvisioned && zonalDrivers.includes(driver),
+      waitsForPod: isDynamic && storageClass?.['volumeBindingMode'] === 'WaitForFirstConsumer',
+      isZonal: isDynamic && zonalDrivers.includes(driver),
     }
   }
 }

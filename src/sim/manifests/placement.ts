@@ -1,4 +1,9 @@
-/** Chooses among the nodes on which a pod fits, where the scheduler's own choice could decide a result by luck. */
+/**
+ * Narrows the scheduler's choice among the nodes on which a pod fits, so that luck does not decide a result. It does so in two cases:
+ *
+ * - Rollouts and drains move pods. restore() brings them back, so that the loss of a node is tested on the installed placement.
+ * - A pod that shares a disk works if it happens to land on the disk's node. It is sent to another node, which shows the problem.
+ */
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { NodeInfo } from '../../api/scheduling/node-info.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -16,21 +21,25 @@ interface PlacementParts {
   readonly broken: ReadonlySet<string>
 }
 
-/** While a volume is provisioned for one node, the scheduler puts all its pods there. That takes longer than with the built-in provisioner. */
+/** The time that a real provisioner is assumed to take. Meanwhile, the scheduler puts all pods of the new volume on one node. */
 const provisioningMs = 500
 
-/** Only a StatefulSet's pods differ from each other. */
+/** Pods with the same slot are interchangeable. All pods of a Deployment share one, and each pod of a StatefulSet has its own. */
 const slotOf = ({ owner, workload, pod }: TrackedPod): string =>
   owner.kind === 'StatefulSet' ? `${workload} ${pod.metadata.name}` : workload
 
-/** A pod has the same key as its replacement. */
+/** A key that a pod shares with its replacement. Unlike slotOf(), it works for a pod that the tracker has not seen yet. */
 function replacementKeyOf(pod: Pod): string {
   const controller = controllerOf(pod)
   return `${controller?.uid} ${controller?.kind === 'StatefulSet' ? pod.metadata.name : ''}`
 }
 
-/** Removes one occurrence, and returns whether there was one. */
-const take = (nodes: string[], node: string): boolean => nodes.includes(node) && nodes.splice(nodes.indexOf(node), 1).length > 0
+/** Removes one occurrence of a node from the list, and returns whether there was one. */
+function take(nodes: string[], node: string): boolean {
+  const index = nodes.indexOf(node)
+  if (index >= 0) nodes.splice(index, 1)
+  return index >= 0
+}
 
 export class Placement {
   readonly #run: PlacementParts
@@ -49,6 +58,7 @@ export class Placement {
     return this.#vacancies.size > 0
   }
 
+  /** Remembers the current node of each pod. */
   save(): void {
     this.#saved = new Map([...this.#movable()].map(([slot, pods]) => [slot, pods.map(nodeOf)]))
   }
@@ -57,23 +67,27 @@ export class Placement {
   async restore(replace: (moved: readonly TrackedPod[]) => Promise<void>): Promise<void> {
     const moved = [...this.#movable()].flatMap(([slot, pods]) => {
       const vacant = [...(this.#saved.get(slot) ?? [])]
-      const surplus = pods.filter((one) => !take(vacant, nodeOf(one))).slice(0, vacant.length)
-      for (const { pod } of surplus) this.#vacancies.set(replacementKeyOf(pod), vacant)
-      return surplus
+      // A pod that is still on a saved node takes it off the list, which leaves the nodes that have lost their pod.
+      const misplaced = pods.filter((one) => !take(vacant, nodeOf(one)))
+      const returning = misplaced.slice(0, vacant.length)
+      for (const { pod } of returning) this.#vacancies.set(replacementKeyOf(pod), vacant)
+      return returning
     })
     if (moved.length > 0) await replace(moved)
     this.#vacancies.clear()
   }
 
+  /** Called by the scheduler with the nodes on which a pod fits. Returns those among which it may choose. */
   preferNodes(pod: Pod, feasible: readonly NodeInfo[]): readonly NodeInfo[] {
     const vacant = this.#vacancies.get(replacementKeyOf(pod)) ?? []
     const saved = feasible.find(({ name }) => take(vacant, name))
     return saved ? [saved] : this.#awayFromDisks(pod, feasible)
   }
 
-  /** The scheduler ignores where a disk is attached. A pod that prefers to be beside others does not get there by luck, though. */
+  /** Leaves out the node on which another pod uses one of this pod's disks, if the pod could run elsewhere. */
   #awayFromDisks(pod: Pod, feasible: readonly NodeInfo[]): readonly NodeInfo[] {
     const { disks, pods, spec } = this.#run
+    // A pod with a preferred affinity lands beside the others by design, and not by luck.
     if (pod.spec?.affinity?.podAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.length) return feasible
     const zoneOf = ({ name }: NodeInfo): string | undefined => pods.nodes.get(name)?.zone
     for (const disk of disks.of(pod)) {
@@ -81,14 +95,17 @@ export class Placement {
       this.#firstUseMs.set(disk.id, firstUseMs)
       const holder = feasible.find((node) => [...node.pods.values()].some((one) => isActive(one.pod) && disks.isUsedBy(one.pod, disk)))
       if (!holder) continue
-      if (disk.waitsForPod && pods.createdMs(pod) < firstUseMs + provisioningMs) return [holder]
-      // An assumed node stands for all the nodes of its zone.
-      const others = feasible.filter((node) => node !== holder && !(disk.isZonal && spec.hasOwnNodes && zoneOf(node) !== zoneOf(holder)))
+      const isBeingProvisioned = disk.waitsForPod && pods.createdMs(pod) < firstUseMs + provisioningMs
+      if (isBeingProvisioned) return [holder]
+      // An assumed zone may have just one node where the real one has several, so zones count only with the user's own nodes.
+      const staysInZone = disk.isZonal && spec.hasOwnNodes
+      const others = feasible.filter((node) => node !== holder && (!staysInZone || zoneOf(node) === zoneOf(holder)))
       return others.length > 0 ? others : [holder]
     }
     return feasible
   }
 
+  /** Returns the ready pods that their controller could replace on another node, by slot. */
   #movable(): Map<string, TrackedPod[]> {
     const { pods, broken } = this.#run
     const isMovable = ({ owner, workload, state }: TrackedPod): boolean =>

@@ -1,4 +1,4 @@
-/** Follows every pod and node of a rehearsal through its states. */
+/** Records the states that each pod and node goes through in a rehearsal. The checks, the stories and the charts read this history. */
 import { findCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
@@ -13,12 +13,13 @@ export interface TrackedPod {
   pod: KubeObject & Pod
   /** Its topmost controller when it was created, or the pod itself. */
   readonly owner: KubeObject
+  /** The name of that owner, such as 'Deployment default/web'. */
   readonly workload: string
   state: PodState
   readonly states: { readonly atMs: number; readonly state: PodState }[]
   /** The reason of its DisruptionTarget condition. */
   disruption?: string | undefined
-  /** Its restart count when its node stopped, until its status shows that. */
+  /** The restart count at the time when the pod's node stopped. Until the count changes, its Ready condition is out of date. */
   staleRestarts?: number | undefined
 }
 
@@ -35,6 +36,7 @@ export const nodeOf = ({ pod }: TrackedPod): string => pod.spec?.nodeName ?? ''
 export const wasPreempted = ({ disruption }: TrackedPod): boolean => disruption === 'PreemptionByScheduler'
 
 export class PodTracker {
+  /** Every pod of the run, including the deleted ones. */
   readonly all: TrackedPod[] = []
   readonly nodes = new Map<string, TrackedNode>()
   readonly #present = new Map<string, TrackedPod>()
@@ -46,11 +48,12 @@ export class PodTracker {
     this.#onChange = onChange
   }
 
+  /** Returns the pods that exist now, of one workload or of all. */
   present(workload?: string): TrackedPod[] {
     return [...this.#present.values()].filter((one) => workload === undefined || one.workload === workload)
   }
 
-  /** A pod that has not been observed yet is new. */
+  /** When a pod was first observed. For one that has not been observed yet, that is now. */
   createdMs({ metadata }: Pod): number {
     return this.#present.get(metadata.uid ?? '')?.states[0]?.atMs ?? this.#now()
   }
@@ -63,10 +66,7 @@ export class PodTracker {
       this.#present.set(uidOf(pod), tracked)
       this.all.push(tracked)
     }
-    // A large run has thousands of past pods, and needs little of them.
-    const { name, namespace, labels } = pod.metadata
-    const spec = { containers: [], nodeName: pod.spec?.nodeName, priority: pod.spec?.priority }
-    tracked.pod = isDeleted ? { ...pod, metadata: { name, namespace, labels }, spec, status: { reason: pod.status?.reason } } : pod
+    tracked.pod = isDeleted ? trimmed(pod) : pod
     tracked.disruption ??= findCondition(pod.status?.conditions, 'DisruptionTarget')?.reason
     if (restartsOf(pod) !== tracked.staleRestarts) tracked.staleRestarts = undefined
     if (isDeleted) this.#present.delete(uidOf(pod))
@@ -78,7 +78,7 @@ export class PodTracker {
     this.#changeNode(name, { zone: labels?.[zoneLabel] ?? '', isCordoned: spec?.unschedulable === true })
   }
 
-  /** The API shows a stopped node's pods as ready for most of a minute. Their clients know better. */
+  /** Records that a node has stopped or started. Its pods count as down at once, although the API shows that most of a minute later. */
   setStopped(node: string, isStopped: boolean): void {
     this.#changeNode(node, { isStopped })
     for (const tracked of this.present().filter((one) => nodeOf(one) === node)) {
@@ -99,7 +99,7 @@ export class PodTracker {
   #changeNode(name: string, change: Partial<TrackedNode>): void {
     const node: TrackedNode = { name, zone: '', isCordoned: false, isStopped: false, states: [], ...this.nodes.get(name), ...change }
     this.nodes.set(name, node)
-    const state = node.isStopped ? 'stopped' : node.isCordoned ? 'cordoned' : 'ready'
+    const state = nodeStateOf(node)
     if (node.states.at(-1)?.state !== state) node.states.push({ atMs: this.#now(), state })
   }
 
@@ -119,6 +119,19 @@ export class PodTracker {
   }
 }
 
+function nodeStateOf({ isStopped, isCordoned }: TrackedNode): NodeState {
+  if (isStopped) return 'stopped'
+  return isCordoned ? 'cordoned' : 'ready'
+}
+
+/** Keeps only the fields that are read after a pod's deletion, because a large run has thousands of deleted pods. */
+function trimmed(pod: KubeObject & Pod): KubeObject & Pod {
+  const { name, namespace, labels } = pod.metadata
+  const spec = { containers: [], nodeName: pod.spec?.nodeName, priority: pod.spec?.priority }
+  return { ...pod, metadata: { name, namespace, labels }, spec, status: { reason: pod.status?.reason } }
+}
+
+/** Follows the controller references to their end, such as from a pod through its ReplicaSet to the Deployment. */
 export function topOwnerOf(object: KubeObject, cluster: ClusterState): KubeObject {
   const owner = cluster.byUid(controllerOf(object)?.uid ?? '')
   return owner ? topOwnerOf(owner, cluster) : object

@@ -3,13 +3,13 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { Refusal } from './refusal.js'
 import type { Manifest } from './types.js'
 
-/** Helm 4 applies on the server side. Helm 3 creates and patches, and then the object is the result of that request. */
+/** One write by Helm. Helm 4 uses server-side apply. Helm 3 creates and patches, and `object` is then the result of the request. */
 export interface HelmWrite {
   readonly type: 'apply' | 'create' | 'patch'
   readonly object: KubeObject
 }
 
-/** A 'wait' lasts until a hook Job or Pod has succeeded. */
+/** A write, a deletion, or a wait until a hook Job or Pod has succeeded. */
 export type HelmRequest = HelmWrite | { readonly type: 'delete' | 'wait'; readonly object: KubeObject }
 
 export interface HelmFailure extends Refusal {
@@ -18,11 +18,11 @@ export interface HelmFailure extends Refusal {
 }
 
 export interface Recording {
-  /** Such as 'Helm 4.2.0'. */
+  /** The program and its version, such as 'Helm 4.2.0'. */
   readonly helm: string
   /** The objects and hooks of the chart, whether or not Helm wrote them. */
   readonly rendered: readonly Manifest[]
-  /** Those that succeeded, in Helm's order. */
+  /** The requests that succeeded, in Helm's order. */
   readonly requests: readonly HelmRequest[]
   /** Why Helm exited with an error. */
   readonly failures: readonly HelmFailure[]
@@ -30,7 +30,7 @@ export interface Recording {
 
 export interface ChartRecording {
   readonly install: Recording
-  /** It has no requests if the installation failed. */
+  /** The upgrade, if the check has one. It has no requests if the installation failed. */
   readonly upgrade?: Recording | undefined
   /** The kinds of custom resource that got a CRD without a schema, because the input has none. */
   readonly assumedKinds: readonly string[]

@@ -11,52 +11,60 @@ export interface Refusal {
   readonly field: FieldPath
   /** The object was invalid, rather than forbidden or of an unknown kind. */
   readonly isInvalid: boolean
-  /** The fields that an upgrade changes below the refused one, as text. */
+  /** For a refused upgrade, the fields that it changes, such as 'spec.selector.matchLabels.app'. */
   readonly changes?: readonly string[]
 }
 
 const messageMax = 600
 
-/** A message can quote a whole pod template, and ends with the reason. */
+/** Cuts the middle out of a long message. The API server can quote a whole pod template, and gives its reason at the end. */
 export const abridged = (message: string): string =>
   message.length > messageMax ? `${message.slice(0, messageMax / 2)} ... ${message.slice(-messageMax / 4)}` : message
 
 export function refusalOf({ message = '', details, reason }: Status): Refusal {
-  const parts = [...(details?.causes?.[0]?.field ?? '').matchAll(/\[(\d+)\]|\[([^\]]*)\]|([^.[]+)/g)]
-  return {
-    message: abridged(message),
-    field: parts.map(([, index, key, name]) => (index === undefined ? (key ?? name ?? '') : Number(index))),
-    isInvalid: reason === 'Invalid',
-  }
+  return { message: abridged(message), field: parseFieldPath(details?.causes?.[0]?.field ?? ''), isInvalid: reason === 'Invalid' }
 }
 
-/** The API server refuses the whole spec of these kinds, although some of its fields may change. */
+/** Turns 'spec.ports[0].name' into ['spec', 'ports', 0, 'name'], and 'data[tls.crt]' into ['data', 'tls.crt']. */
+function parseFieldPath(text: string): FieldPath {
+  const parts = [...text.matchAll(/\[(\d+)\]|\[([^\]]*)\]|([^.[]+)/g)]
+  return parts.map(([, index, key, name]) => (index === undefined ? (key ?? name ?? '') : Number(index)))
+}
+
+/** The fields that may change, for the kinds whose errors name only `spec`. They cannot be the cause of such an error. */
 const mutableFields: ReadonlyMap<string, RegExp> = new Map([
   ['StatefulSet', /^spec\.(replicas|ordinals|template|updateStrategy|revisionHistoryLimit|persistentVolumeClaimRet|minReadySeconds)/],
   ['PersistentVolumeClaim', /^spec\.(resources|volumeAttributesClassName)/],
   ['Pod', /^spec\.(tolerations|activeDeadlineSeconds)|\.image$/],
 ])
 
-/** Adds what differs between the two manifests of a refused upgrade. */
+/**
+ * Adds to a refused upgrade the fields that differ between its two manifests. For example, where the API server names only a StatefulSet's
+ * `spec`, the result points at `spec.serviceName`.
+ */
 export function withChanges(refusal: Refusal, before: KubeObject | undefined, after: KubeObject): Refusal {
   const { field, isInvalid } = refusal
   if (!before || !isInvalid || field.length === 0) return refusal
-  const all = candidatesOf(after, field)
+  const changed = candidatesOf(after, field)
     .map((path) => changedPaths(valueAt(before, ...path), valueAt(after, ...path), path))
     .find((paths) => paths.length > 0)
-  if (!all) return refusal
-  const isWholeSpec = formatPath(field) === 'spec'
-  const immutable = all.filter((path) => !(isWholeSpec && mutableFields.get(after.kind)?.test(formatPath(path))))
-  const paths = immutable.length > 0 ? immutable : all
-  return { ...refusal, field: (isWholeSpec && paths[0]) || field, changes: paths.map(formatPath) }
+  if (!changed) return refusal
+  if (formatPath(field) !== 'spec') return { ...refusal, changes: changed.map(formatPath) }
+  const immutable = changed.filter((path) => !mutableFields.get(after.kind)?.test(formatPath(path)))
+  const causes = immutable.length > 0 ? immutable : changed
+  return { ...refusal, field: causes[0] ?? field, changes: causes.map(formatPath) }
 }
 
-/** The server can name a field that the manifest writes in another way, as clusterIPs[0] for clusterIP. Its parents have the change then. */
+/**
+ * Returns where to look for the change: the refused field, and then each of its parents. The manifest may write the field in another way,
+ * such as clusterIP for clusterIPs[0], or a Secret's stringData for data.
+ */
 function candidatesOf(object: KubeObject, field: FieldPath): FieldPath[] {
   const parents = field.map((_, i) => field.slice(0, field.length - i))
   return isKind(object, 'Secret') ? [...parents, ['stringData']] : parents
 }
 
+/** Returns the paths of the innermost values that differ. A null counts as a missing field. */
 function changedPaths(before: unknown, after: unknown, path: FieldPath): FieldPath[] {
   if (isSame(before ?? undefined, after ?? undefined)) return []
   if (!before || !after || typeof before !== 'object' || typeof after !== 'object') return [path]

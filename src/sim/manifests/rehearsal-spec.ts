@@ -5,6 +5,7 @@ import type { HiddenCount } from '../../base/obligations.js'
 import type { HelmFailure, HelmWrite } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
+/** A node of the simulated cluster. It comes from a Node object of the input, or is assumed. */
 export interface NodeModel {
   readonly name: string
   readonly labels: Record<string, string>
@@ -23,36 +24,41 @@ export type Action =
   | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string }
   | { readonly type: 'fail'; readonly failure: HelmFailure }
 
+/** One version of the user's application: its objects, and the actions that install it or upgrade to it. */
 export interface Release {
   /** Set if the actions are a recording of this program, such as 'Helm 4.2.0'. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
-  /** By identityOf(), why an object that pods need is not assumed. Each text continues a sentence that names the object. */
+  /**
+   * The objects that pods need and that the check does not supply, by identityOf(). Each value gives the reason, as a clause that follows
+   * the object's name in a message.
+   */
   readonly absent: Readonly<Record<string, string>>
-  /** The objects that can affect pods, with the assumed ones, which they need and the input lacks. */
+  /** The objects that can affect pods, such as workloads and quotas. It includes those that the input lacks and the check assumes. */
   readonly active: readonly KubeObject[]
-  /** The others. */
+  /** The objects that cannot affect pods, such as roles and CRDs. */
   readonly passive: readonly KubeObject[]
-  /** The passive objects that Helm has not written, and, as they were written, the active ones that the check has changed. */
+  /** The objects for the step `validate`: passive ones that Helm has not written, and the originals of rewritten active ones. */
   readonly unvalidated: readonly KubeObject[]
 }
 
 export interface RehearsalSpec {
-  /** For the tests that compare a run with one that does all the work. */
+  /** Turns off the optimizations that skip work, so that tests can show that they do not change the result. */
   readonly takesNoShortcuts?: boolean
   readonly kubernetesVersion: string | undefined
   readonly nodes: readonly NodeModel[]
   /** Whether the input had Node objects. */
   readonly hasOwnNodes: boolean
   readonly release: Release
+  /** The release to upgrade to. `removed` has the objects of the first release that the upgrade deletes. */
   readonly upgrade?: Release & { readonly removed: readonly KubeObject[] }
-  /** The workloads whose `spec.replicas` is a running cluster's current value, which nobody applies. */
+  /** The workloads whose `spec.replicas` was read from a running cluster. Applying them again cannot conflict with an autoscaler. */
   readonly liveReplicas: readonly string[]
   /** The workloads that were exported without their Services, and are taken to have one. */
   readonly served: readonly string[]
   /** The longest delay that the manifests ask for, such as a probe's. */
   readonly longestWaitMs: number
-  /** See steps.ts. */
+  /** The steps to run after the installation, such as 'drain:node-1'. See steps.ts. */
   readonly steps: readonly string[]
 }
 
@@ -87,4 +93,5 @@ export interface RehearsalReport {
   readonly doubts: readonly string[]
 }
 
+/** The largest input that a check accepts. */
 export const sizeLimits = { nodes: 100, pods: 1_000, objects: 5_000 }

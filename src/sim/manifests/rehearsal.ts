@@ -1,4 +1,7 @@
-/** The state of one run of the manifests scenario, which its phases and checks share. */
+/**
+ * A rehearsal is one simulated run of the user's manifests, under one seed. This class holds what its phases and checks share: a copy of
+ * the cluster's objects that follows the store, the history of each pod, and the findings so far.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.js'
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
@@ -31,20 +34,35 @@ import { slowStartsIn } from './slow-starts.js'
 
 export type Autoscaler = KubeObject & HorizontalPodAutoscaler
 
+/** A check that follows the cluster for as long as it is in `Rehearsal.watchers`. */
 export interface Watcher {
+  /** Called when a pod enters another state. */
   onPod?(pod: TrackedPod): void
+  /** Called when any object but a pod is created, changed or deleted. */
   onObject?(object: KubeObject, previous: KubeObject | undefined): void
-  /** The invariant NoPodChurn has failed at this pod. */
+  /** Called when this pod's workload keeps replacing its pods, which violates the invariant NoPodChurn. */
   onChurn?(pod: TrackedPod): void
 }
 
-/** Ends an operation that the cluster at rest has not finished. */
+/** Thrown to abort an operation, such as a rollout, that is still unfinished when the cluster comes to rest. */
 export class Stalled extends Error {}
 
+/** One period of the autoscaler, and a margin for its work. */
 const autoscalerReactionMs = autoscalerPeriodMs + 5_000
+/** A compaction leaves at least this many revisions in the store. */
 const keptRevisions = 2_000
 const nodeMonitorActor = 'node-lifecycle-controller'
+/** The reasons in an autoscaler's conditions that mean that it has postponed a change of size. */
 const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
+/** The key under which the changes of all workloads are counted together. */
+const anyWorkload = ''
+
+/** Whether a stabilization window or a rate limit holds back a change of size that will come later. */
+function hasPostponedScaling({ spec, status }: Autoscaler): boolean {
+  const reasons = (status?.conditions ?? []).map(({ reason = '' }) => reason).filter((reason) => delayedScaling.includes(reason))
+  const canShrink = status?.currentReplicas !== spec.minReplicas
+  return reasons.some((reason) => canShrink || reason.startsWith('ScaleUp'))
+}
 
 export class Rehearsal {
   readonly sim: ScenarioContext
@@ -59,7 +77,7 @@ export class Rehearsal {
   readonly watchers = new Set<Watcher>()
   /** The manifests of the workloads, by identityOf(). */
   readonly applied = new Map<string, KubeObject>()
-  /** The workloads that have a lasting problem already. Its consequences are not reported. */
+  /** The workloads with a lasting problem that has been reported, such as 'Deployment default/web'. Later steps leave them out. */
   readonly broken = new Set<string>()
   readonly #monitor = createMonitor({ invariants: [podChurn] })
   readonly #changes = new Map<string, number>()
@@ -72,6 +90,7 @@ export class Rehearsal {
     this.pods = new PodTracker(
       () => this.ledger.now(),
       (tracked) => {
+        // A crash loop changes the pod's state for ever, so it does not count as progress.
         if (!isCrashing(tracked)) this.rest.noteProgress()
         for (const watcher of this.watchers) watcher.onPod?.(tracked)
       },
@@ -87,6 +106,7 @@ export class Rehearsal {
     })
   }
 
+  /** Starts the actor that watches the store. It keeps `cluster` and `pods` current, and calls the watchers. */
   startObserving(localStore: StoreClient | undefined): Promise<void> {
     return this.sim.join(observerActor, {
       role: 'cluster',
@@ -106,6 +126,7 @@ export class Rehearsal {
     })
   }
 
+  /** Returns the object as it is now in the cluster, or undefined if it does not exist. */
   live<T extends KubeObject>(object: T): T | undefined {
     return this.cluster.get<T>(groupKindOf(object), object.metadata.namespace, object.metadata.name)
   }
@@ -119,22 +140,27 @@ export class Rehearsal {
     return this.applied.get(identityOf(workload)) ?? workload
   }
 
+  /** Describes what a workload lacks, such as 'has a pod that is pending'. Returns undefined if it has converged. */
   shortfallOf(workload: KubeObject): string | undefined {
     return shortfallOf(this.live(workload) ?? workload, this.pods.present(describeObject(workload)), this.cluster)
   }
 
+  /** Returns the autoscalers of one workload, or all of them. */
   autoscalers(workload?: KubeObject): Autoscaler[] {
     return this.cluster.all<Autoscaler>('autoscaling/HorizontalPodAutoscaler').filter((one) => !workload || scales(one, workload))
   }
 
-  /** Under a constant load, the autoscalers' polls would only cost time. */
+  /** Stops the autoscaler controller. While the load is constant, its polls would only slow the simulation. */
   async stopAutoscaling(): Promise<void> {
     if (!this.#isAutoscaling) return
     this.#isAutoscaling = false
     await this.sim.supervisor.stopChild(autoscalerActor)
   }
 
-  /** Leaves out a workload that has lost pods in an earlier turn. The turns can take hours, in which neither nodes nor load change. */
+  /**
+   * Calls `work` for one workload after another, and skips any that has lost pods during an earlier call. This can take virtual hours in
+   * which neither nodes nor load change, so the controllers that poll those are stopped meanwhile.
+   */
   async inTurn(workloads: readonly KubeObject[], work: (workload: KubeObject) => Promise<void>): Promise<void> {
     const { supervisor } = this.sim
     const wasAutoscaling = this.#isAutoscaling && this.autoscalers().length > 0
@@ -160,19 +186,20 @@ export class Rehearsal {
     return sleep(this.sim.context.clock, ms)
   }
 
+  /** Waits until the cluster is at rest. */
   async settle(): Promise<void> {
     this.rest.noteProgress()
     await this.rest.wait()
   }
 
-  /** A number that grows with each change of the workload and its pods, or else of any. */
-  changesOf(workload = ''): number {
+  /** Counts the changes so far of a workload and its pods. Without an argument, it counts those of all workloads. */
+  changesOf(workload: string = anyWorkload): number {
     return this.#changes.get(workload) ?? 0
   }
 
   /**
-   * Runs an operation, which looks again after each change of `workload`. If the cluster comes to rest first, `onRest` can remove the
-   * obstacle. Otherwise the operation ends, and this resolves with false.
+   * Runs an operation, such as a rollout or a drain, and resolves with whether it finished. The operation checks its progress after each
+   * change of `workload`. If the cluster comes to rest first, `onRest` is called to remove the obstacle. Without it, the operation ends.
    */
   async operate(step: string, operation: Operation, workload?: string, onRest?: () => Promise<void>): Promise<boolean> {
     const {
@@ -181,7 +208,11 @@ export class Rehearsal {
     } = this.sim
     let seen = this.changesOf(workload)
     const awaitChange = async (): Promise<void> => {
-      if (!(await this.rest.wait(() => this.changesOf(workload) !== seen))) await (onRest?.() ?? Promise.reject(new Stalled()))
+      const hasChanged = await this.rest.wait(() => this.changesOf(workload) !== seen)
+      if (!hasChanged) {
+        if (!onRest) throw new Stalled()
+        await onRest()
+      }
       seen = this.changesOf(workload)
     }
     const callbacks = {
@@ -190,54 +221,58 @@ export class Rehearsal {
       onHit: () => this.ledger.hit(step),
       onUndoFailed: (problem: string) => crash(new Error(problem)),
     }
+    // Record that the step was tried, even if it turns out to affect no pod.
     this.ledger.hit(step, 0)
     const context = { cluster, meter: new LoadMeter(clock, undefined), random, signal, awaitChange, ...callbacks }
     try {
       await operate(new OperationRun(context, Number.POSITIVE_INFINITY), operation)
       return true
     } catch (error) {
-      // A workload that replaces its pods without end is deleted.
+      // LoopWatch deletes a workload that replaces its pods without end, which makes its operation fail.
       if (error instanceof Stalled || this.broken.has(workload ?? '')) return false
       throw error
     }
   }
 
-  /** A budget that missed the deletion of an evicted pod discounts a new pod of that name for two minutes. */
+  /**
+   * Whether a disruption budget still lists an evicted pod. If its controller missed the deletion, it does not count a new pod of the same
+   * name as healthy for two minutes.
+   */
   #hasPendingEvictions(): boolean {
     const budgets = this.cluster.all<KubeObject & PodDisruptionBudget>('policy/PodDisruptionBudget')
     return budgets.some(({ status }) => Object.keys(status?.disruptedPods ?? {}).length > 0)
   }
 
-  /** A pod without a readiness probe is ready until its liveness probe ends it. */
+  /** Whether a probe is going to kill a pod that looks ready. That happens to a slow pod without a readiness probe. */
   #awaitsProbe(): boolean {
     const isFailing = (one: TrackedPod): boolean => one.state === 'ready' && !isCrashing(one) && slowStartsIn(one.pod).length > 0
     return this.pods.present().some((one) => !this.broken.has(one.workload) && isFailing(one))
   }
 
+  /** How long the autoscalers need to react to a change. It is infinite while one has postponed its reaction. */
   #autoscalingMs(): number {
-    const all = this.#isAutoscaling ? this.autoscalers() : []
-    if (all.length === 0) return 0
-    const isDelayed = all.some(({ spec, status }) =>
-      status?.conditions?.some(
-        ({ reason = '' }) =>
-          delayedScaling.includes(reason) && !(reason.startsWith('ScaleDown') && status.currentReplicas === spec.minReplicas),
-      ),
-    )
-    return isDelayed ? Number.POSITIVE_INFINITY : autoscalerReactionMs
+    const autoscalers = this.#isAutoscaling ? this.autoscalers() : []
+    if (autoscalers.length === 0) return 0
+    return autoscalers.some(hasPostponedScaling) ? Number.POSITIVE_INFINITY : autoscalerReactionMs
   }
 
   #observe(event: ObjectEvent): void {
     const { object, type } = event
     const previous = this.live(object)
     const violations = this.#monitor.observe(event)
-    const [pod, node] = [ofKind('Pod', object), ofKind('Node', object)]
+    const pod = ofKind('Pod', object)
+    const node = ofKind('Node', object)
     const tracked = pod && this.pods.observePod(pod, type === 'DELETED', this.cluster)
-    if (type === 'DELETED' && this.cluster.dependents(uidOf(object)).length > 0) void this.sim.supervisor.activate(collectorActor)
+    // The garbage collector stays dormant until it has work.
+    const leavesDependents = type === 'DELETED' && this.cluster.dependents(uidOf(object)).length > 0
+    if (leavesDependents) void this.sim.supervisor.activate(collectorActor)
     if (node) this.pods.observeNode(node)
-    if (isWorkload(object))
-      for (const key of ['', tracked?.workload ?? describeObject(topOwnerOf(object, this.cluster))])
-        this.#changes.set(key, this.changesOf(key) + 1)
-    if (node || previous?.metadata.generation !== object.metadata.generation) this.rest.noteProgress()
+    if (isWorkload(object)) {
+      const workload = tracked?.workload ?? describeObject(topOwnerOf(object, this.cluster))
+      for (const key of [anyWorkload, workload]) this.#changes.set(key, this.changesOf(key) + 1)
+    }
+    const hasNewSpec = previous?.metadata.generation !== object.metadata.generation
+    if (node || hasNewSpec) this.rest.noteProgress()
     for (const watcher of this.watchers) {
       if (!tracked) watcher.onObject?.(object, previous)
       else if (violations.length > 0) watcher.onChurn?.(tracked)

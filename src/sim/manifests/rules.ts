@@ -1,8 +1,8 @@
 /** The rules of a check of manifests. */
 import { CodedError } from '../../base/errors.js'
 
-/** The most harmful is first. Reports follow this order. */
-const manifestRules = [
+/** Every rule, the most harmful first. Reports follow this order. */
+export const manifestRules = [
   'helm-failed',
   'refused',
   'upgrade-refused',
@@ -38,7 +38,7 @@ export type ManifestRule = (typeof manifestRules)[number]
 export const byHarm = (a: { readonly rule: ManifestRule }, b: { readonly rule: ManifestRule }): number =>
   manifestRules.indexOf(a.rule) - manifestRules.indexOf(b.rule)
 
-/** `name` names the option in the error. Throws 'InvalidOption'. */
+/** Throws 'InvalidOption' for an unknown rule. `name` is the option as the user wrote it, such as '--fail-on'. */
 export function checkFailOn(rules: readonly string[], name: string): void {
   const unknown = rules.find((given) => !manifestRules.some((rule) => rule === given))
   if (unknown === undefined) return

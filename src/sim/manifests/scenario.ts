@@ -1,4 +1,7 @@
-/** The scenario behind `troupe sim --manifests`. It goes on after a finding, and reports them all through `onRehearsal`. */
+/**
+ * The scenario behind `troupe sim --manifests`. It installs and upgrades the user's manifests, and then puts them through rollouts,
+ * scaling, drains and the loss of nodes. Unlike other scenarios, it goes on after a finding, and reports them all at the end.
+ */
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -22,9 +25,11 @@ import { Rehearsal } from './rehearsal.js'
 import type { NodeModel, RehearsalSpec } from './rehearsal-spec.js'
 import { probeFailureOf } from './slow-starts.js'
 
+/** A run that exceeds these is inconclusive. */
 const limits = { virtualMs: 96 * 3_600_000, events: 30_000_000 }
 
 export function manifestsScenario(spec: RehearsalSpec): Scenario {
+  // The cluster's settings are needed before the run exists, so their hooks reach it through this variable.
   let current: Rehearsal | undefined
   const store = spec.takesNoShortcuts ? undefined : createLocalStore()
   return {
@@ -57,22 +62,27 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
       await prepareNodes(run)
       await install(run)
       await upgrade(run)
-      for (const name of run
-        .workloads()
-        .filter((one) => !isBatch(one))
-        .map(describeObject))
-        if (!run.pods.all.some(({ workload }) => workload === name)) run.ledger.skipped.add(`${name}: it has no pods`)
+      noteWorkloadsWithoutPods(run)
       await disrupt(run)
       await validate(run)
     },
   }
 }
 
+function noteWorkloadsWithoutPods(run: Rehearsal): void {
+  const longRunning = run.workloads().filter((one) => !isBatch(one))
+  for (const name of longRunning.map(describeObject)) {
+    const hasHadPods = run.pods.all.some(({ workload }) => workload === name)
+    if (!hasHadPods) run.ledger.skipped.add(`${name}: it has no pods`)
+  }
+}
+
+/** Runs the phases that disturb the installed workloads. Each does nothing unless its steps are selected. */
 async function disrupt(run: Rehearsal): Promise<void> {
   const { supervisor } = run.sim
   run.placement.save()
-  const atFirst = { node: concentrated(run, 'node'), zone: concentrated(run, 'zone') }
-  // It reads every change of a pod, and only a stopped node needs a further controller.
+  const concentratedAtFirst = { node: concentrated(run, 'node'), zone: concentrated(run, 'zone') }
+  // The activator costs time on every change of a pod. The only controller that it would still start is activated below.
   await supervisor.stopChild('activator')
   const lockouts = new LockoutWatch(run)
   await lockouts.check(run.spec.upgrade ? 'upgrade' : 'install')
@@ -82,15 +92,16 @@ async function disrupt(run: Rehearsal): Promise<void> {
   await lockouts.during('drain', () => drain(run))
   await supervisor.activate('taint-eviction-controller')
   for (const scope of ['node', 'zone'] as const)
-    await lockouts.during(`stop-${scope}`, () => lose(run, scope, atFirst[scope], lockouts.services()))
+    await lockouts.during(`stop-${scope}`, () => lose(run, scope, concentratedAtFirst[scope], lockouts.services()))
   await lockouts.finish()
 }
 
-/** A kubelet restores these labels, and may not set some of the others. */
+/** The settings of a node's kubelet. It gets only the labels that a kubelet may set, and prepareNodes() adds the others. */
 function kubeletOf({ name, labels, capacity }: NodeModel): SimNode {
   return { name, capacity, labels: kubeletLabelsOf(labels) }
 }
 
+/** Waits for the nodes to register, and gives them their labels and taints. */
 async function prepareNodes(run: Rehearsal): Promise<void> {
   const { sim, spec } = run
   await sim.until('the nodes are registered', async () => run.pods.nodes.size === spec.nodes.length)

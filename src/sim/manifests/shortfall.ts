@@ -1,4 +1,4 @@
-/** How a workload differs from what it wants. */
+/** Decides whether a workload has converged to its spec, and describes what it lacks if not. */
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Job } from '../../api/types/batch-v1.js'
@@ -8,7 +8,10 @@ import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
 import { isBatch, isKind, replicasOf } from './objects.js'
 import type { TrackedPod } from './pod-tracker.js'
 
-/** The stop of a node ends containers with the reason Unknown, and its init containers run again afterwards. */
+/**
+ * Whether a container of the pod has exited and is being restarted. The effects of a stopped node do not count: its containers end with the
+ * reason Unknown, and init containers that had succeeded run again.
+ */
 export function isCrashing({ pod: { status } }: TrackedPod): boolean {
   const failedInit = status?.initContainerStatuses?.filter(({ lastState }) => lastState?.terminated?.exitCode) ?? []
   return [...failedInit, ...(status?.containerStatuses ?? [])].some(
@@ -16,15 +19,11 @@ export function isCrashing({ pod: { status } }: TrackedPod): boolean {
   )
 }
 
-/** Continues a sentence that begins with "it". Undefined if the workload has converged. */
+/** Describes what a workload lacks, such as 'has a pod that is pending'. Returns undefined if it has converged. */
 export function shortfallOf(workload: KubeObject, pods: readonly TrackedPod[], cluster: ClusterState): string | undefined {
-  if (isBatch(workload)) {
-    const job = ofKind('batch/Job', workload) ?? cluster.dependents<Job>(uidOf(workload), 'batch/Job').at(-1)
-    if (!job || !isMeantToRun(job) || conditionIs(job.status?.conditions, 'Complete', 'True')) return undefined
-    return conditionIs(job.status?.conditions, 'Failed', 'True') ? 'has failed' : 'has not completed'
-  }
+  if (isBatch(workload)) return jobShortfallOf(workload, cluster)
   if (pods.some(isCrashing)) return 'has a container that keeps exiting'
-  // A pod that fails after it was ready has stopped with its node.
+  // A Pod without a controller only has to have been ready once. If it fails later, the rehearsal has stopped its node.
   const hasWorked = ({ pod, states }: TrackedPod): boolean =>
     pod.status?.phase === 'Succeeded' || states.some(({ state }) => state === 'ready')
   if (isKind(workload, 'Pod') && !pods.every(hasWorked)) return 'is not ready'
@@ -35,5 +34,13 @@ export function shortfallOf(workload: KubeObject, pods: readonly TrackedPod[], c
   return unconverged(workload) ?? (unsettled && `has a pod that is ${unsettled.state}`)
 }
 
+/** A Job has converged when it is complete, and a CronJob when its latest Job is. */
+function jobShortfallOf(workload: KubeObject, cluster: ClusterState): string | undefined {
+  const job = ofKind('batch/Job', workload) ?? cluster.dependents<Job>(uidOf(workload), 'batch/Job').at(-1)
+  if (!job || !isMeantToRun(job) || conditionIs(job.status?.conditions, 'Complete', 'True')) return undefined
+  return conditionIs(job.status?.conditions, 'Failed', 'True') ? 'has failed' : 'has not completed'
+}
+
+/** Whether a Job should make progress: it is neither suspended nor left to another controller. */
 const isMeantToRun = ({ spec }: Job): boolean =>
   !spec?.suspend && spec?.parallelism !== 0 && (spec?.managedBy ?? 'kubernetes.io/job-controller') === 'kubernetes.io/job-controller'

@@ -1,4 +1,7 @@
-/** Compares the start time that a pod states with the time that its probes allow. */
+/**
+ * Finds containers that a probe kills before they have started. A pod states its start time in the annotation troupe.dev/start-seconds. For
+ * example, a container that needs 45 s never survives a default liveness probe, which allows three failures 10 s apart.
+ */
 import type { Container, Pod } from '../../api/types/core-v1.js'
 import { containersIn } from './objects.js'
 
@@ -25,6 +28,7 @@ function slowStartOf({ metadata }: Pod, container: Container): SlowStart | undef
 export const slowStartsIn = (pod: Pod): SlowStart[] =>
   pod.spec ? containersIn(pod.spec).flatMap((container) => slowStartOf(pod, container) ?? []) : []
 
+/** Called by the kubelet's prober. Returns why the container's probes fail, or undefined if they pass. */
 export function probeFailureOf(pod: Pod, container: Container): string | undefined {
   const slow = slowStartOf(pod, container)
   return slow && `the container needs ${slow.startSeconds} s to start`

@@ -1,11 +1,14 @@
-/** The names of a rehearsal's steps, as `KIND` or `KIND:TARGET`. The installation always runs, and is not among them. */
+/**
+ * Names and selects the steps of a rehearsal. A name is a kind with an optional target, such as `stop-zone`, `drain:node-2` or
+ * `restart:default/deployment/web`. The installation always runs, and is not among them.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError } from '../../base/errors.js'
 import { some } from '../../checks/report/parts.js'
 import { isKind } from './objects.js'
 import type { NodeModel } from './rehearsal-spec.js'
 
-/** In the order in which they run. */
+/** The kinds of step, in the order in which they run. */
 export type StepKind = 'upgrade' | 'reapply' | 'restart' | 'scale' | 'drain' | 'stop-node' | 'stop-zone' | 'validate'
 
 export const kindOfStep = (step: string): string => step.split(':', 1)[0] ?? ''
@@ -13,14 +16,17 @@ export const kindOfStep = (step: string): string => step.split(':', 1)[0] ?? ''
 export const workloadStep = (step: StepKind, { kind, metadata }: KubeObject): string =>
   `${step}:${metadata.namespace}/${kind.toLowerCase()}/${metadata.name}`
 
+/** Returns every step that applies to these objects and nodes, in order. */
 export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeModel[], hasUpgrade: boolean): string[] {
-  const each = (step: StepKind, ...kinds: readonly string[]): string[] =>
-    objects.filter((object) => isKind(object, 'apps/Deployment', 'apps/StatefulSet', ...kinds)).map((object) => workloadStep(step, object))
+  const scalable = ['apps/Deployment', 'apps/StatefulSet']
+  const rollable = [...scalable, 'apps/DaemonSet']
+  const stepsFor = (step: StepKind, kinds: readonly string[]): string[] =>
+    objects.filter((object) => isKind(object, ...kinds)).map((object) => workloadStep(step, object))
   return [
     ...(hasUpgrade ? ['upgrade'] : []),
-    ...each('reapply', 'apps/DaemonSet', 'apps/ReplicaSet', 'ReplicationController'),
-    ...each('restart', 'apps/DaemonSet'),
-    ...each('scale'),
+    ...stepsFor('reapply', [...rollable, 'apps/ReplicaSet', 'ReplicationController']),
+    ...stepsFor('restart', rollable),
+    ...stepsFor('scale', scalable),
     ...nodes.map(({ name }) => `drain:${name}`),
     'stop-node',
     'stop-zone',
@@ -28,6 +34,7 @@ export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeMod
   ]
 }
 
+/** Whether a name in --steps selects a step. Both `drain` and `drain:node-2` select `drain:node-2`. */
 export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
 
 /** The steps that the names select. An upgrade always runs, because the later steps act on its objects. Throws 'InvalidOption'. */
@@ -41,7 +48,7 @@ export function selectSteps(all: readonly string[], names: readonly string[]): s
   })
 }
 
-/** The fewest names that select these steps. */
+/** The inverse of selectSteps(): the fewest names that select these steps, such as `drain` for the drains of all nodes. */
 export function nameSteps(all: readonly string[], steps: readonly string[]): string[] {
   const isWhole = (kind: string): boolean => all.every((step) => kindOfStep(step) !== kind || steps.includes(step))
   const names = new Set(steps.map((step) => (isWhole(kindOfStep(step)) ? kindOfStep(step) : step)))

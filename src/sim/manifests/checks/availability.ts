@@ -1,24 +1,24 @@
-/** Watches one phase for groups that lose all their ready pods, and for budgets that get fewer than they ask for. */
+/**
+ * Counts the ready pods of each Service, disruption budget and workload during one phase, and records when one has too few. Create the
+ * watch before the phase and call finish() after it. outage-problems.ts decides what is then reported.
+ */
 import type { Explanation } from '../../../api/causes/explanation.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { formatDuration } from '../../../checks/duration.js'
-import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { ofKind } from '../../../checks/invariants/kinds.js'
-import { count } from '../../../checks/report/parts.js'
 import type { Problem } from '../ledger.js'
-import { identityOf, podSpecOf, podSpecPath, replicasOf } from '../objects.js'
+import { identityOf, replicasOf } from '../objects.js'
 import { type TrackedPod, wasPreempted } from '../pod-tracker.js'
 import type { Rehearsal, Watcher } from '../rehearsal.js'
-import type { FieldPath } from '../types.js'
 import { budgetKind, type Group, groupsOf, hasSelector, isServing, selectorOf, workloadsOf } from './groups.js'
+import { budgetProblem, type Disruption, isInvoluntary, outageProblem } from './outage-problems.js'
 
-export type Disruption = 'rollout' | 'drain' | 'node' | 'zone'
-
+/** A period in which a group had fewer ready pods than it needs. */
 interface Dip {
   readonly fromMs: number
   toMs?: number
-  /** When the group last had all its pods. */
+  /** When the group last had all its pods before the dip. The story starts there. */
   readonly wholeMs: number
+  /** The lowest number of ready pods. */
   lowest: number
   why?: Promise<Explanation | undefined>
 }
@@ -27,29 +27,22 @@ interface Watched extends Group {
   readonly needed: number
   selects: (pod: TrackedPod) => boolean
   ready: Set<TrackedPod>
+  /** When the group last had all its pods. */
   wholeMs: number
+  /** Whether the Service lost its ready pods through a change of its selector. */
   isRetargeted?: boolean
-  /** The first only. */
+  /** The first dip of the phase. Later ones only update its `lowest`. */
   dip?: Dip
 }
 
-const occasions: Readonly<Record<Disruption, string>> = {
-  rollout: 'during a rollout',
-  drain: 'when the nodes are drained in turn',
-  node: 'when one node stops',
-  zone: 'when one zone stops',
-}
-
-export const remedies: Readonly<Record<Disruption, string>> = {
-  rollout: 'Use the strategy RollingUpdate, with a maxUnavailable that leaves enough pods.',
-  drain: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
-  node: 'Let the pods use several nodes, and spread them over kubernetes.io/hostname.',
-  zone: 'Let the pods use several zones, and spread them over topology.kubernetes.io/zone.',
-}
-
-/** The API shows a stopped node by then. */
+/** The time until the API shows that a node has stopped. */
 export const detectionMs = 60_000
+/** The time until the controllers have updated their status after a change of a pod. */
+const statusDelayMs = 20
+/** A story goes on for this long after the start of a dip, to show the first reactions. */
+const storyTailMs = 500
 
+/** The number of ready pods that a group needs: what a budget asks for, and otherwise one. */
 function neededBy(object: KubeObject): number {
   const budget = ofKind(budgetKind, object)
   return budget ? (budget.status?.desiredHealthy ?? 0) : 1
@@ -65,7 +58,7 @@ export class AvailabilityWatch implements Watcher {
     this.#disruption = disruption
     this.#groups = groupsOf(run)
       .map((one) => ({ ...one, needed: neededBy(one.object), selects: selectorOf(one.object), ready: new Set(one.members), wholeMs: 0 }))
-      // A budget that allows nothing is reported by the drain.
+      // A budget that needs all its pods blocks every drain, and the drain phase reports that.
       .filter(({ object, needed, members }) => !ofKind(budgetKind, object) || needed < members.length)
     run.watchers.add(this)
   }
@@ -75,12 +68,13 @@ export class AvailabilityWatch implements Watcher {
       const before = group.ready.size
       if (isServing(pod) && group.selects(pod)) group.ready.add(pod)
       else if (!group.ready.delete(pod)) continue
-      // The preemption is the finding.
+      // preemption.ts reports a preempted pod, so the outage that follows is not reported again.
       if (wasPreempted(pod)) this.excuse([pod.workload])
-      else this.#review(group, before)
+      else this.#updateDip(group, before)
     }
   }
 
+  /** Recounts the pods of a Service that has changed, because an upgrade can give it another selector. */
   onObject(object: KubeObject): void {
     const group = object.kind === 'Service' ? this.#groups.find((one) => identityOf(one.object) === identityOf(object)) : undefined
     if (!group) return
@@ -88,7 +82,7 @@ export class AvailabilityWatch implements Watcher {
     group.selects = selectorOf(object)
     group.ready = new Set(this.#run.pods.present().filter(isServing).filter(group.selects))
     group.isRetargeted = before > 0 && group.ready.size === 0
-    this.#review(group, before)
+    this.#updateDip(group, before)
   }
 
   /** Ignores what happens to these workloads from now on. */
@@ -97,114 +91,54 @@ export class AvailabilityWatch implements Watcher {
     this.#groups = this.#groups.filter(({ members, dip }) => dip || !members.some(({ workload }) => workloads.includes(workload)))
   }
 
-  /** `excuseOf` returns a sentence if a group's outage is only a note. */
+  /** Stops watching, and reports the dips. `excuseOf` can return a sentence on why a group's outage is only a note. */
   async finish(excuseOf: (group: Group) => string | undefined = () => undefined): Promise<void> {
-    const run = this.#run
-    run.watchers.delete(this)
+    this.#run.watchers.delete(this)
     for (const group of this.#groups) {
-      const [{ dip, members }, current] = [group, run.live(group.object)]
-      const owners = members.map(({ owner }) => run.live(owner) ?? owner)
-      const workload = owners.find((one) => replicasOf(one) > 1) ?? owners.find((one) => replicasOf(one) > 0)
-      if (!dip || !current || !workload || !hasSelector(current) || dip.lowest >= neededBy(current)) continue
-      const problem = ofKind(budgetKind, current)
-        ? this.#brokenBudget(group, dip, workload)
-        : this.#outage(group, dip, workload, excuseOf(group))
-      const period = { fromMs: dip.wholeMs, toMs: dip.fromMs + 500 }
-      if (problem) run.ledger.add({ ...problem, ...period, workloads: workloadsOf(members), why: await dip.why })
+      const { dip, members } = group
+      const problem = dip && this.#problemOf(group, dip, excuseOf(group))
+      if (!problem) continue
+      const period = { fromMs: dip.wholeMs, toMs: dip.fromMs + storyTailMs }
+      this.#run.ledger.add({ ...problem, ...period, workloads: workloadsOf(members), why: await dip.why })
     }
   }
 
-  get #isLoss(): boolean {
-    return this.#disruption === 'node' || this.#disruption === 'zone'
+  #problemOf({ object, members, needed, isRetargeted = false }: Watched, dip: Dip, excuse: string | undefined): Problem | undefined {
+    const run = this.#run
+    const { lowest, fromMs, toMs } = dip
+    const current = run.live(object)
+    const owners = members.map(({ owner }) => run.live(owner) ?? owner)
+    const workload = owners.find((one) => replicasOf(one) > 1) ?? owners.find((one) => replicasOf(one) > 0)
+    // An upgrade may have deleted the object, removed its selector, lowered its budget or scaled its workloads to zero.
+    const isIntended = !current || !hasSelector(current) || lowest >= neededBy(current) || !workload
+    if (isIntended) return undefined
+    const durationMs = toMs === undefined ? undefined : toMs - fromMs
+    const outage = { object, members, disruption: this.#disruption, workload, needed, lowest, durationMs, isRetargeted }
+    return ofKind(budgetKind, object) ? budgetProblem(run, outage) : outageProblem(run, outage, excuse)
   }
 
-  #review(group: Watched, before: number): void {
-    const { ledger } = this.#run
-    const {
-      ready: { size },
-      dip,
-      members,
-      object,
-    } = group
-    if (before >= members.length) group.wholeMs = ledger.now()
-    if (dip && size >= group.needed) dip.toMs ??= ledger.now()
-    else if (dip) dip.lowest = Math.min(dip.lowest, size)
-    else if (size < group.needed) {
-      group.dip = { fromMs: ledger.now(), wholeMs: group.wholeMs, lowest: size }
-      if (members.length === 1 || (this.#isLoss && ofKind(budgetKind, object))) return
-      group.dip.why = this.#run.sleep(this.#isLoss ? detectionMs : 20).then(() => ledger.why(object))
-      group.dip.why.catch(this.#run.sim.context.crash)
-    }
-  }
-
-  #brokenBudget({ object, needed, members }: Watched, { lowest }: Dip, workload: KubeObject): Problem | undefined {
-    const disruption = this.#disruption
-    // A budget does not count on surviving a failure, but the loss of a majority may be that of a quorum.
-    if (this.#run.ledger.has(`${disruption}-outage`, workload) || (this.#isLoss && 2 * lowest > members.length)) return undefined
-    return {
-      rule: 'budget-broken',
-      object: workload,
-      isNote: this.#isLoss,
-      field: fieldOf(disruption, workload),
-      message: `${describeObject(object)} asks for ${count(needed, 'ready pod')}, but has only ${lowest} ${occasions[disruption]}.`,
-      remedy: `A budget limits only evictions. ${remedies[disruption]}`,
+  /** Starts, deepens or ends a group's dip after a change of its ready pods. */
+  #updateDip(group: Watched, readyBefore: number): void {
+    const now = this.#run.ledger.now()
+    const { ready, dip } = group
+    if (readyBefore >= group.members.length) group.wholeMs = now
+    if (ready.size >= group.needed) {
+      if (dip) dip.toMs ??= now
+    } else if (dip) {
+      dip.lowest = Math.min(dip.lowest, ready.size)
+    } else {
+      group.dip = { fromMs: now, wholeMs: group.wholeMs, lowest: ready.size }
+      this.#explain(group, group.dip)
     }
   }
 
-  #outage({ object, members, isRetargeted }: Watched, dip: Dip, workload: KubeObject, excuse: string | undefined): Problem | undefined {
-    const [{ spec, ledger, pods }, disruption] = [this.#run, this.#disruption]
-    const name = describeObject(object)
-    const isOrphaned =
-      disruption === 'rollout' && object.kind === 'Service' && !pods.present().some(selectorOf(this.#run.live(object) ?? object))
-    if (isOrphaned || isRetargeted) {
-      const message = `${name} ${isOrphaned ? 'selects no pod after' : 'loses all its ready pods in'} the upgrade.`
-      return {
-        rule: 'rollout-outage',
-        object,
-        field: ['spec', 'selector'],
-        message,
-        remedy: 'Use a selector that matches both the old and the new pods.',
-      }
-    }
-    if (members.length === 1) ledger.hidden.add('unserved-outage', name)
-    if (workload.kind === 'Pod' && members.length === 1) return undefined
-    if (members.length === 1) {
-      // A Service can select one pod of a StatefulSet.
-      if (workload.kind === 'DaemonSet' || replicasOf(workload) > 1) return undefined
-      const message = `${describeObject(workload)} has one replica, so it has no ready pod ${occasions[disruption]}.`
-      return {
-        rule: 'single-replica',
-        isNote: true,
-        object: workload,
-        field: ['spec', 'replicas'],
-        message,
-        remedy: 'If that matters, run two or more.',
-      }
-    }
-    if (disruption === 'zone' && ledger.has('node-outage', workload) && new Set(members.map(({ pod }) => pod.spec?.nodeName)).size === 1)
-      return undefined
-    const lasted =
-      dip.toMs === undefined || this.#isLoss ? '' : `, for ${formatDuration(Math.ceil((dip.toMs - dip.fromMs) / 1_000) * 1_000)}`
-    const isServed = object.kind === 'Service' || (spec.served.includes(name) && workload.kind !== 'DaemonSet')
-    const isReplicated = workloadsOf(members).length < members.length
-    const reason =
-      excuse ??
-      (isServed ? (isReplicated ? undefined : 'Each is the only replica of its workload.') : 'No Service in the input selects them.')
-    if (reason) ledger.hidden.add(excuse ? 'placement-outage' : 'unserved-outage', name)
-    return {
-      rule: `${disruption}-outage`,
-      object: workload,
-      isNote: reason !== undefined,
-      field: fieldOf(disruption, workload),
-      message: `${name} has none of its ${members.length} pods ready ${occasions[disruption]}${lasted}.${reason ? ` ${reason}` : ''}`,
-      remedy: remedies[disruption],
-    }
+  /** Runs `troupe why` as soon as the API shows the dip. By the end of the phase, its cause would be gone. */
+  #explain({ object, members }: Watched, dip: Dip): void {
+    const run = this.#run
+    const hasLostNode = isInvoluntary(this.#disruption)
+    const isExpected = members.length === 1 || (hasLostNode && ofKind(budgetKind, object))
+    if (isExpected) return
+    dip.why = run.sleep(hasLostNode ? detectionMs : statusDelayMs).then(() => run.ledger.why(object))
+    dip.why.catch(run.sim.context.crash)
   }
-}
-
-function fieldOf(disruption: Disruption, workload: KubeObject): FieldPath {
-  if (disruption === 'rollout') return ['spec', workload.kind === 'Deployment' ? 'strategy' : 'updateStrategy']
-  if (disruption === 'drain') return ['spec', 'replicas']
-  const pinning = (['nodeName', 'affinity', 'nodeSelector'] as const).find((field) => podSpecOf(workload)[field])
-  return [...podSpecPath(workload), pinning ?? 'topologySpreadConstraints']
 }

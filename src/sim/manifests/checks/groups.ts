@@ -9,18 +9,21 @@ import type { TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 
 export interface Group {
+  /** The Service, disruption budget or workload. */
   readonly object: KubeObject
-  /** Its ready pods. */
+  /** The pods that were ready when groupsOf() was called. */
   readonly members: readonly TrackedPod[]
 }
 
 export const budgetKind = 'policy/PodDisruptionBudget'
 
+/** Whether the object selects pods. That is false only for a Service of type ExternalName or without a selector. */
 export function hasSelector(object: KubeObject): boolean {
   const service = ofKind('Service', object)?.spec
   return !service || (service.type !== 'ExternalName' && Object.keys(service.selector ?? {}).length > 0)
 }
 
+/** Returns a test for whether a pod belongs to a Service, a disruption budget or a workload. */
 export function selectorOf(object: KubeObject): (pod: TrackedPod) => boolean {
   const name = describeObject(object)
   if (isWorkload(object)) return ({ workload }) => workload === name
@@ -29,11 +32,12 @@ export function selectorOf(object: KubeObject): (pod: TrackedPod) => boolean {
   return ({ pod: { metadata } }) => metadata.namespace === object.metadata.namespace && matchesLabels(query, metadata.labels)
 }
 
+/** Whether a pod counts as available: it is ready, and does not belong to a Job. */
 export const isServing = ({ state, owner }: TrackedPod): boolean => state === 'ready' && !isBatch(owner)
 
 export const workloadsOf = (pods: readonly TrackedPod[]): string[] => [...new Set(pods.map(({ workload }) => workload))]
 
-/** Leaves out the groups that have no ready pod, or a broken workload. */
+/** Returns the current groups, except those that have no ready pod or include a workload that is already reported as broken. */
 export function groupsOf(run: Rehearsal): Group[] {
   const ready = run.pods.present().filter(isServing)
   const groupOf = (object: KubeObject): Group => ({ object, members: ready.filter(selectorOf(object)) })

@@ -1,4 +1,7 @@
-/** Finds running pods that exceed the maxSkew of a DoNotSchedule constraint. */
+/**
+ * Finds running pods that exceed the maxSkew of a DoNotSchedule spread constraint. The scheduler enforces the constraint only when it
+ * places a pod, so removing pods in a rollout or by scaling down can leave the others uneven.
+ */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { NodeInfo } from '../../../api/scheduling/node-info.js'
 import { podInfoOf } from '../../../api/scheduling/pod-info.js'
@@ -7,12 +10,13 @@ import type { Node, PodSpec, TopologySpreadConstraint } from '../../../api/types
 import { grouped } from '../../../base/lists.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { isActive } from '../../../checks/invariants/kubernetes/pods.js'
+import type { Problem } from '../ledger.js'
 import { podSpecOf, podSpecPath } from '../objects.js'
 import { nodeOf } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 
 interface Skew {
-  /** Of the constraint. */
+  /** The position of the violated constraint in `topologySpreadConstraints`. */
   readonly index: number
   readonly description: string
 }
@@ -22,34 +26,32 @@ const hardConstraints = (spec: PodSpec | undefined): TopologySpreadConstraint[] 
 
 export const mustSpread = (workload: KubeObject): boolean => hardConstraints(podSpecOf(workload)).length > 0
 
-export function skewOf({ pods, cluster }: Rehearsal, workload: KubeObject): Skew | undefined {
-  const newest = pods.present(describeObject(workload)).findLast(({ pod }) => isActive(pod))?.pod
+/** The nodes with their active pods, in the form that the scheduler's code takes. */
+function nodeInfosOf({ pods, cluster }: Rehearsal): NodeInfo[] {
+  const active = pods.present().filter(({ pod }) => isActive(pod))
+  const byNode = grouped(active, nodeOf)
+  return cluster.all<Node>('Node').map((node) => {
+    const podInfos = byNode.get(node.metadata.name)?.map(({ pod }) => podInfoOf(pod))
+    return new NodeInfo(node, podInfos)
+  })
+}
+
+/** Returns the first violated constraint of the workload's newest pod. It counts the pods in each domain as the scheduler does. */
+export function skewOf(run: Rehearsal, workload: KubeObject): Skew | undefined {
+  const newest = run.pods.present(describeObject(workload)).findLast(({ pod }) => isActive(pod))?.pod
   const hard = hardConstraints(newest?.spec)
   if (!newest || hard.length === 0) return undefined
-  const byNode = grouped(
-    pods.present().filter(({ pod }) => isActive(pod)),
-    nodeOf,
-  )
-  const nodes = cluster.all<Node>('Node').map(
-    (node) =>
-      new NodeInfo(
-        node,
-        byNode.get(node.metadata.name)?.map(({ pod }) => podInfoOf(pod)),
-      ),
-  )
   const info = podInfoOf(newest)
-  for (const [i, spread] of countSpreads(
-    hard.map((one) => constraint(one, info.labels)),
-    info,
-    nodes,
-  ).entries()) {
+  const constraints = hard.map((one) => constraint(one, info.labels))
+  for (const [i, spread] of countSpreads(constraints, info, nodeInfosOf(run)).entries()) {
     const { key, maxSkew } = spread.constraint
-    const counts = [...spread.pods].sort((a, b) => b[1] - a[1])
-    const [fullest, emptiest] = [counts[0], counts.at(-1)]
-    if (!fullest || !emptiest || fullest[1] - least(spread) <= maxSkew) continue
+    const domains = [...spread.pods].map(([name, pods]) => ({ name, pods })).sort((a, b) => b.pods - a.pods)
+    const fullest = domains[0]
+    const emptiest = domains.at(-1)
+    if (!fullest || !emptiest || fullest.pods - least(spread) <= maxSkew) continue
     return {
       index: newest.spec?.topologySpreadConstraints?.indexOf(hard[i] as TopologySpreadConstraint) ?? 0,
-      description: `${fullest[1]} pods in ${fullest[0]} and ${emptiest[1]} in ${emptiest[0]}, although its maxSkew over ${key} is ${maxSkew}`,
+      description: `${fullest.pods} pods in ${fullest.name} and ${emptiest.pods} in ${emptiest.name}, although its maxSkew over ${key} is ${maxSkew}`,
     }
   }
   return undefined
@@ -63,8 +65,13 @@ const remedies = {
     'A ReplicaSet ignores the constraint when it removes pods. Remove one at a time from zones with the same number of nodes, raise maxSkew, or run the descheduler.',
 }
 
-/** Resolves with whether the workload is skewed. */
-export async function checkSkew(run: Rehearsal, workload: KubeObject, rule: keyof typeof remedies, isNote = false): Promise<boolean> {
+/** Reports the workload under `rule` if it is skewed, and resolves with whether it is. */
+export async function checkSkew(
+  run: Rehearsal,
+  workload: KubeObject,
+  rule: keyof typeof remedies,
+  { isNote = false }: Pick<Problem, 'isNote'> = {},
+): Promise<boolean> {
   const skew = skewOf(run, workload)
   if (!skew) return false
   run.ledger.add({

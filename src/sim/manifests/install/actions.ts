@@ -1,4 +1,7 @@
-/** Performs the actions of a release. A wait has failed when the cluster is at rest, and the release then goes on without it. */
+/**
+ * Performs the actions of an installation or upgrade in order: writes, deletions, and waits for hooks and workloads. Where Helm or Argo CD
+ * would wait for ever, it reports a finding and goes on with the next action.
+ */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { some } from '../../../checks/report/parts.js'
@@ -12,6 +15,13 @@ import { EarlyWebhooks } from './early-webhooks.js'
 import { reportMissing } from './missing.js'
 import type { Progress } from './progress.js'
 import { applyAll, repeatWrite, reportRefusal } from './writes.js'
+
+/** The time that a hook Pod gets to exit, beyond the longest delay in the manifests. */
+const exitMarginMs = 10_000
+/** A pod younger than this would not be running yet in a real cluster. */
+const realStartMs = 1_000
+/** Enough time for the namespace controller, which waits before it starts and again for pods to end. */
+const namespaceDeletionMs = 60_000
 
 export async function performActions(progress: Progress): Promise<void> {
   const { run, release, remaining } = progress
@@ -27,12 +37,14 @@ export async function performActions(progress: Progress): Promise<void> {
   await webhooks.report()
 }
 
+/** Reports the error with which the recorded Helm exited. */
 function fail({ run, release, step }: Progress, failure: HelmFailure): void {
   reportRefusal(run, failure, release.helm)
   run.ledger.skipped.add(`what Helm would have done after its ${step} failed`)
   if (run.ledger.isOld) run.ledger.doubts.add('the upgrade did not run, because Helm could not install the first chart')
 }
 
+/** Waits until the hooks among the objects have succeeded and the other workloads are ready. Reports those that never get there. */
 async function wait(progress: Progress, objects: readonly KubeObject[], description: string): Promise<void> {
   const { run } = progress
   const awaited = (): KubeObject[] => objects.flatMap((one) => (run.broken.has(describeObject(one)) ? [] : (run.live(one) ?? [])))
@@ -42,7 +54,7 @@ async function wait(progress: Progress, objects: readonly KubeObject[], descript
   run.rest.noteProgress()
   if (await run.rest.wait(() => unfinished().length === 0)) return
   // A Pod that runs counts as converged, so the cluster can rest while its container is about to exit.
-  if (unfinished().some((one) => isKind(one, 'Pod'))) await run.sleep(run.spec.longestWaitMs + 10_000)
+  if (unfinished().some((one) => isKind(one, 'Pod'))) await run.sleep(run.spec.longestWaitMs + exitMarginMs)
   for (const workload of unfinished()) {
     const rule = progress.ruleOf(workload)
     if (!run.shortfallOf(workload)) reportEndlessHook(progress, workload)
@@ -68,6 +80,7 @@ function reportEndlessHook({ run }: Progress, object: KubeObject): void {
   })
 }
 
+/** Deletes an object. If later actions depend on its being gone, this waits for that. */
 async function remove(progress: Progress, object: KubeObject): Promise<void> {
   const { run } = progress
   if (!affectsPods(object)) return
@@ -75,9 +88,15 @@ async function remove(progress: Progress, object: KubeObject): Promise<void> {
   run.applied.delete(identityOf(object))
   if (existed) run.ledger.observe(`${describeObject(object)} is deleted`)
   await run.installer.delete(object)
-  if (existed && !isHook(object)) await undoHeadStart(progress, object)
-  if (!existed || !(isHook(object) || isKind(object, 'Namespace') || isWrittenAgain(progress, object))) return
-  // No controller of a lean cluster removes a volume's finalizer.
+  if (!existed) return
+  if (!isHook(object)) await replaceNewPodsThatNeed(progress, object)
+  const mustBeGone = isHook(object) || isKind(object, 'Namespace') || isWrittenAgain(progress, object)
+  if (mustBeGone) await awaitDeletion(progress, object)
+}
+
+async function awaitDeletion(progress: Progress, object: KubeObject): Promise<void> {
+  const { run } = progress
+  // The rehearsal's cluster lacks the controller that removes a volume's finalizer (see sim/lean.ts).
   if (isKind(object, 'PersistentVolume')) await run.installer.patch(object, { metadata: { finalizers: null } })
   run.rest.noteProgress()
   const isGone = (): boolean => !run.live(object)
@@ -93,9 +112,12 @@ async function remove(progress: Progress, object: KubeObject): Promise<void> {
     })
 }
 
-/** A simulated pod starts within milliseconds. A real one from the same upgrade would not be running before the object is deleted. */
-async function undoHeadStart({ run }: Progress, deleted: KubeObject): Promise<void> {
-  const sinceMs = run.ledger.now() - 1_000
+/**
+ * Deletes the pods that have only just started and that need a deleted object. An upgrade may update a Deployment and then delete its
+ * Secret. A simulated pod starts in the milliseconds between the two, but a real one would find the Secret gone.
+ */
+async function replaceNewPodsThatNeed({ run }: Progress, deleted: KubeObject): Promise<void> {
+  const sinceMs = run.ledger.now() - realStartMs
   for (const { pod, owner } of run.pods.present()) {
     const isNew = run.pods.createdMs(pod) > sinceMs && !isKind(owner, 'Pod')
     if (isNew && needsOf(pod).some(({ object }) => identityOf(object) === identityOf(deleted))) await run.installer.delete(pod)
@@ -121,6 +143,5 @@ async function emptyNamespace(progress: Progress, namespace: KubeObject): Promis
       message: `The release deletes ${describeObject(namespace)}, and with it ${some(lost.map(describeObject))}.`,
       remedy: 'Keep the Namespace as an ordinary object, or first release it with the annotation helm.sh/resource-policy: keep.',
     })
-  // The namespace controller waits before it starts, and again for pods to end.
-  if (run.live(namespace)) await run.sleep(60_000)
+  if (run.live(namespace)) await run.sleep(namespaceDeletionMs)
 }

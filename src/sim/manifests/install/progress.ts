@@ -12,6 +12,6 @@ export interface Progress {
   readonly remaining: Action[]
   /** By identityOf(), each object as it was last written. */
   readonly written: Map<string, KubeObject>
-  /** For a workload that does not converge. */
+  /** Returns the rule under which to report a workload that does not converge. */
   readonly ruleOf: (workload: KubeObject) => 'never-ready' | 'rollout-stuck'
 }

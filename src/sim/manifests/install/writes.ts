@@ -23,30 +23,42 @@ import { withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
 import type { Progress } from './progress.js'
 
-/** Each group needs the controllers' work on the earlier ones, such as a quota's status. DaemonSets are on a node before other pods. */
+/**
+ * The order in which objects are applied. Each rank needs the controllers' work on the earlier ones, such as a quota's status. DaemonSets
+ * precede other workloads, because in a real cluster their pods are on a node first.
+ */
+const ranks = { clusterScoped: 0, configuration: 1, daemonSet: 2, workload: 3, autoscaler: 4 }
+
 function rankOf(object: KubeObject): number {
-  if (object.metadata.namespace === undefined) return 0
-  if (isKind(object, 'autoscaling/HorizontalPodAutoscaler')) return 4
-  return isKind(object, 'apps/DaemonSet') ? 2 : isWorkload(object) ? 3 : 1
+  if (object.metadata.namespace === undefined) return ranks.clusterScoped
+  if (isKind(object, 'autoscaling/HorizontalPodAutoscaler')) return ranks.autoscaler
+  if (isKind(object, 'apps/DaemonSet')) return ranks.daemonSet
+  return isWorkload(object) ? ranks.workload : ranks.configuration
 }
 
+/** The sum of the CPU requests in a workload's pod template. */
 const cpuOf = (workload: KubeObject): number =>
   containersIn(podSpecOf(workload)).reduce(
     (sum, { resources }) => sum + (Quantity.tryParse(String(resources?.requests?.['cpu']))?.toNumber() ?? 0),
     0,
   )
 
+/** Applies objects that have no order of their own, rank by rank. */
 export async function applyAll(progress: Progress, objects: readonly KubeObject[]): Promise<void> {
   const { run, step } = progress
   for (const [rank, group] of [...grouped(objects, rankOf)].sort(([a], [b]) => a - b)) {
-    // A running cluster's pods do fit on its nodes, and the large ones are most likely to do so again if they come first.
-    if (rank === 3 && run.spec.liveReplicas.length > 0) group.sort((a, b) => cpuOf(b) - cpuOf(a))
+    // Pods that were exported from a cluster did fit on its nodes. They are most likely to fit again if the largest come first.
+    const isExport = run.spec.liveReplicas.length > 0
+    if (rank === ranks.workload && isExport) group.sort((a, b) => cpuOf(b) - cpuOf(a))
     for (const object of group) await writeOne(progress, object)
-    if (step === 'install' && rank < 3) await run.settle()
+    if (step === 'install' && rank < ranks.workload) await run.settle()
   }
 }
 
-/** The server has accepted this write once. An object that does not affect pods can only lack its namespace here. */
+/**
+ * Repeats a write from the recording of Helm. An API server accepted it then, so an object that does not affect pods is only counted,
+ * unless its namespace is missing here.
+ */
 export async function repeatWrite(progress: Progress, write: HelmWrite): Promise<void> {
   const { run, step } = progress
   const { object } = write
@@ -55,36 +67,50 @@ export async function repeatWrite(progress: Progress, write: HelmWrite): Promise
   const lacksNamespace = namespace && run.installer.typeOf(object) && !run.live(namespaceObject(namespace))
   if (!affectsPods(object) && !lacksNamespace) return run.ledger.hit(step)
   await writeOne(progress, object, write)
-  // Real controllers win these races against Helm.
-  if (isKind(object, 'Namespace', 'ResourceQuota') || (step === 'install' && isKind(object, 'apps/DaemonSet'))) await run.sleep(1_000)
+  // In a real cluster, the controllers of these kinds act before Helm's later writes arrive.
+  const controllerActsFirst = isKind(object, 'Namespace', 'ResourceQuota') || (step === 'install' && isKind(object, 'apps/DaemonSet'))
+  if (controllerActsFirst) await run.sleep(1_000)
 }
 
+/** Records the assumption that a custom resource, a webhook or the like has no effect. The programs behind them do not run. */
 export function assumeInert({ ledger, installer }: Rehearsal, object: KubeObject): void {
   if (installer.isCustom(object)) ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
   if (extendsServer(object))
     ledger.assumed.add('These change and refuse no request while their servers are up', describeObject(installer.scoped(object)))
 }
 
+/** Writes one object: as Helm did if `write` is given, and otherwise with server-side apply. */
 async function writeOne({ run, step, written, release }: Progress, object: KubeObject, write?: HelmWrite): Promise<void> {
   const { installer, ledger } = run
-  const [existing, previous] = [run.live(object), written.get(identityOf(object))]
+  const existing = run.live(object)
+  const previous = written.get(identityOf(object))
+  // An object that the check supplies is written once, but a Secret or ConfigMap may need more keys after an upgrade.
   if (isAssumed(object) && existing && !isKind(object, 'Secret', 'ConfigMap')) return
-  // An earlier finding can have removed the object, or kept it from being deleted.
-  const type = write?.type === 'apply' ? 'apply' : existing ? 'patch' : 'create'
-  const refusal = await (write && !isAssumed(existing) ? installer.write({ type, object }, previous) : installer.apply(object))
-  // If an assumed object's name is invalid, so is the reference to it.
+  const writesAsHelm = write && !isAssumed(existing)
+  const refusal = await (writesAsHelm ? installer.write({ type: verbOf(write, existing), object }, previous) : installer.apply(object))
+  // The user did not write an assumed object. If its name is invalid, the workload that refers to it is reported.
   if (isAssumed(object) || isAssumed(existing)) return
+
   ledger.hit(step)
   const rule = existing ? 'upgrade-refused' : 'refused'
   if (refusal) reportRefusal(run, { rule, object, ...withChanges(refusal, previous, object) }, write && release.helm)
   else written.set(identityOf(object), object)
-  if (!isWorkload(object) || (refusal && existing)) return
+
+  const keepsOldVersion = refusal && existing
+  if (!isWorkload(object) || keepsOldVersion) return
+  // create() tolerates more, such as an unknown field, so the later steps can often still check a refused workload.
   if (refusal && !(await installer.create(object))) run.broken.add(describeObject(object))
   if (existing) await checkDroppedReplicas(run, object, existing)
   run.applied.set(identityOf(object), object)
 }
 
-/** `helm` names the program that sent the request. Otherwise it was a server-side apply. */
+/** Chooses again between create and patch, because an earlier finding can have removed the object or prevented its deletion. */
+function verbOf(recorded: HelmWrite, existing: KubeObject | undefined): HelmWrite['type'] {
+  if (recorded.type === 'apply') return 'apply'
+  return existing ? 'patch' : 'create'
+}
+
+/** Reports a failed write. `helm` is the program that sent it, such as 'Helm 4.2.0', and is absent for a plain server-side apply. */
 export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFailure, helm?: string): void {
   const { rule, message, field, isInvalid, changes } = failure
   const object = installer.scoped(failure.object)
@@ -104,11 +130,13 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
   })
 }
 
-/** Handing spec.replicas over to an autoscaler resets it to 1, unless the autoscaler has written it before. */
+/** Notes an upgrade that removes spec.replicas in favour of an autoscaler. That resets the field to 1, unless the autoscaler owns it. */
 async function checkDroppedReplicas(run: Rehearsal, manifest: KubeObject, before: KubeObject): Promise<void> {
   if (numberAt(manifest, 'spec', 'replicas') !== undefined || replicasOf(before) <= 1) return
-  if (!run.spec.upgrade?.active.some((one) => scales(one, manifest)) && run.autoscalers(manifest).length === 0) return
-  if (replicasOf(await run.installer.get(manifest)) !== 1 || run.spec.liveReplicas.includes(describeObject(manifest))) return
+  const isAutoscaled = run.spec.upgrade?.active.some((one) => scales(one, manifest)) || run.autoscalers(manifest).length > 0
+  if (!isAutoscaled) return
+  const wasReset = replicasOf(await run.installer.get(manifest)) === 1
+  if (!wasReset || run.spec.liveReplicas.includes(describeObject(manifest))) return
   run.ledger.add({
     rule: 'replicas-conflict',
     isNote: true,

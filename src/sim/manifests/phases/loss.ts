@@ -1,4 +1,9 @@
-/** Stops a node, and then a zone, for long enough that their pods are replaced. */
+/**
+ * The steps `stop-node` and `stop-zone`. A domain is one node or one zone, depending on the step.
+ *
+ * Stopping every domain would take too long. The busiest one stops until its pods have been replaced. Any other stops only if it has all
+ * the pods of a Service, budget or workload, and only until the API shows the outage.
+ */
 import { grouped } from '../../../base/lists.js'
 import { inject } from '../../../chaos/injection.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
@@ -13,8 +18,15 @@ import { restorePlacement } from './restore.js'
 
 export type Scope = 'node' | 'zone'
 
-/** Pods tolerate an unreachable node for five minutes, and one node is tainted every ten seconds. */
-const replacementMs = (nodes: number): number => detectionMs + 310_000 + nodes * 10_000
+/** Pods tolerate an unreachable node for this long by default. */
+const tolerationMs = 300_000
+/** The node lifecycle controller taints one node in each such interval. */
+const taintIntervalMs = 10_000
+/** The length of a stop that only has to show in the API. */
+const shortStopMs = detectionMs + 5_000
+
+/** The time until the pods of this many stopped nodes have been evicted, with one interval to spare. */
+const replacementMs = (nodes: number): number => detectionMs + tolerationMs + (nodes + 1) * taintIntervalMs
 
 const domainOf = (run: Rehearsal, scope: Scope, node: string): string => (scope === 'node' ? node : (run.pods.nodes.get(node)?.zone ?? ''))
 
@@ -27,19 +39,23 @@ function nodesAreZones(run: Rehearsal): boolean {
   return !takesNoShortcuts && zones.size === nodes.length && bothSteps.every((step) => steps.includes(step))
 }
 
-/** By name, the groups that have all their pods on one node or in one zone, with that place. One pod counts only in a `vital` group. */
+/**
+ * Finds the groups that have all their pods in one domain, and returns entries such as 'Service default/web' => 'node-2'. A group with a
+ * single pod is included only if `vital` names it.
+ */
 export function concentrated(run: Rehearsal, scope: Scope, vital: readonly string[] = []): Map<string, string> {
-  const found = groupsOf(run).flatMap(({ object, members }) => {
-    const [only, ...others] = new Set(members.map((pod) => domainOf(run, scope, nodeOf(pod))))
-    return only && others.length === 0 && (members.length > 1 || vital.includes(describeObject(object)))
-      ? [[describeObject(object), only] as const]
-      : []
-  })
-  return new Map(found)
+  const found = new Map<string, string>()
+  for (const { object, members } of groupsOf(run)) {
+    const name = describeObject(object)
+    if (members.length === 1 && !vital.includes(name)) continue
+    const [domain, ...others] = new Set(members.map((pod) => domainOf(run, scope, nodeOf(pod))))
+    if (domain && others.length === 0) found.set(name, domain)
+  }
+  return found
 }
 
-/** The groups that the manifests do not confine to one place. Another seed may spread them. */
-function togetherByChance(run: Rehearsal, scope: Scope): string[] {
+/** Returns the groups that are in one domain only through the scheduler's choice. Another seed may spread them. */
+function togetherByAccident(run: Rehearsal, scope: Scope): string[] {
   const places = concentrated(run, scope)
   return groupsOf(run).flatMap(({ object, members }) => {
     const place = places.get(describeObject(object))
@@ -47,7 +63,17 @@ function togetherByChance(run: Rehearsal, scope: Scope): string[] {
   })
 }
 
-/** `atFirst` is the result of concentrated() after the installation. `vital` names the Services that must not lose even their only pod. */
+/** Returns the domain with the most ready pods. */
+function busiestOf(run: Rehearsal, scope: Scope, domains: readonly string[]): string {
+  const podsByDomain = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
+  const podsIn = (domain: string): number => podsByDomain.get(domain)?.length ?? 0
+  return domains.toSorted((a, b) => podsIn(b) - podsIn(a))[0] ?? ''
+}
+
+/**
+ * Runs the step for nodes or for zones. `atFirst` is the result of concentrated() after the installation. `vital` names the Services of
+ * webhooks, for which the loss of even a single pod is tried.
+ */
 export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>, vital: readonly string[]): Promise<void> {
   const { ledger, spec } = run
   if (!spec.steps.includes(`stop-${scope}`)) return
@@ -55,22 +81,22 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
     spec.nodes.map(({ name }) => name),
     (node) => domainOf(run, scope, node),
   )
+  // Nodes without a zone label belong to no zone.
   domains.delete('')
   if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
   if (scope === 'zone' && nodesAreZones(run)) return ledger.assumed.add('Each zone has one node, so stopping a node also stops a zone')
   await run.stopAutoscaling()
   await restorePlacement(run, `stop-${scope}`)
-  const load = grouped(run.pods.present().filter(isServing), (pod) => domainOf(run, scope, nodeOf(pod)))
-  const [busiest = ''] = [...domains.keys()].sort((a, b) => (load.get(b)?.length ?? 0) - (load.get(a)?.length ?? 0))
-  const critical = [...concentrated(run, scope, vital)].flatMap(([name, domain]) =>
-    (atFirst.has(name) || vital.includes(name)) && domain !== busiest ? domain : [],
-  )
-  const byChance = togetherByChance(run, scope)
+
+  const busiest = busiestOf(run, scope, [...domains.keys()])
+  const atRisk = [...concentrated(run, scope, vital)].filter(([name]) => atFirst.has(name) || vital.includes(name))
+  const stoppedBriefly = new Set(atRisk.map(([, domain]) => domain).filter((domain) => domain !== busiest))
+  const accidental = togetherByAccident(run, scope)
   const excuseOf = ({ object }: Group): string | undefined => {
     if (!atFirst.has(describeObject(object))) return 'They were spread when they were installed, and earlier steps moved them together.'
-    return byChance.includes(describeObject(object)) ? `They could also use another ${scope}, but nothing keeps them apart.` : undefined
+    return accidental.includes(describeObject(object)) ? `They could also use another ${scope}, but nothing keeps them apart.` : undefined
   }
-  for (const domain of [...new Set(critical), busiest]) {
+  for (const domain of [...stoppedBriefly, busiest]) {
     const watch = new AvailabilityWatch(run, scope)
     const phase = { step: `stop-${scope}`, title: `stop ${domain}`, occasion: `when a ${scope} stops`, mayPreempt: () => true }
     await runPhase(run, phase, () => stop(run, scope, domain, domains.get(domain) ?? [], domain === busiest))
@@ -80,6 +106,7 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   }
 }
 
+/** Stops the nodes of a domain and starts them again. A long stop lasts until their pods have been evicted. */
 async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonly string[], isLong: boolean): Promise<void> {
   const { ledger, pods, sim } = run
   const step = `stop-${scope}`
@@ -88,12 +115,13 @@ async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonl
   for (const node of injection.actors) pods.setStopped(node, true)
   const down = pods.present().filter(({ state }) => state === 'down').length
   for (const one of nodesAreZones(run) ? bothSteps : [step]) ledger.hit(one, down)
-  await run.sleep(isLong ? replacementMs(nodes.length) : detectionMs + 5_000)
+  await run.sleep(isLong ? replacementMs(nodes.length) : shortStopMs)
   if (isLong) noteWaiting(run, scope)
   await injection.heal()
   for (const node of injection.actors) pods.setStopped(node, false)
 }
 
+/** Notes the workloads that have only some of their pods at the end of a long stop. Having none is reported as an outage. */
 function noteWaiting(run: Rehearsal, scope: Scope): void {
   for (const object of run.workloads().filter((one) => isKind(one, 'apps/Deployment', 'apps/StatefulSet'))) {
     const name = describeObject(object)

@@ -3,22 +3,28 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import type { WorkloadRef } from '../../../chaos/faults/operations.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { checkPreemptions } from '../checks/preemption.js'
-import { reportAllStuck } from '../checks/stuck.js'
+import { reportAllStuck, type StuckRule } from '../checks/stuck.js'
 import type { TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { type StepKind, workloadStep } from '../steps.js'
 
 interface Phase {
+  /** The kind of step, such as 'drain'. */
   readonly step: string
+  /** The phase's label in charts. Default: `step`. */
   readonly title?: string
-  /** Ends a sentence, as in 'during a rollout'. */
+  /** The end of the message about a preemption in this phase, such as 'during its rollout'. */
   readonly occasion: string
+  /** Whether it is expected, and so only a note, that this pod preempts others. Default: false. */
   readonly mayPreempt?: (preemptor: TrackedPod) => boolean
-  /** For a workload that has not converged at the end. Default: 'no-recovery'. */
-  readonly ruleOf?: Parameters<typeof reportAllStuck>[1]
+  /** Returns the rule under which to report a workload that has not converged at the end. Default: 'no-recovery'. */
+  readonly ruleOf?: (workload: KubeObject) => StuckRule
 }
 
-/** A phase ends with the cluster at rest, and with every workload either converged or broken. */
+/**
+ * Runs `work`, waits until the cluster is at rest, and reports preemptions and stuck workloads. Afterwards, every workload has either
+ * converged or is marked as broken.
+ */
 export async function runPhase(
   run: Rehearsal,
   { step, title, occasion, mayPreempt = () => false, ruleOf = () => 'no-recovery' }: Phase,
@@ -32,13 +38,11 @@ export async function runPhase(
   await reportAllStuck(run, ruleOf)
 }
 
-/** The workloads that have a step of this kind, and pods to try it on. */
-export const targetsOf = (run: Rehearsal, kind: StepKind): KubeObject[] =>
-  run
-    .workloads()
-    .filter(
-      (one) => run.spec.steps.includes(workloadStep(kind, one)) && (kind === 'reapply' || run.pods.present(describeObject(one)).length > 0),
-    )
+/** Returns the workloads for which a step of this kind is selected. Only `reapply` also acts on a workload without pods. */
+export function targetsOf(run: Rehearsal, kind: StepKind): KubeObject[] {
+  const selected = run.workloads().filter((one) => run.spec.steps.includes(workloadStep(kind, one)))
+  return kind === 'reapply' ? selected : selected.filter((one) => run.pods.present(describeObject(one)).length > 0)
+}
 
 export const workloadRef = ({ kind, metadata: { name, namespace = 'default' } }: KubeObject): WorkloadRef => ({
   workload: `${kind.toLowerCase()}/${name}`,

@@ -1,4 +1,7 @@
-/** Applies the workloads again, as every release and every GitOps sync does. That should change nothing. */
+/**
+ * The step `reapply`: applies each workload again, as every release and GitOps sync does. That should change nothing, but a manifest that
+ * sets spec.replicas undoes the work of its autoscaler.
+ */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { numberAt, replicasOf } from '../objects.js'
@@ -14,26 +17,32 @@ export async function reapply(run: Rehearsal): Promise<void> {
 }
 
 async function reapplyOne(run: Rehearsal, workload: KubeObject): Promise<void> {
-  const [step, declared] = [workloadStep('reapply', workload), numberAt(run.manifestOf(workload), 'spec', 'replicas')]
+  const step = workloadStep('reapply', workload)
+  const declared = numberAt(run.manifestOf(workload), 'spec', 'replicas')
   const [autoscaler] = run.autoscalers(workload)
-  if (!autoscaler || !declared || declared !== replicasOf(workload)) return applyAgain(run, workload, step)
+  // A conflict shows only while the autoscaler wants another size than the manifest. If they agree, the load is changed first.
+  const agreesWithAutoscaler = autoscaler && declared && declared === replicasOf(workload)
+  if (!agreesWithAutoscaler) return applyAgain(run, workload, step)
   const { minReplicas = 1, maxReplicas } = autoscaler.spec
   const replicas = declared < maxReplicas ? declared + 1 : minReplicas
   await underLoad(run, { workload, autoscaler, replicas }, () => applyAgain(run, workload, step))
 }
 
+/** Applies the workload's manifest, and reports it if that changes the number of replicas. */
 async function applyAgain(run: Rehearsal, workload: KubeObject, step: string): Promise<void> {
   const { ledger, installer } = run
   const name = describeObject(workload)
   const before = replicasOf(await installer.get(workload))
   ledger.act(`${name} is applied again, unchanged`, workload)
-  // A refusal was reported at the installation.
-  if (await installer.apply(run.manifestOf(workload))) return
+  const refusal = await installer.apply(run.manifestOf(workload))
+  // The installation has already reported a refusal.
+  if (refusal) return
   ledger.hit(step)
   const declared = numberAt(run.manifestOf(workload), 'spec', 'replicas') ?? before
   if (declared === before) return
   const why = await ledger.why(workload)
   const [autoscaler] = run.autoscalers(workload)
+  // Let the pods react, so that the story shows the effect.
   await run.sleep(1_000)
   ledger.add({
     rule: 'replicas-conflict',

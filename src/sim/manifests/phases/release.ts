@@ -1,4 +1,4 @@
-/** Installs and upgrades the objects that affect pods. */
+/** The steps `install` and `upgrade`. They write the objects that affect pods, and validate.ts deals with the others. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { controllerReference } from '../../../api/meta/owner-references.js'
 import { describeObject, uidOf } from '../../../checks/invariants/cluster-state.js'
@@ -23,8 +23,9 @@ export async function install(run: Rehearsal): Promise<void> {
   const { release } = spec
   await deploy({ run, step: 'install', release, remaining: [...release.actions], written: new Map(), ruleOf: () => 'never-ready' })
   for (const one of run.workloads()) {
+    // An autoscaler may have scaled the workload down already.
     const hasShrunk = replicasOf(one) < replicasOf(run.manifestOf(one))
-    await checkSkew(run, one, hasShrunk ? 'scale-skew' : 'install-skew', !hasShrunk)
+    await checkSkew(run, one, hasShrunk ? 'scale-skew' : 'install-skew', { isNote: !hasShrunk })
   }
   await removeTemporary(run)
   if (!ledger.isOld) await checkSelectors(run)
@@ -32,21 +33,14 @@ export async function install(run: Rehearsal): Promise<void> {
 }
 
 export async function upgrade(run: Rehearsal): Promise<void> {
-  const {
-    ledger,
-    spec: { upgrade: release, release: first },
-  } = run
+  const { release: first, upgrade: release } = run.spec
   if (!release) return
   const before = new Map(run.workloads().map((one) => [identityOf(one), { replicas: replicasOf(one), skew: skewOf(run, one) }]))
   const watch = new AvailabilityWatch(run, 'rollout')
   const ruleOf = (one: KubeObject): 'rollout-stuck' | 'never-ready' =>
     before.has(identityOf(one)) && !isBatch(one) ? 'rollout-stuck' : 'never-ready'
-  // What was refused or removed at the installation is a finding, unless the upgrade deals with it.
-  const handled = new Set([...release.active, ...release.removed].map(identityOf))
-  const unresolved = first.active.filter(
-    (one) =>
-      !handled.has(identityOf(one)) && (['refused', 'pod-churn', 'autoscaler-conflict'] as const).some((rule) => ledger.has(rule, one)),
-  )
+  const unresolved = unresolvedObjects(run, [...release.active, ...release.removed])
+  // The upgrade may repair a broken workload.
   run.broken.clear()
   const written = new Map(first.active.filter((one) => !isAssumed(one) && run.live(one)).map((one) => [identityOf(one), one]))
   await deploy({ run, step: 'upgrade', release, remaining: [{ type: 'sync', objects: unresolved }, ...release.actions], written, ruleOf })
@@ -59,6 +53,17 @@ export async function upgrade(run: Rehearsal): Promise<void> {
   await checkSelectors(run)
 }
 
+/**
+ * Returns the objects that were refused or had to be deleted during the installation, and that the upgrade does not touch. Their problems
+ * are only notes so far. Applying them again with the upgrade turns those into findings.
+ */
+function unresolvedObjects({ spec, ledger }: Rehearsal, touchedByUpgrade: readonly KubeObject[]): KubeObject[] {
+  const touched = new Set(touchedByUpgrade.map(identityOf))
+  const rules = ['refused', 'pod-churn', 'autoscaler-conflict'] as const
+  return spec.release.active.filter((one) => !touched.has(identityOf(one)) && rules.some((rule) => ledger.has(rule, one)))
+}
+
+/** Performs a release as one phase, and runs each of its CronJobs once. */
 async function deploy(progress: Progress): Promise<void> {
   const { run, step, release, ruleOf } = progress
   const sinceMs = run.ledger.now()
@@ -66,13 +71,13 @@ async function deploy(progress: Progress): Promise<void> {
     run.ledger.act(release.helm ? `${release.helm} ${step}s the chart` : `The ${step === 'install' ? '' : 'new '}manifests are applied`)
     await performActions(progress)
     await run.sleep(1_000)
-    for (const workload of run.workloads()) await runOnce(run, workload, step)
+    for (const workload of run.workloads()) await triggerCronJob(run, workload, step)
     await checkNeeds(progress, sinceMs)
   })
   reportUnboundClaims(progress)
 }
 
-/** A claim that a workload needs is left to the finding about that workload. */
+/** Reports the claims of a chart that stay Pending. One that a broken workload needs is covered by that workload's finding. */
 function reportUnboundClaims({ run, release }: Progress): void {
   const needed = new Set(
     [...run.applied.values()]
@@ -95,6 +100,7 @@ function reportUnboundClaims({ run, release }: Progress): void {
   }
 }
 
+/** Deletes the Jobs that a real cluster would remove by their TTL or their CronJob's history limit. Those controllers do not run here. */
 async function removeTemporary(run: Rehearsal): Promise<void> {
   const workloads = run.workloads()
   const jobsOf = (one: KubeObject): KubeObject[] =>
@@ -108,8 +114,8 @@ async function removeTemporary(run: Rehearsal): Promise<void> {
   if (finished.length > 0) await run.settle()
 }
 
-/** As `kubectl create job --from` does. */
-async function runOnce({ installer, ledger }: Rehearsal, workload: KubeObject, step: string): Promise<void> {
+/** If the workload is a CronJob, creates one Job from it, as `kubectl create job --from` does. */
+async function triggerCronJob({ installer, ledger }: Rehearsal, workload: KubeObject, step: string): Promise<void> {
   const cronJob = ofKind('batch/CronJob', workload)
   if (!cronJob || cronJob.spec?.suspend) return
   ledger.assumed.add('Each CronJob runs once for each release')

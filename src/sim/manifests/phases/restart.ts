@@ -1,4 +1,4 @@
-/** Rolls each workload. */
+/** The step `restart`: rolls out one workload after another, as `kubectl rollout restart` does. It finds stalls, outages and skew. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { whyNoRollout } from '../../../chaos/operations/rollout.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
@@ -11,7 +11,7 @@ import { workloadStep } from '../steps.js'
 import { runPhase, targetsOf, workloadRef } from './phase.js'
 
 const restartedAt = 'kubectl.kubernetes.io/restartedAt'
-/** Whether a rollout ends with a skew depends on ties in the scheduler and the ReplicaSet. */
+/** The number of rollouts of a workload that may end up skewed. Ties in the scheduler and the ReplicaSet decide whether one does. */
 const roundsForSkew = 5
 
 export async function restart(run: Rehearsal): Promise<void> {
@@ -28,20 +28,27 @@ export async function restart(run: Rehearsal): Promise<void> {
   await watch.finish()
 }
 
+/** Whether a rollout can leave the pods uneven, because a spread constraint also counts the old pods that are about to go. */
+function maySkew(workload: KubeObject): boolean {
+  const constraints = podSpecOf(workload).topologySpreadConstraints ?? []
+  const countsOldPods = constraints.some(({ matchLabelKeys }) => !matchLabelKeys?.includes('pod-template-hash'))
+  return workload.kind === 'Deployment' && mustSpread(workload) && countsOldPods
+}
+
 async function roll(run: Rehearsal, workload: KubeObject): Promise<void> {
-  const [name, step, wasSkewed] = [describeObject(workload), workloadStep('restart', workload), skewOf(run, workload)]
-  const countsOldPods = podSpecOf(workload).topologySpreadConstraints?.some(
-    ({ matchLabelKeys }) => !matchLabelKeys?.includes('pod-template-hash'),
-  )
-  const rounds = workload.kind === 'Deployment' && mustSpread(workload) && countsOldPods && !wasSkewed ? roundsForSkew : 1
+  const name = describeObject(workload)
+  const wasSkewed = skewOf(run, workload) !== undefined
+  const rounds = maySkew(workload) && !wasSkewed ? roundsForSkew : 1
   for (let round = 0; round < rounds; round++) {
     const previous = podMetadataOf(run.live(workload) ?? workload).annotations?.[restartedAt] ?? null
     run.ledger.act(`A rollout of ${name} starts`, workload)
-    if (!(await run.operate(step, { type: 'rolling-restart', ...workloadRef(workload) }, name))) return rollBack(run, workload, previous)
+    const hasFinished = await run.operate(workloadStep('restart', workload), { type: 'rolling-restart', ...workloadRef(workload) }, name)
+    if (!hasFinished) return rollBack(run, workload, previous)
     if (!wasSkewed && (await checkSkew(run, workload, 'rollout-skew'))) return
   }
 }
 
+/** Reports a stuck rollout, and undoes it for the later steps. `previous` is the earlier value of the restartedAt annotation. */
 async function rollBack(run: Rehearsal, workload: KubeObject, previous: string | null): Promise<void> {
   if (run.broken.has(describeObject(workload))) return
   await reportStuck(run, workload, 'rollout-stuck')

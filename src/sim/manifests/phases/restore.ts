@@ -3,12 +3,12 @@ import type { Rehearsal } from '../rehearsal.js'
 
 const schedulerActor = 'scheduler'
 
-/** A pod that no longer fits on its node goes where the scheduler puts it. */
+/** Replaces the pods that earlier steps have moved. One that no longer fits on its old node goes where the scheduler puts it. */
 export function restorePlacement(run: Rehearsal, step: string): Promise<void> {
   const { supervisor } = run.sim
   return run.placement.restore(async (moved) => {
     run.ledger.beginPhase(step, 'restore placement')
-    // The old pods could keep their replacements off a node.
+    // The scheduler is stopped until all the old pods are gone, because they could keep a replacement off its node.
     await supervisor.stopChild(schedulerActor)
     await run.deletePods(moved)
     await supervisor.restart(schedulerActor)

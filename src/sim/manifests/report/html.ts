@@ -11,7 +11,7 @@ import { clockTime } from './time-axis.js'
 
 /** These bound the size of the page. `entries` is for each section, and `chartCharacters` for the charts of all findings and notes. */
 const limits = { entries: 200, storyLines: 30, characters: 1_000, whyCharacters: 6_000, chartCharacters: 3_000_000 }
-/** Further findings are collapsed. */
+/** The number of findings that start expanded. */
 const findingsOpen = 3
 
 /** Formats the result of checkManifests() as an HTML page. */
@@ -55,6 +55,7 @@ function headline({ outcome, findings, notes, notChecked }: ManifestResult, fail
   return `${outcome === 'passed' ? 'Passed' : 'Failed'}${counts.length > 0 ? `: ${counts.join(', ')}` : ''}`
 }
 
+/** Returns a function that draws a finding's chart, until the charts together have reached their size limit. */
 function budgetedCharts({ timelines }: ManifestResult): (finding: ManifestFinding) => string {
   let left = limits.chartCharacters
   return (finding) => {
@@ -93,13 +94,13 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
   return `<dl>${rows.join('')}</dl>`
 }
 
-/** A line that wraps keeps its indentation. */
+/** Renders preformatted text in which a line that wraps keeps its indentation. */
 function indentedBlock(block: string): string {
   const lines = block.split('\n').map((line) => `<span style="--indent:${line.search(/\S|$/) + 1}ch">${text(line)}\n</span>`)
   return `<pre>${lines.join('')}</pre>`
 }
 
-/** A long story keeps its start and its end. */
+/** Renders a story as a numbered list. A long one keeps its start and its end. */
 function storyList(story: readonly StoryLine[]): string {
   const items = story.map((line, i) => `<li value="${i + 1}"><span>${clockTime(line.atMs)}</span> ${clipped(line.text)}</li>`)
   const excess = items.length - limits.storyLines
@@ -107,6 +108,7 @@ function storyList(story: readonly StoryLine[]): string {
   return items.length > 0 ? `<ol>${items.join('')}</ol>` : ''
 }
 
+/** Lists the accepted findings that this check did not find. */
 function unmatchedSection({ accepted }: ManifestResult): string {
   const unmatched = accepted.filter(({ status }) => status !== 'found')
   if (unmatched.length === 0) return ''
@@ -123,6 +125,7 @@ const seedList = (seeds: readonly string[]): string => `${seeds.length === 1 ? '
 
 const remark = (sentence: string): string => `<p class="meta">${clipped(sentence)}</p>`
 
+/** The remark below a list that had more entries than are shown. */
 const overflow = ({ length }: readonly unknown[]): string =>
   length > limits.entries ? remark(`Not shown: ${length - limits.entries} more. The JSON result has them all.`) : ''
 

@@ -1,20 +1,53 @@
 /** What the report of manifests adds to the chaos report's CSS. Pods have the same colours in both schemes, under dark text. */
 export const manifestStyle = `
-main{overflow-wrap:anywhere}
-.finding{margin:10px 0;padding:10px 14px;border:1px solid var(--line);border-left:4px solid var(--soft);border-radius:8px}
-.finding.failing{border-left-color:var(--bad)}
-.finding>summary{color:var(--ink)}.finding>summary b{font-weight:600}.finding>summary span{display:block;color:var(--soft);font-size:13px}
-dl{display:grid;grid-template-columns:max-content minmax(0,1fr);gap:6px 16px;margin:12px 0;font-size:14px}dt{color:var(--soft)}dd{margin:0}
-dd pre{margin:0;padding:8px 10px;white-space:pre-wrap}dd ol{margin:0;padding-left:26px}dd li.meta{list-style:none}
-pre span{display:block;padding-left:var(--indent);text-indent:calc(-1*var(--indent))}
-dd li span{margin-right:6px;color:var(--soft);font-variant-numeric:tabular-nums}
-@media(max-width:520px){dl{display:block}dt{margin-top:8px}}
-figure{margin:12px 0 0}figure svg{min-width:640px}figcaption{color:var(--soft);font-size:13px}
-.legend{margin:0 0 4px}.legend span{margin-right:10px;white-space:nowrap}.legend i{width:14px;margin-left:0;border-radius:2px;background:var(--state)}
-.ready{--state:#62c796}.starting{--state:#9ccbfa}.pending{--state:#f5c04a}.terminating{--state:#bba6f5}.down{--state:#f2706b}.finished{--state:#b4bcc7}
-.cordoned{--state:#e8901a66}.stopped{--state:#d62f2f59}
-.row rect,.row path{fill:var(--state)}.row .stopped{stroke:var(--bad)}.row .cordoned{stroke:var(--warn);stroke-dasharray:3 2}.row .frame{fill:none;stroke:var(--line)}
-.band{fill:#8090a81f}.clear{fill:transparent}.tick{stroke:var(--soft)}.middle{text-anchor:middle}
-svg .pod{font-size:10px;fill:#12161b}svg .zone{font-weight:600}svg .phase,svg .label{fill:var(--ink)}
-.moment{stroke:var(--ink);stroke-dasharray:2 3;opacity:.5}circle{fill:var(--ink)}svg .number{fill:var(--paper);font-weight:600}
+main { overflow-wrap: anywhere }
+.finding { margin: 10px 0; padding: 10px 14px; border: 1px solid var(--line); border-left: 4px solid var(--soft); border-radius: 8px }
+.finding.failing { border-left-color: var(--bad) }
+.finding > summary { color: var(--ink) }
+.finding > summary b { font-weight: 600 }
+.finding > summary span { display: block; color: var(--soft); font-size: 13px }
+
+dl { display: grid; grid-template-columns: max-content minmax(0,1fr); gap: 6px 16px; margin: 12px 0; font-size: 14px }
+dt { color: var(--soft) }
+dd { margin: 0 }
+dd pre { margin: 0; padding: 8px 10px; white-space: pre-wrap }
+dd ol { margin: 0; padding-left: 26px }
+dd li.meta { list-style: none }
+pre span { display: block; padding-left: var(--indent); text-indent: calc(-1*var(--indent)) }
+dd li span { margin-right: 6px; color: var(--soft); font-variant-numeric: tabular-nums }
+@media (max-width: 520px) {
+  dl { display: block }
+  dt { margin-top: 8px }
+}
+
+figure { margin: 12px 0 0 }
+figure svg { min-width: 640px }
+figcaption { color: var(--soft); font-size: 13px }
+.legend { margin: 0 0 4px }
+.legend span { margin-right: 10px; white-space: nowrap }
+.legend i { width: 14px; margin-left: 0; border-radius: 2px; background: var(--state) }
+
+.ready { --state: #62c796 }
+.starting { --state: #9ccbfa }
+.pending { --state: #f5c04a }
+.terminating { --state: #bba6f5 }
+.down { --state: #f2706b }
+.finished { --state: #b4bcc7 }
+.cordoned { --state: #e8901a66 }
+.stopped { --state: #d62f2f59 }
+
+.row rect, .row path { fill: var(--state) }
+.row .stopped { stroke: var(--bad) }
+.row .cordoned { stroke: var(--warn); stroke-dasharray: 3 2 }
+.row .frame { fill: none; stroke: var(--line) }
+.band { fill: #8090a81f }
+.clear { fill: transparent }
+.tick { stroke: var(--soft) }
+.middle { text-anchor: middle }
+svg .pod { font-size: 10px; fill: #12161b }
+svg .zone { font-weight: 600 }
+svg .phase, svg .label { fill: var(--ink) }
+.moment { stroke: var(--ink); stroke-dasharray: 2 3; opacity: .5 }
+circle { fill: var(--ink) }
+svg .number { fill: var(--paper); font-weight: 600 }
 `

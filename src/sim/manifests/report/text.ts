@@ -31,6 +31,7 @@ export function manifestReportText(result: ManifestResult, options: ManifestRepo
   return [...blocks, ...rest.map(oneLine)].join('\n')
 }
 
+/** Whether a finding fails the check, because the user has not accepted it. */
 export const isOpen = ({ accepted }: ManifestFinding): boolean => accepted === undefined
 export const acceptedLine = ({ id, accepted = '' }: ManifestFinding): string => `Accepted: ${id} (${accepted.trim()})`
 
@@ -59,6 +60,7 @@ export function foldNotes(notes: readonly ManifestFinding[]): { readonly separat
 
 export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${kind} ${namespace && `${namespace}/`}${name}`
 
+/** The lines after the findings: the notes, and what was assumed, checked and not checked. */
 export function scopeLines({ notes, assumed, checked, notChecked }: ManifestResult): string[] {
   const { separate, shared } = foldNotes(notes)
   return [
@@ -77,7 +79,7 @@ export function summary({ findings, notes, workloads, nodes, zones, seeds }: Man
   return `${count(open, 'finding')}${accepted}, ${count(notes.length, 'note')}; ${cluster}, ${count(seeds.length, 'seed')}`
 }
 
-/** An editor would open `file:line` at the wrong place if the line counts in a program's output. */
+/** Formats a location as `file:line`. A line of Helm's or another program's output is worded so that no editor takes it for a link. */
 export function placeOf({ file, line, renderedBy }: SourceLocation): string {
   if (line === undefined) return file
   return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
@@ -88,6 +90,7 @@ function storyLines(story: readonly StoryLine[]): string[] {
   return story.map(({ text }, i) => `${times[i]?.padStart(times.at(-1)?.length ?? 0)}  ${text}`)
 }
 
+/** Shows what blocks the object or, if nothing does, the last changes that led to its state. */
 function whyLines(why: Explanation): string[] {
   if (!why.blockers?.length)
     return explanationLines(why)
@@ -97,8 +100,8 @@ function whyLines(why: Explanation): string[] {
   return folded(lines, linesMax.blockers, 0)
 }
 
-/** At most `most` lines, of which `last` come from the end. */
-function folded(lines: string[], most: number, last: number = most >> 1): string[] {
+/** Cuts a list to `most` lines. It keeps the first lines and `last` lines from the end, with a count of the others between them. */
+function folded(lines: string[], most: number, last: number = Math.floor(most / 2)): string[] {
   if (lines.length <= most) return lines
   return [...lines.slice(0, most - last - 1), `(${lines.length - most + 1} more lines)`, ...lines.slice(lines.length - last)]
 }

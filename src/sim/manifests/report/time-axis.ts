@@ -5,43 +5,58 @@ export type TimeAxis = (ms: number) => number
 
 const ascending = (times: readonly number[]): number[] => [...new Set(times)].sort((a, b) => a - b)
 
-/** Five minutes are about six times as wide as a millisecond. */
+/** The relative width of the gap between two changes. It is logarithmic: five minutes are about five times as wide as a millisecond. */
 const weightOf = (gapMs: number): number => 1 + Math.log10(1 + gapMs / 3)
 
-/**
- * `bounds` divide the axis into phases, and include its ends. A phase's width grows with the square root of its weight, so that a busy one
- * does not squeeze out the others.
- */
+/** Builds an axis on which every gap between two `changes` is visible. `bounds` has the axis's ends and the starts of its phases. */
 export function compressedAxis(bounds: readonly number[], changes: readonly number[], width: number): TimeAxis {
   const edges = ascending(bounds)
-  const [first, last] = [edges[0] ?? 0, edges.at(-1) ?? 0]
+  const first = edges[0] ?? 0
+  const last = edges.at(-1) ?? 0
   const times = ascending([...edges, ...changes.filter((ms) => ms > first && ms < last)])
-  const isEdge = new Set(edges)
-  const positions = [0]
-  let weights: number[] = []
-  for (const [i, ms] of times.slice(1).entries()) {
-    weights.push(weightOf(ms - (times[i] ?? 0)))
-    if (!isEdge.has(ms)) continue
-    const divisor = Math.sqrt(weights.reduce((sum, weight) => sum + weight))
-    for (const weight of weights) positions.push((positions.at(-1) ?? 0) + weight / divisor)
-    weights = []
-  }
+  const positions = positionsOf(times, new Set(edges))
   const scale = width / (positions.at(-1) || 1)
   return (ms) => {
     if (ms <= first) return 0
     if (ms >= last) return width
-    let [low, high] = [0, times.length - 1]
-    while (high - low > 1) {
-      const middle = (low + high) >> 1
-      if ((times[middle] ?? 0) <= ms) low = middle
-      else high = middle
-    }
-    const [fromMs = 0, toMs = 0, from = 0, to = 0] = [times[low], times[high], positions[low], positions[high]]
+    // Between two neighbouring times, the axis is linear.
+    const i = gapIndexOf(times, ms)
+    const [fromMs = 0, toMs = 0] = times.slice(i, i + 2)
+    const [from = 0, to = 0] = positions.slice(i, i + 2)
     return scale * (from + ((to - from) * (ms - fromMs)) / (toMs - fromMs))
   }
 }
 
-/** Such as 6:05.120. */
+/**
+ * Returns the unscaled position of each time. A phase is as wide as the square root of the total weight of its gaps, so that a busy phase
+ * does not squeeze out the others. Its gaps share that width in proportion to their weights.
+ */
+function positionsOf(times: readonly number[], phaseEdges: ReadonlySet<number>): number[] {
+  const positions = [0]
+  let weights: number[] = []
+  for (const [i, ms] of times.slice(1).entries()) {
+    const previousMs = times[i] ?? 0
+    weights.push(weightOf(ms - previousMs))
+    if (!phaseEdges.has(ms)) continue
+    const divisor = Math.sqrt(weights.reduce((sum, weight) => sum + weight))
+    for (const weight of weights) positions.push((positions.at(-1) ?? 0) + weight / divisor)
+    weights = []
+  }
+  return positions
+}
+
+/** Finds the index i for which times[i] <= ms < times[i + 1], by binary search. */
+function gapIndexOf(times: readonly number[], ms: number): number {
+  let [low, high] = [0, times.length - 1]
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2)
+    if ((times[middle] ?? 0) <= ms) low = middle
+    else high = middle
+  }
+  return low
+}
+
+/** Formats a time as minutes and seconds, such as 6:05.120. */
 export function clockTime(atMs: number): string {
   const ms = Math.round(atMs)
   return `${Math.floor(ms / 60_000)}:${((ms % 60_000) / 1_000).toFixed(3).padStart(6, '0')}`
