@@ -1,4 +1,4 @@
-/** What depends on the application in the pods, which API objects do not show. */
+/** Finds updates that work only if the application in the pods reloads its configuration. API objects cannot show whether it does. */
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { isSame } from '../../checks/invariants/kubernetes/same.js'
 import { ofKind } from './pods.js'

@@ -9,7 +9,7 @@ import { unreadyPods } from './pods.js'
 import type { Subject } from './subject.js'
 import { runTrial, type Snapshot, type Trial } from './trial.js'
 
-/** Frameworks catch these and carry on, so the process survives its bug. */
+/** Matches the log line of a panic or exception. Frameworks catch these, so the operator's process survives its bug. */
 const caughtCrash = /Observed a panic|\bpanic: |\bpanicked at\b|\b(NullPointerException|(Type|Key|Index|Attribute|ZeroDivision)Error)\b/
 
 export class Baseline {
@@ -27,7 +27,7 @@ export class Baseline {
     this.comparer = new Comparer(testbed.read, subject.object, this.snapshots)
   }
 
-  /** Two runs show which values are random. */
+  /** Creates the unchanged sample in two runs. The values that differ between them are random, and are not compared later. */
   static async learn(testbed: Testbed, subject: Subject, settleMs: number): Promise<Baseline> {
     const trials: Trial[] = []
     for (const patienceMs of [settleMs, 0]) {
@@ -41,7 +41,7 @@ export class Baseline {
     return new Baseline(testbed, subject, trials)
   }
 
-  /** False for an operator whose work is all outside the API. */
+  /** Whether the operator creates any object for the sample. One whose work is all outside the API does not. */
   get makesObjects(): boolean {
     return this.snapshots.some((snapshot) => this.#hasDependents(snapshot))
   }
@@ -54,14 +54,16 @@ export class Baseline {
       return { check: 'OperatorFailed', message: `The operator crashed: ${exit?.message ?? 'it exited'}` }
     }
     const logged = run.output.find((line) => caughtCrash.test(line))
-    const isReported = snapshots.some((snapshot) => this.refusal(snapshot))
-    if (logged && (/panic/.test(logged) || !isReported) && !usual.some(({ output }) => output.some((line) => caughtCrash.test(line))))
+    const isUsual = usual.some(({ output }) => output.some((line) => caughtCrash.test(line)))
+    // An exception that the operator reports in a status or an event is its way to refuse a value. A panic never is.
+    const isHandled = !logged?.includes('panic') && snapshots.some((snapshot) => this.refusal(snapshot))
+    if (logged && !isUsual && !isHandled)
       return { check: 'OperatorFailed', message: `The operator logged a crash: ${logged.trim().slice(0, 300)}` }
     const loop = run.failures.find(({ check, cause }) => (cause ?? check) === 'NotSettled')
     return loop && { check: 'NotSettled', message: loop.message }
   }
 
-  /** A problem that the operator reports now, but neither did `before` nor does for the sample. */
+  /** Returns a new problem in the resource's status or events: one that appears neither in `before` nor with the unchanged sample. */
   refusal(snapshot: Snapshot, before?: Snapshot): string | undefined {
     const { object } = this.#subject
     const known = new Set([...this.snapshots, ...(before ? [before] : [])].flatMap((one) => complaints(object, one)))
@@ -71,15 +73,15 @@ export class Baseline {
   /** Whether a creation got as far as that of the sample. Otherwise it is no model for how an update should end. */
   isWorking(snapshot: Snapshot): boolean {
     const { object } = this.#subject
+    if (this.refusal(snapshot)) return false
     const signs = readiness(object, snapshot)
-    return this.snapshots.some(
-      (usual) =>
-        !this.refusal(snapshot) &&
-        (!snapshot.hasInvalidWrite || usual.hasInvalidWrite) &&
-        (this.#hasDependents(snapshot) || !this.#hasDependents(usual)) &&
-        (unreadyPods(snapshot.objects).length === 0 || unreadyPods(usual.objects).length > 0) &&
-        (readiness(object, usual).every((sign) => signs.includes(sign)) || isScaledToZero(snapshot, usual)),
-    )
+    return this.snapshots.some((usual) => {
+      const hasNewInvalidWrite = snapshot.hasInvalidWrite && !usual.hasInvalidWrite
+      const lacksDependents = !this.#hasDependents(snapshot) && this.#hasDependents(usual)
+      const hasNewUnreadyPods = unreadyPods(snapshot.objects).length > 0 && unreadyPods(usual.objects).length === 0
+      const isAsReady = readiness(object, usual).every((sign) => signs.includes(sign)) || isScaledToZero(snapshot, usual)
+      return isAsReady && !hasNewInvalidWrite && !lacksDependents && !hasNewUnreadyPods
+    })
   }
 
   #hasDependents(snapshot: Snapshot): boolean {
@@ -87,7 +89,10 @@ export class Baseline {
   }
 }
 
-/** The first job that needs the baseline learns it. Each comparison also has a creation from its own cluster, whose keys and addresses differ. */
+/**
+ * One baseline for all parallel jobs of a hunt, learned by the first that needs it. The jobs' clusters have different keys and addresses.
+ * That does no harm, because each comparison also includes a creation in its own cluster.
+ */
 export class SharedBaseline {
   #learning: Promise<Baseline> | undefined
 
@@ -100,7 +105,7 @@ export class SharedBaseline {
   }
 }
 
-/** Without pods an application is not ready, although the operator has done all its work. */
+/** Whether there are the usual workloads but fewer pods. The resource may then be unready although the operator has done its work. */
 function isScaledToZero(snapshot: Snapshot, usual: Snapshot): boolean {
   const count = ({ objects }: Snapshot, kinds: readonly string[]): number => objects.filter(({ kind }) => kinds.includes(kind)).length
   const workloads = ['Deployment', 'StatefulSet']

@@ -7,6 +7,13 @@ import { edgeValues, requiredPart, usualValues } from './values.js'
 
 export interface Change {
   readonly field: Field
+  /**
+   * - usual: a value that a user might choose, which must have an effect
+   * - edge: zero, an empty or extreme value, or a further choice of an enum
+   * - remove: the removal of an optional field
+   * - bad: a value with which pods cannot start, to test the rollback
+   * - section: a new object with only one of its optional numbers
+   */
   readonly type: 'usual' | 'edge' | 'remove' | 'bad' | 'section'
   /** The first that is valid is tested. For a usual change, the others are tried if it has no effect. */
   readonly values: readonly unknown[]
@@ -18,15 +25,17 @@ export const fieldsMax = 20_000
 const depthMax = 12
 const enumValuesMax = 6
 
-/** Breadth first. `isWanted` also leads into the Kubernetes types that are otherwise changed as a whole. */
+/**
+ * Lists the fields below `root`, breadth first. A known Kubernetes type, such as an affinity, is changed as a whole. Its own fields are
+ * listed only if `leadsToWanted` holds for it, or if the sample sets it and its schema declares them.
+ */
 export function fieldsOf(root: Field, leadsToWanted: (field: Field) => boolean = () => false): Field[] {
   const fields = childrenOf(root)
   for (const field of fields) {
     if (fields.length >= fieldsMax) break
-    const isWhole =
-      (shapeValues(field) && !leadsToWanted(field) && (field.value === undefined || !field.schema.properties)) ||
-      field.path.length >= depthMax
-    if (!isWhole) fields.push(...childrenOf(field))
+    const isSpelledOut = field.value !== undefined && field.schema.properties
+    const isChangedAsWhole = shapeValues(field) && !leadsToWanted(field) && !isSpelledOut
+    if (!isChangedAsWhole && field.path.length < depthMax) fields.push(...childrenOf(field))
   }
   return fields.slice(0, fieldsMax)
 }
@@ -35,29 +44,41 @@ export function changesOf(fields: readonly Field[]): Change[] {
   return fields.flatMap(changesOfField).sort((a, b) => a.rank - b.rank)
 }
 
+/** What each type of change adds to the rank of its field. A usual change adds nothing. */
+const penalty = { bad: 0.5, remove: 1.2, edge: 1.5, section: 1.8, edgeOfUnset: 2.5 }
+
+/**
+ * Fields that the sample sets rank first, and then those near them. These tend to be the operator's own, whereas deep ones tend to belong
+ * to an embedded pod template. The depth breaks ties.
+ */
+function rankOfField(field: Field): number {
+  const unsetPenalty = isEmbedded(field) ? 3 : 1
+  const missingParents = ancestorsOf(field).filter(({ value, path }) => value === undefined && path.length > 1).length
+  return (field.value === undefined ? unsetPenalty : 0) + 2 * missingParents + field.path.length / 100
+}
+
 function changesOfField(field: Field): Change[] {
   const isItem = typeof field.path.at(-1) === 'number'
   if (isItem || (field.path.length === 1 && field.name === 'spec')) return []
   const isSet = field.value !== undefined
-  // An operator's own fields are near the sample's, and embedded pod templates go deep.
-  const distance = ancestorsOf(field).filter(({ value, path }) => value === undefined && path.length > 1).length
-  const base = (isSet ? 0 : isEmbedded(field) ? 3 : 1) + 2 * distance + field.path.length / 100
+  const base = rankOfField(field)
   const usual = usualValues(field)
   const isChoice = Boolean(field.schema.enum) || field.schema.type === 'boolean'
   const further = isChoice ? usual.slice(1, enumValuesMax) : []
   const bad = badValue(field)
+  const edgePenalty = isSet ? penalty.edge : penalty.edgeOfUnset
   const changes: Omit<Change, 'field'>[] = [
     { type: 'usual', values: usual.slice(0, enumValuesMax), rank: base },
-    ...further.map((value) => ({ type: 'edge' as const, values: [value], rank: base + 1.5 })),
-    ...edgeValues(field).map((value, i) => ({ type: 'edge' as const, values: [value], rank: base + (isSet ? 1.5 : 2.5) + i })),
-    { type: 'remove', values: isSet && !field.isRequired ? [undefined] : [], rank: base + 1.2 },
-    { type: 'section', values: isSet ? [] : partialSections(field), rank: base + 1.8 },
-    { type: 'bad', values: bad === undefined ? [] : [bad], rank: base + 0.5 },
+    ...further.map((value) => ({ type: 'edge' as const, values: [value], rank: base + penalty.edge })),
+    ...edgeValues(field).map((value, i) => ({ type: 'edge' as const, values: [value], rank: base + edgePenalty + i })),
+    { type: 'remove', values: isSet && !field.isRequired ? [undefined] : [], rank: base + penalty.remove },
+    { type: 'section', values: isSet ? [] : partialSections(field), rank: base + penalty.section },
+    { type: 'bad', values: bad === undefined ? [] : [bad], rank: base + penalty.bad },
   ]
   return changes.filter(({ values }) => values.length > 0).map((change) => ({ ...change, field }))
 }
 
-/** The object with one of its numbers. An operator may default the others only if the whole object is absent. */
+/** Returns values for an object that set only one optional number. Some operators apply defaults only if the whole object is absent. */
 function partialSections(field: Field): object[] {
   if (field.schema.type !== 'object' || isEmbedded(field) || shapeValues(field)) return []
   const children = childrenOf(field)
@@ -67,6 +88,7 @@ function partialSections(field: Field): object[] {
 
 /** Edits that are likely to give the operator work, and unlikely to be refused. `canPull`: whether any image can be pulled. */
 export function safeEdits(fields: readonly Field[], canPull: boolean): Edit[] {
+  // A lower rank is tried first, and a field without a rank is not safe to edit.
   const rankOf = (field: Field): number | undefined => {
     const isSet = field.value !== undefined
     if (isFixed(field) || basicContext(field).some(({ path }) => path.length > 1)) return undefined
@@ -88,18 +110,21 @@ export function safeEdits(fields: readonly Field[], canPull: boolean): Edit[] {
     .map(({ path, value }) => ({ path, value }))
 }
 
-/** A dry run of a create cannot show that an update is refused. */
+/** Guesses whether a field cannot be updated, from its CEL rules, description and name. The dry run of a creation cannot show that. */
 export function isFixed(field: Field): boolean {
-  const line = [field, ...ancestorsOf(field)]
-  const names = (rule: string, one: Field): boolean =>
-    one === field || /self\s*==\s*oldSelf|oldSelf\s*==\s*self\b(?!\.)/.test(rule) || rule.includes(field.name)
-  const hasRule = line.some((one) =>
-    one.schema['x-kubernetes-validations']?.some(({ rule }) => rule.includes('oldSelf') && names(rule, one)),
+  const lineage = [field, ...ancestorsOf(field)]
+  const coversField = (rule: string, owner: Field): boolean => {
+    const freezesOwner = /self\s*==\s*oldSelf|oldSelf\s*==\s*self\b(?!\.)/.test(rule)
+    return owner === field || freezesOwner || rule.includes(field.name)
+  }
+  const hasTransitionRule = lineage.some((owner) =>
+    owner.schema['x-kubernetes-validations']?.some(({ rule }) => rule.includes('oldSelf') && coversField(rule, owner)),
   )
-  return hasRule || isCreateOnly(field) || line.some((one) => isNamed(one, /\b(storage|persistence|selector|claim)\b/))
+  const isUsuallyImmutable = lineage.some((one) => isNamed(one, /\b(storage|persistence|selector|claim)\b/))
+  return hasTransitionRule || isCreateOnly(field) || isUsuallyImmutable
 }
 
-/** By its description. */
+/** Whether the field's description states that it cannot be changed after creation. */
 export const isCreateOnly = ({ schema: { description = '' } }: Field): boolean =>
   /\bimmutable\b|\b(cannot|can't|can not|may not) be (changed|updated|modified)|\bonly (\w+ ){0,3}(at|on|during|upon) creation/i.test(
     description,

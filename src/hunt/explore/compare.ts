@@ -1,4 +1,10 @@
-/** The two comparisons of --explore: whether a change had an effect, and whether the path to a spec left a trace. */
+/**
+ * The two comparisons of --explore:
+ *
+ * - effects(): did a change of the spec change anything else? If not, the operator ignores the field.
+ * - traces(): does an updated resource end like one that was created with the same spec? A difference is a trace of its old spec, such as a
+ * Service that remains after its feature was turned off.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Hidden } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -15,7 +21,7 @@ type FieldDifference = Difference['fields'][number]
 
 const kindOf = ({ object }: Difference): string => object.slice(0, object.indexOf(' '))
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job']
-/** Kubernetes does not let an operator update these, or only in some clusters. */
+/** By kind, the fields that Kubernetes does not let an operator update, or only in some clusters. */
 const immutable: Readonly<Record<string, RegExp>> = {
   PersistentVolumeClaim: /./,
   StatefulSet: /^spec\.(volumeClaimTemplates|podManagementPolicy|serviceName|selector)/,
@@ -24,9 +30,10 @@ const immutable: Readonly<Record<string, RegExp>> = {
   Job: /^spec\.(template|selector)/,
   Service: /^spec\.(clusterIP|ipFamilies|healthCheckNodePort)/,
 }
-const isNote = (path: string): boolean => /(^|\.)metadata\.(annotations|labels)\./.test(path)
+const isLabelOrAnnotation = (path: string): boolean => /(^|\.)metadata\.(annotations|labels)\./.test(path)
 const isTime = ({ expected, actual }: FieldDifference): boolean => (expected ?? actual) === '"<time>"'
 
+/** Filters the changed fields of each object, and drops a changed object that has none left. */
 function withFields(differences: readonly Difference[], keep: (field: FieldDifference, of: Difference) => boolean): Difference[] {
   return differences
     .map((one) => (one.type === 'changed' ? { ...one, fields: one.fields.filter((field) => keep(field, one)) } : one))
@@ -51,7 +58,10 @@ export class Comparer {
     this.#varying = this.#oracle(baselines, []).varying
   }
 
-  /** What `after` shows of the edit, beyond the spec itself and records of it. `isSameRun`: random values are then comparable too. */
+  /**
+   * Returns what an edit has changed, apart from the spec itself and copies or hashes of it. If all snapshots are from the same run, random
+   * values are compared too.
+   */
   effects(before: readonly Snapshot[], after: Snapshot, edit: Edit, isSameRun = false): Difference[] {
     const differences = withFields(
       this.#differences(before.map(withoutManagedPods), withoutManagedPods(after), isSameRun ? [] : this.#varying),
@@ -62,9 +72,9 @@ export class Comparer {
     return isResized ? [...differences, { object: 'Secret *', type: 'changed', fields: [{ path: 'data' }] }] : differences
   }
 
-  /** The counters and markers that any change moves: they are not back where they were after it is undone. As 'OBJECT: path'. */
+  /** Returns the counters and markers that any change moves, as 'OBJECT: path'. They still differ after a change has been undone. */
   records(before: Snapshot, undone: Snapshot): Set<string> {
-    const isRecord = ({ path }: FieldDifference): boolean => path.startsWith('status.') || isNote(path)
+    const isRecord = ({ path }: FieldDifference): boolean => path.startsWith('status.') || isLabelOrAnnotation(path)
     return new Set(symptomsOf(withFields(this.#differences([before], undone, []), isRecord)).map(keyOf))
   }
 
@@ -75,21 +85,23 @@ export class Comparer {
     )
     // A pass that cannot reach the application may end before it writes the status.
     const stale = [...created, reached].flatMap(({ cutOff = [] }) => cutOff)
-    const all = withFields(
-      this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached)),
-      (field, of) =>
-        !(stale.includes(of.object) && this.#isOwn(of) && field.path.startsWith('status.')) &&
-        !hidden.hides(
-          'update-trace',
-          `${of.object}: ${field.path}`,
-          !isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(`${of.object}: ${field.path}`)),
-        ),
-    ).filter((one) => !hidden.hides('update-trace', one.object, kindOf(one) === 'PersistentVolumeClaim' && one.type !== 'missing'))
+    const isReported = (field: FieldDifference, of: Difference): boolean => {
+      const isStaleStatus = stale.includes(of.object) && this.#isOwn(of) && field.path.startsWith('status.')
+      if (isStaleStatus) return false
+      const name = `${of.object}: ${field.path}`
+      return !hidden.hides('update-trace', name, !isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(name)))
+    }
+    const isKeptClaim = (one: Difference): boolean => kindOf(one) === 'PersistentVolumeClaim' && one.type !== 'missing'
+    const differences = this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached))
+    const all = withFields(differences, isReported).filter((one) => !hidden.hides('update-trace', one.object, isKeptClaim(one)))
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
   }
 
-  /** The immutable fields in which `updated` is like the creations `before` and not those `after`. None if the update changed any object. */
+  /**
+   * Finds an update that did nothing because it would have to change immutable fields. Returns those in which `updated` differs from the
+   * creations with the new spec (`after`). Returns none if the update changed any dependent object.
+   */
   unapplied(before: readonly Snapshot[], after: readonly Snapshot[], updated: Snapshot, edit: Edit): Difference[] {
     if (this.effects(before, updated, edit).some((one) => !this.#isOwn(one))) return []
     const changed = this.#differences(after, updated).filter(({ type }) => type === 'changed')
@@ -104,6 +116,7 @@ export class Comparer {
     return objects.filter((one) => this.#read(one) && !known.has(`${one.kind}/${one.metadata.name}`))
   }
 
+  /** Whether the difference is in the sample's custom resource itself. */
   #isOwn(difference: Difference): boolean {
     return kindOf(difference) === this.#subject.kind && difference.object.split(/[ /]/).at(-1) === this.#subject.metadata.name
   }
@@ -112,7 +125,10 @@ export class Comparer {
     return this.#oracle(expected, varying).compare(0, stateOf(actual.objects))
   }
 
-  /** The oracle takes a name as generated if the runs disagree on it. A renamed copy of each snapshot lets one run suffice. */
+  /**
+   * Builds an oracle that expects these snapshots. It treats a name as generated only if its runs disagree on it, so each snapshot is also
+   * given as a copy with those names changed. One real run is then enough.
+   */
   #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>): Oracle {
     const renamed = (one: KubeObject): KubeObject =>
       one.metadata.generateName || this.#randomlyNamedKinds.has(one.kind)
@@ -123,13 +139,19 @@ export class Comparer {
   }
 }
 
-/** `isOwn`: the field is in the sample's own object. */
+/**
+ * Whether a changed field shows that the operator acted on the edit, and did not merely record it in a timestamp, a hash or a copy of the
+ * spec. `isOwn` is set if the field is in the sample's custom resource.
+ */
 function isEffect(field: FieldDifference, kind: string, isOwn: boolean, edit: Edit): boolean {
   const { path, actual = '', expected = '' } = field
   const isStatus = path.startsWith('status.')
   if (isTime(field) || path.endsWith(orderKey) || path.endsWith('.observedGeneration')) return false
-  if (!isOwn && !isNote(path)) return !(isStatus && [...workloadKinds, 'Pod'].includes(kind))
-  if (isOwn && !isStatus && !path.startsWith('metadata.')) return false
+  const isWrittenByKubernetes = isStatus && [...workloadKinds, 'Pod'].includes(kind)
+  if (!isOwn && !isLabelOrAnnotation(path)) return !isWrittenByKubernetes
+  const isOwnSpec = isOwn && !isStatus && !path.startsWith('metadata.')
+  if (isOwnSpec) return false
+  // What remains is metadata and the resource's own status, where operators also do their bookkeeping.
   const name = String(edit.path.findLast((key) => typeof key === 'string'))
   const isCopy = leaves(edit.value).some((text) => actual === text || actual === `"${text}"`)
   if (isCopy && !isStatus) return true
@@ -139,13 +161,16 @@ function isEffect(field: FieldDifference, kind: string, isOwn: boolean, edit: Ed
   return !isHash && !isSpecAsJson && !isEcho
 }
 
-/** `dependsOnSpec`: the field differs between creations of the two versions. */
+/**
+ * Whether a field in which an update differs from a creation is the operator's mistake. `dependsOnSpec` is set if the field also differs
+ * between creations with the old and the new spec.
+ */
 function isTrace(field: FieldDifference, kind: string, isOwn: boolean, dependsOnSpec: boolean): boolean {
   const { path, expected, actual } = field
   if (isTime(field) || path.endsWith(orderKey) || immutable[kind]?.test(path)) return false
   if (!path.startsWith('status.')) {
-    if (isOwn && !isNote(path)) return false
-    // Restart markers and revision counters record the path on purpose.
+    if (isOwn && !isLabelOrAnnotation(path)) return false
+    // Restart markers and revision counters record an object's history on purpose.
     return dependsOnSpec || !/(^|\.)metadata\.annotations\.|generation|revision/i.test(path)
   }
   if (kind === 'Pod') return path === 'status.conditions.Ready'
@@ -154,26 +179,26 @@ function isTrace(field: FieldDifference, kind: string, isOwn: boolean, dependsOn
   return dependsOnSpec || /\.(phase|state|ready\w*|observedGeneration)$/.test(path)
 }
 
-/** They only repeat their workload's template. */
+/** Leaves out the pods of workloads, which only repeat their template. */
 function withoutManagedPods(snapshot: Snapshot): Snapshot {
   const isManaged = ({ kind, metadata }: KubeObject): boolean =>
     kind === 'Pod' && workloadKinds.includes(metadata.ownerReferences?.[0]?.kind ?? '')
   return { ...snapshot, objects: snapshot.objects.filter((one) => !isManaged(one)) }
 }
 
-/** Nodes and volumes follow from the pods and claims. */
+/** Leaves out nodes and volumes, whose state follows from the pods and claims. */
 function stateOf(objects: readonly KubeObject[]): State {
   return { objects: objects.filter(({ kind }) => kind !== 'Node' && kind !== 'PersistentVolume'), deleted: [] }
 }
 
-/** A migration or set-up Job is history once it has finished. */
+/** Leaves out finished Jobs and pods. An update may rightly run a migration that a creation does not need. */
 function withoutFinishedJobs(snapshot: Snapshot): Snapshot {
   const isFinished = ({ kind, status }: Unstructured): boolean =>
     (kind === 'Job' && status?.completionTime) || (kind === 'Pod' && status?.phase === 'Succeeded')
   return { ...snapshot, objects: snapshot.objects.filter((one) => !isFinished(one as Unstructured)) }
 }
 
-/** A random password cannot be compared between runs, but its length can. */
+/** The lengths of all Secrets' values. A random password cannot be compared between runs, but its length can. */
 function secretSizes({ objects }: Snapshot): string {
   const secrets = objects.filter(({ kind }) => kind === 'Secret') as Unstructured[]
   const sizeOf = (base64: unknown): number => String(base64).replaceAll('=', '').length
@@ -183,6 +208,7 @@ function secretSizes({ objects }: Snapshot): string {
     .join()
 }
 
+/** The scalars within a value, each as JSON. */
 function leaves(value: unknown): string[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(leaves) : [JSON.stringify(value)]
 }

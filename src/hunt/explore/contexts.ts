@@ -17,9 +17,10 @@ import { requiredPart, usualValues } from './values.js'
 const choicesMax = 4
 const editsMax = 24
 const switchWords = /\b(enabled?|disabled?|use|create)\b/g
+/** The value that turns a feature on: true for `enableTls`, and false for `disableTls`. */
 const onValue = (field: Field): boolean => !isNamed(field, /\b(disabled?|skip|no)\b/)
 
-/** The other properties of its parent and of each further ancestor, nearest first. */
+/** Returns the siblings of a field and of each of its ancestors, nearest first. */
 function neighbours(field: Field): Field[] {
   const line = [field, ...ancestorsOf(field)]
   return line.flatMap(({ parent, name }) =>
@@ -27,7 +28,7 @@ function neighbours(field: Field): Field[] {
   )
 }
 
-/** `tls.enabled` is a switch of `tls.port`, and `enableTls` one of `tlsPort`. */
+/** Whether `other` is a boolean that turns on the field's feature, as `tls.enabled` does for `tls.port`, or `enableTls` for `tlsPort`. */
 function isSwitchOf(field: Field, other: Field): boolean {
   const words = wordsOf(other.name)
   const topic = words.replace(switchWords, '').trim()
@@ -55,27 +56,30 @@ export function widerContexts(field: Field): Edit[][] {
   const choices = near.filter(({ schema }) => schema.enum)
   const plain = near.filter((other) => isScalar(other) && !flags.includes(other) && !choices.includes(other))
   const siblings = plain.filter(({ parent }) => parent === field.parent)
-  const set = (fields: readonly Field[], pick: (one: Field) => unknown): Edit[] =>
-    fields.map((one) => ({ path: one.path, value: pick(one) })).filter(({ value }, i) => value !== undefined && value !== fields[i]?.value)
-  const on = set(flags, onValue)
+
+  const flagsOn = setEach(flags, onValue)
+  const flagsOff = setEach(flags, (one) => (effectiveValue(one) === undefined && !isOnByDefault(one) ? undefined : !onValue(one)))
+  // `storageType: Ephemeral` selects the section `ephemeral`.
   const sections = ancestorsOf(field).map(({ name }) => name.toLowerCase())
-  const contexts = [
-    on,
-    // `storageType: Ephemeral` selects the section `ephemeral`.
-    set([...choices, ...plain], (one) => usualValues(one).find((value) => sections.includes(String(value).toLowerCase()))),
-    ...Array.from({ length: choicesMax }, (_, i) => set(choices, (one) => usualValues(one)[i])).map((edits) =>
-      edits.length ? [...edits, ...on] : [],
-    ),
-    set(flags, (one) => (effectiveValue(one) === undefined && !isOnByDefault(one) ? undefined : !onValue(one))),
-    [
-      ...set(
-        plain.filter((one) => (one.value === undefined ? siblings.includes(one) && !isReference(one) : typeof one.value === 'number')),
-        (one) => usualValues(one)[0],
-      ),
-      ...on,
-    ],
-    // A field that the sample sets can override this one, as an image does a version.
-    siblings.filter(({ value, isRequired }) => value !== undefined && !isRequired).map(({ path }) => ({ path })),
-  ]
+  const namesSection = (value: unknown): boolean => sections.includes(String(value).toLowerCase())
+  const sectionSelected = setEach([...choices, ...plain], (one) => usualValues(one).find(namesSection))
+  const otherChoices = Array.from({ length: choicesMax }, (_, i) => setEach(choices, (one) => usualValues(one)[i]))
+    .filter((edits) => edits.length > 0)
+    .map((edits) => [...edits, ...flagsOn])
+  const isUnsetSibling = (one: Field): boolean => one.value === undefined && siblings.includes(one) && !isReference(one)
+  const adjustable = plain.filter((one) => isUnsetSibling(one) || typeof one.value === 'number')
+  const valuesChanged = [...setEach(adjustable, (one) => usualValues(one)[0]), ...flagsOn]
+  // A field that the sample sets can override this one, as an image does a version.
+  const siblingsRemoved = siblings.filter(({ value, isRequired }) => value !== undefined && !isRequired).map(({ path }) => ({ path }))
+
+  const contexts = [flagsOn, sectionSelected, ...otherChoices, flagsOff, valuesChanged, siblingsRemoved]
   return distinct(contexts.filter((edits) => edits.length > 0).map((edits) => edits.slice(0, editsMax)))
+}
+
+/** Returns an edit for each field for which `pick` gives a new value. */
+function setEach(fields: readonly Field[], pick: (field: Field) => unknown): Edit[] {
+  return fields.flatMap((field) => {
+    const value = pick(field)
+    return value === undefined || value === field.value ? [] : { path: field.path, value }
+  })
 }

@@ -5,7 +5,7 @@ import { isSame } from '../../checks/invariants/kubernetes/same.js'
 
 export type Path = readonly (string | number)[]
 
-/** Without a value, it removes the field. */
+/** Sets the field at `path`, or removes it if there is no value. */
 export interface Edit {
   readonly path: Path
   readonly value?: unknown
@@ -25,7 +25,7 @@ export function valueAt(root: unknown, path: Path): unknown {
   )
 }
 
-/** Returns a copy. Missing parents are created. */
+/** Returns a copy of `root` with the edits applied. Missing parents are created. */
 export function edited<T>(root: T, edits: readonly Edit[]): T {
   return edits.reduce<unknown>((result, { path, value }) => withValue(result, path, value), root) as T
 }
@@ -39,7 +39,7 @@ function withValue(parent: unknown, [key, ...rest]: Path, value: unknown): unkno
   return Object.fromEntries(Object.entries({ ...(isRecord(parent) ? parent : {}), [key]: child }).filter(([, one]) => one !== undefined))
 }
 
-/** Restores `root` after the edit, which includes removing the parents that the edit created. */
+/** Returns the edit that restores `root` after this one. It also removes the parents that this one created. */
 export function undoOf(root: unknown, { path }: Edit): Edit {
   const missing = path.findIndex((_, i) => valueAt(root, path.slice(0, i + 1)) === undefined)
   return missing < 0 ? { path, value: valueAt(root, path) } : { path: path.slice(0, missing + 1) }
@@ -51,7 +51,7 @@ export function describeEdit({ path, value }: Edit): string {
   return `set ${dotted(path)} to ${text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text}`
 }
 
-/** Without repeated and undefined values. */
+/** Drops undefined values, and those that are deeply equal to an earlier one. */
 export function distinct<T>(values: readonly (T | undefined)[]): T[] {
   return values.filter((value, i): value is T => value !== undefined && values.findIndex((one) => isSame(one, value)) === i)
 }

@@ -1,4 +1,14 @@
-/** Checks that a field has an effect. It is reported only if no value has one, in any context, at any time in the object's life. */
+/**
+ * Checks that a field has an effect. It tries the following in turn, and passes at the first change of any object:
+ *
+ * 1. the point's own value, in the rounds that have already run
+ * 2. the point's other values
+ * 3. other settings of the neighbouring fields
+ * 4. the object's whole life: its creation, changes of other fields, and its deletion
+ * 5. a long wait, for an operator that acts on a timer
+ *
+ * experiment.ts defines the versions A and B, and stages such as `ab`.
+ */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { checkSymptom, keyOf, symptomsOf } from '../symptoms.js'
 import { whyUnobservable } from './changes.js'
@@ -36,7 +46,7 @@ export async function checkEffect(experiment: Experiment): Promise<ExploreOutcom
 
 function showsEffect(experiment: Experiment, { at, backward }: Round): boolean {
   const { b } = at
-  // Whatever rejects a value has read it.
+  // A rule or webhook that rejects the value has read the field.
   if (!b && backward?.rejection !== undefined) return true
   if (hasUpdateActed(experiment, at)) return true
   return b !== undefined && differs(experiment, experiment.created('a'), b, experiment.point, false)
@@ -45,7 +55,7 @@ function showsEffect(experiment: Experiment, { at, backward }: Round): boolean {
 const hasUpdateActed = (experiment: Experiment, { a, ab }: Stages): boolean =>
   Boolean(a && ab && differs(experiment, [a], ab, experiment.point, true))
 
-/** A refusal is an effect too. */
+/** Whether `after` shows an effect of the edit. A refusal by the operator counts, but a counter that every change moves does not. */
 function differs(
   { bench: { baseline }, rounds }: Experiment,
   before: readonly Snapshot[],
@@ -59,7 +69,7 @@ function differs(
   return symptomsOf(baseline.comparer.effects(before, after, edit, isSameRun)).some((symptom) => !records?.has(keyOf(symptom)))
 }
 
-/** Creates A in the context, and makes each edit in turn. */
+/** Creates A in the context, makes each edit in turn, and resolves with whether any has an effect. */
 async function actsOnUpdate(experiment: Experiment, context: readonly Edit[], edits: readonly Edit[]): Promise<boolean> {
   const object = edited(experiment.a, context)
   const updates = edits.map((edit) => ({ description: describeEdit(edit), object: edited(object, [edit]) }))
@@ -67,7 +77,7 @@ async function actsOnUpdate(experiment: Experiment, context: readonly Edit[], ed
   return edits.some((edit, i) => first && later[i] && differs(experiment, [first], later[i], edit, true))
 }
 
-/** Some fields act only at creation, when another field changes, or when the object is deleted. */
+/** Compares the object's whole life with and without each edit. Some fields act only at creation, at deletion, or when another changes. */
 async function actsDuringLife(experiment: Experiment, edits: readonly Edit[]): Promise<boolean> {
   const { subject, testbed } = experiment.bench
   const others = (await safeChanges(subject, testbed.cluster)).filter((edit) => !overlap(edit, experiment.point))
@@ -91,23 +101,20 @@ async function validPart({ bench, b }: Experiment, edits: readonly Edit[]): Prom
   return valid
 }
 
-/** Go's zero values make it easy to take 0 for "not set". That is a bug where the schema expressly allows 0 pods. */
+/** Checks that a count of 0 is obeyed where the schema expressly allows it. In Go, it is easy to mistake 0 for "not set". */
 async function checkZero(experiment: Experiment): Promise<ExploreOutcome> {
   const { point, field, name, bench } = experiment
   const { minimum, description = '' } = field.schema
-  if (
-    point.value !== 0 ||
-    minimum !== 0 ||
-    !isCount(field) ||
-    isNamed(field, /^(min|max)/) ||
-    /\b(0|zero)\b.*\b(default|auto)/i.test(description)
-  )
-    return passed
+  const allowsZeroPods = minimum === 0 && isCount(field) && !isNamed(field, /^(min|max)/)
+  const zeroMeansDefault = /\b(0|zero)\b.*\b(default|auto)/i.test(description)
+  if (point.value !== 0 || !allowsZeroPods || zeroMeansDefault) return passed
   const scales = ({ objects }: Snapshot): unknown[] =>
     (objects as Unstructured[]).filter(({ kind }) => kind === 'Deployment' || kind === 'StatefulSet').map(({ spec }) => spec.replicas)
   function isIgnored({ a, b }: Stages): boolean {
     if (!a || !b || bench.baseline.refusal(b, a)) return false
-    return scales(a).includes(effectiveValue(field)) && scales(b).length >= scales(a).length && !scales(b).includes(0)
+    const setsReplicas = scales(a).includes(effectiveValue(field))
+    const hasRemovedWorkload = scales(b).length < scales(a).length
+    return setsReplicas && !hasRemovedWorkload && !scales(b).includes(0)
   }
   if (!experiment.rounds.every(({ at }) => isIgnored(at))) return passed
   bench.onSuspect([checkSymptom('ZeroIgnored', name)])

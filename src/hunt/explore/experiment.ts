@@ -1,4 +1,7 @@
-/** The runs of one point. A is the sample in the point's context, and B is A with the point's change. */
+/**
+ * Runs the trials of one point. A is the sample in the point's context, and B is A with the point's change. For example, A has 3 replicas
+ * and B has 4. With a correct operator, an update from A to B ends like a creation of B, and the other way round.
+ */
 
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type RepairTimer, repairTimeoutOf } from '../search/repair-timer.js'
@@ -15,13 +18,17 @@ import { runTrial, type Snapshot, type Trial, type Version } from './trial.js'
 export type Stage = 'a' | 'ab' | 'aba' | 'b' | 'ba'
 export type Stages = { readonly [stage in Stage]?: Snapshot | undefined }
 
-/** The runs A, B, A and B, A. A rollback, or a crash in the first run, has no second. */
+/**
+ * Two trials: `forward` creates A, updates it to B and back, and `backward` creates B and updates it to A. There is no backward trial in a
+ * test of a rollback, or after a crash. `at` has the snapshot of each stage.
+ */
 export interface Round {
   readonly forward: Trial
   readonly backward: Trial | undefined
   readonly at: Stages
 }
 
+/** What an experiment needs from the hunt. */
 interface Bench {
   readonly testbed: Testbed
   readonly subject: Subject
@@ -39,7 +46,7 @@ interface Patience {
   readonly stages: readonly Stage[]
   /** Allows the whole repair timeout, instead of the operator's known period. */
   readonly isFinal?: boolean
-  /** Ends a wait. For the stages still to come, it gets those of the previous round. */
+  /** Whether the wait can end early. For the stages still to come, `at` has the snapshots of the previous round. */
   isEnough(at: Stages): boolean
 }
 
@@ -63,6 +70,7 @@ export class Experiment {
     this.b = edited(this.a, [point])
   }
 
+  /** Runs one more round, and adds it to `rounds`. */
   async round(patience?: Patience): Promise<Round> {
     const { subject, baseline, testbed, timer } = this.bench
     const { recoveryMs } = testbed.settings
@@ -82,6 +90,7 @@ export class Experiment {
     const [[a, ab, aba], [b, ba]] = [forward.snapshots, backward?.snapshots ?? []]
     const round = { forward, backward, at: { a, ab, aba, b, ba } }
     this.rounds.push(round)
+    // An operator that got there only after a wait has a timer. Later rounds allow for its period.
     const lateMs = Math.max(forward.lateMs, backward?.lateMs ?? 0) - recoveryMs
     if (lateMs > 0 && patience?.isEnough(round.at)) timer.observe(lateMs)
     return round
@@ -89,7 +98,7 @@ export class Experiment {
 
   async trial(versions: readonly Version[]): Promise<Trial> {
     const trial = await runTrial(this.bench.testbed, this.bench.subject, this.bench.settleMs, versions)
-    // The evidence of a finding comes from a repeat.
+    // A finding's evidence comes from a round that confirms it, so the first round needs no diagnostics.
     if (this.rounds.length > 0) trial.run.diagnostics ??= await this.bench.testbed.observer.recorder.collect()
     if (trial.hasForcedRollback)
       this.notes.add("Hunt deleted pods that blocked a StatefulSet's rollback, which Kubernetes leaves to the user.")

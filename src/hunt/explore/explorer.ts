@@ -33,12 +33,12 @@ export class Explorer {
     this.#shared = shared
   }
 
-  /** The same for the same sample and CRD, with the most promising points first. */
+  /** Lists the points to test, the most promising first. The same sample and CRD always give the same list. */
   async plans(): Promise<ExplorePlans> {
     return planPoints(await this.#findSubject(), this.#testbed.settings)
   }
 
-  /** A failure is confirmed by further runs. Rejects with 'WorkloadFailed' if the unchanged sample does not work. */
+  /** Tests one point, and confirms a failure with further runs. Rejects with 'WorkloadFailed' if the unchanged sample does not work. */
   async test(
     point: ExplorePoint,
     isKnown: (symptoms: readonly Symptom[]) => boolean = () => false,
@@ -60,6 +60,7 @@ export class Explorer {
   }
 }
 
+/** Checks first that the updates end correctly, and then that the field has an effect. */
 async function decide(experiment: Experiment): Promise<ExploreOutcome> {
   const { bench, field, name } = experiment
   if (isIgnored(bench.subject, field, bench.testbed.settings.ignore)) return notReached(name, 'it is ignored')

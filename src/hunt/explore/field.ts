@@ -5,10 +5,10 @@ import { type Path, valueAt } from './edits.js'
 
 export interface Field {
   readonly path: Path
-  /** For an item of a list, the list's name. */
+  /** The last key of the path. An item of a list has the list's name. */
   readonly name: string
   readonly schema: Schema
-  /** Undefined if the sample does not set it. */
+  /** The sample's value, or undefined if the sample does not set the field. */
   readonly value: unknown
   readonly isRequired: boolean
   readonly parent?: Field
@@ -25,7 +25,7 @@ export const rootField = (schema: Schema | undefined, object: object): Field => 
   isRequired: true,
 })
 
-/** Where the CRD says nothing, the sample's value gives the type. */
+/** Adds a type to a schema that has none, inferred from the sample's value. */
 function completed(schema: Schema | undefined, value: unknown): Schema {
   if (schema?.type || value === undefined || value === null) return schema ?? {}
   const type = Array.isArray(value) ? 'array' : Number.isInteger(value) ? 'integer' : typeof value
@@ -52,18 +52,21 @@ export function childrenOf(field: Field): Field[] {
   if (schema.type === 'array') return [childOf(field, 0)]
   const keys = [...new Set([...Object.keys(isRecord(value) ? value : {}), ...Object.keys(schema.properties ?? {}).sort()])]
   const isResource = path.length === 0 || (keys.includes('spec') && (keys.includes('metadata') || keys.includes('apiVersion')))
-  return keys
-    .filter((key) => !(isResource && envelope.includes(key)) && !(path.length === 0 && key === 'metadata'))
-    .filter((key) => name !== 'metadata' || key === 'labels' || key === 'annotations' || !keys.includes('labels'))
-    .map((key) => childOf(field, key))
+  const isObjectMeta = name === 'metadata' && keys.includes('labels')
+  const isExplored = (key: string): boolean => {
+    if (isResource && envelope.includes(key)) return false
+    if (path.length === 0 && key === 'metadata') return false
+    return !isObjectMeta || key === 'labels' || key === 'annotations'
+  }
+  return keys.filter(isExplored).map((key) => childOf(field, key))
 }
 
-/** From its parent to the root. */
+/** Returns the fields that contain this one, from its parent to the root. */
 export const ancestorsOf = ({ parent }: Field): Field[] => (parent ? [parent, ...ancestorsOf(parent)] : [])
 export const isScalar = ({ schema }: Field): boolean => schema.type !== 'object' && schema.type !== 'array'
 /** The sample's value, or the schema's default. */
 export const effectiveValue = ({ value, schema }: Field): unknown => value ?? schema.default
-/** By its description. */
+/** Whether the field's description states that it defaults to true. */
 export const isOnByDefault = ({ schema }: Field): boolean => /default\w*:? (is |to )?.?true/i.test(schema.description ?? '')
 
 /** 'tlsSecretName' becomes 'tls secret name', so that patterns can match whole words. */
@@ -76,19 +79,21 @@ export function wordsOf(name: string): string {
 
 export const isNamed = (field: Field | undefined, pattern: RegExp): boolean => field !== undefined && pattern.test(wordsOf(field.name))
 
-/** A number of pods. */
+/** Whether the field's name suggests a number of pods. */
 export const isCount = (field: Field): boolean =>
   field.schema.type === 'integer' &&
   isNamed(field, /\b(replicas?|instances|members|nodes|workers|shards)( count)?$|^(cluster )?size$|^count$/)
 
-/** It is inside a pod's or Service's spec, which most operators pass on as a whole. */
+/**
+ * Whether the field is inside a pod's or Service's spec, which most operators pass on as a whole. One telltale property identifies each.
+ */
 export const isEmbedded = (field: Field): boolean =>
   ancestorsOf(field).some(({ schema: { properties = {} } }) => 'hostPID' in properties || 'sessionAffinityConfig' in properties)
 
-/** It stops the operator's work. */
+/** Whether the field's name suggests that it stops the operator's work. */
 export const isPause = (field: Field): boolean => isNamed(field, /\b(paused?|suspend(ed)?|unmanaged|dry run|management state|managed by)\b/)
 
-/** It names another object, which a generated value cannot make exist. */
+/** Whether the field seems to name another object, such as a Secret. A generated name refers to nothing. */
 export function isReference(field: Field): boolean {
   const kinds = /\b(refs?|reference|secrets?|config ?maps?|class|account|claim|namespaces?|issuer)( names?)?$/
   return [field, ...ancestorsOf(field)].some((one) => isNamed(one, kinds))

@@ -15,6 +15,7 @@ const transient = /has been modified|already exists/
 const isSubject = (subject: Unstructured, { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>): boolean =>
   kind === subject.kind && metadata.name === subject.metadata.name
 
+/** Whether a text reports a lasting problem. 'InvalidSpec' does, but 'no errors' and a write conflict do not. */
 export const isRefusal = (text: string): boolean => refusalWords.test(wordsOf(text).replace(negation, '')) && !transient.test(text)
 
 const statusOf = (subject: Unstructured, { objects }: Pick<Snapshot, 'objects'>): unknown =>
@@ -31,6 +32,7 @@ export function complaints(subject: Unstructured, snapshot: Pick<Snapshot, 'obje
   return [...statusComplaints(statusOf(subject, snapshot), ''), ...warnings.map(({ text }) => text)].map(maskGenerated)
 }
 
+/** Searches a status for texts, flags and conditions that report a problem. `key` is the name of the field that holds `value`. */
 function statusComplaints(value: unknown, key: string): string[] {
   if (typeof value === 'string') return value !== '' && isRefusal(`${key} ${value}`) ? [`${key}: ${value}`] : []
   if (value === true) return isRefusal(key) ? [key] : []
@@ -38,11 +40,12 @@ function statusComplaints(value: unknown, key: string): string[] {
   if (!isRecord(value)) return []
   if (key !== 'conditions') return Object.entries(value).flatMap(([name, item]) => statusComplaints(item, name))
   const { type, status, reason = '', message = '' } = value
+  // A condition such as Degraded is a problem while it is true. For one such as Ready, the reason and message decide.
   const isProblem = isRefusal(String(type)) ? status === 'True' : isRefusal(`${reason} ${message}`)
   return isProblem ? [`${type}=${status}: ${reason} ${message}`.trim()] : []
 }
 
-/** The signs of readiness in the object's status. */
+/** Lists the signs of readiness in the resource's status, such as ['status', 'Ready', 'Running']. Having a status is the first. */
 export function readiness(subject: Unstructured, snapshot: Snapshot): string[] {
   const status = statusOf(subject, snapshot)
   if (!isRecord(status)) return []

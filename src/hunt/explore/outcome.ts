@@ -22,7 +22,7 @@ export function fieldProblem(name: string, failure: Failure, trial: Trial): Prob
   return { failure, differences: [], symptoms: [checkSymptom(failure.check, name)], trial }
 }
 
-/** For a problem that has repeated. A time limit that was reached may still explain it. */
+/** The outcome for a problem that has repeated. It stays unconfirmed if a time limit or a lack of CPU could explain it. */
 export function failed({ failure, differences, symptoms, trial }: Problem): ExploreOutcome {
   const { timeline, output, diagnostics } = trial.run
   if (trial.isUnfinished || trial.isStarved) return { outcome: 'unconfirmed', symptoms }

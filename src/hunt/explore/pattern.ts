@@ -1,9 +1,22 @@
-/** Makes a short string for a schema's `pattern`. */
+/** Generates short strings that match a schema's `pattern`. For `^[a-z]+-\d{2}$`, these are 'a-11' and 'b-22'. */
 import { regexOf } from '../../api/regex.js'
 
-const token =
-  /\\[pP]\{\w+\}|\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\(\?[a-zA-Z]+\)|\((?:\?P?<\w+>|\?[a-zA-Z]*:)?|\{\d+(?:,\d*)?\}\??|[*+?]\??|./gs
-const alphabets = ['a1A', 'b2B'].map((first) => [...first, ...Array.from({ length: 95 }, (_, i) => String.fromCharCode(126 - i))])
+const tokenTypes = {
+  unicodeClass: /\\[pP]\{\w+\}/,
+  escape: /\\./,
+  characterClass: /\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]/,
+  flags: /\(\?[a-zA-Z]+\)/,
+  groupStart: /\((?:\?P?<\w+>|\?[a-zA-Z]*:)?/,
+  countedRepetition: /\{\d+(?:,\d*)?\}\??/,
+  repetition: /[*+?]\??/,
+  other: /./,
+}
+const tokenSources = Object.values(tokenTypes).map(({ source }) => source)
+/** Matches one token of a regular expression in RE2's syntax. */
+const token = new RegExp(tokenSources.join('|'), 'gs')
+const printableAscii = Array.from({ length: 95 }, (_, i) => String.fromCharCode(126 - i))
+/** For each of the two variants of a string, the characters to try, in order. */
+const alphabets = ['a1A', 'b2B'].map((preferred) => [...preferred, ...printableAscii])
 const lengthMax = 256
 
 export function matchesPattern(pattern: string, text: string): boolean {
@@ -11,13 +24,13 @@ export function matchesPattern(pattern: string, text: string): boolean {
   return typeof regex !== 'string' && regex.matcher(text).find()
 }
 
-/** Up to two different strings. None if the pattern is beyond this generator. */
+/** Returns up to two different strings, and none if the pattern is beyond this generator. */
 export function stringsMatching(pattern: string): string[] {
   const texts = alphabets.map((_, variant) => alternative([...(pattern.match(token) ?? [])], variant))
   return [...new Set(texts)].filter((text) => text !== '' && matchesPattern(pattern, text))
 }
 
-/** Consumes the tokens up to the end of the group. */
+/** Consumes the tokens up to the end of the current group, and returns a string for one of its alternatives. */
 function alternative(tokens: string[], variant: number): string {
   const branches: string[][] = [[]]
   for (let next = tokens.shift(); next !== undefined && next !== ')'; next = tokens.shift()) {
@@ -36,6 +49,7 @@ function repetitions(quantifier: string): number {
   return quantifier.startsWith('?') ? 0 : 1
 }
 
+/** Returns a character that a literal, escape or class matches. Anchors and flags match the empty string. */
 function character(atom: string, variant: number): string {
   if (/^([$^]|\\[AbBz]|\(.*\))$/.test(atom)) return ''
   if (atom.length === 1 && atom !== '.') return atom

@@ -6,39 +6,34 @@ type Condition = { readonly type: string; readonly status: string }
 
 export const ofKind = (objects: readonly KubeObject[], kind: string): Unstructured[] =>
   objects.filter((one) => one.kind === kind) as Unstructured[]
-const isFine = ({ status }: Unstructured): boolean =>
+const isReadyOrDone = ({ status }: Unstructured): boolean =>
   status?.phase === 'Succeeded' || status?.conditions?.some(({ type, status }: Condition) => type === 'Ready' && status === 'True')
 const isRunningJob = ({ metadata, status }: Unstructured): boolean =>
   status?.phase === 'Running' && metadata.ownerReferences?.[0]?.kind === 'Job'
-/** It has crashed, or has a readiness gate, whose controller may be absent. */
+/** Whether a pod has crashed, or has a readiness gate, whose controller may be absent. */
 const mayNeverBeReady = ({ spec, status }: Unstructured): boolean =>
   spec.readinessGates?.length > 0 || status?.containerStatuses?.some(({ restartCount }: { restartCount: number }) => restartCount > 0)
 /** Warnings that a pod gets on a normal start. */
-const passing = ['Unhealthy', 'FailedScheduling']
+const harmlessWarnings = ['Unhealthy', 'FailedScheduling']
 
-export const unreadyPods = (objects: readonly KubeObject[]): Unstructured[] => ofKind(objects, 'Pod').filter((pod) => !isFine(pod))
+export const unreadyPods = (objects: readonly KubeObject[]): Unstructured[] => ofKind(objects, 'Pod').filter((pod) => !isReadyOrDone(pod))
 
 /** The objects with a warning, such as a pod whose volume or image is missing. */
 export function warnedUids(objects: readonly KubeObject[]): Set<string | undefined> {
   return new Set(
     ofKind(objects, 'Event').flatMap(({ type, reason, involvedObject }) =>
-      type === 'Warning' && !passing.includes(reason) ? involvedObject?.uid : [],
+      type === 'Warning' && !harmlessWarnings.includes(reason) ? involvedObject?.uid : [],
     ),
   )
 }
 
-/** A pod that is starting, waits for its first probe or is stopping writes nothing for seconds. The cluster only looks idle then. */
+/** Whether a pod is starting, stopping or running a Job. It can write nothing for seconds, so that the cluster only looks idle. */
 export function hasPodInTransit(objects: readonly KubeObject[]): boolean {
   const warned = warnedUids(objects)
   const isMoving = (pod: Unstructured): boolean => {
     if (pod.metadata.deletionTimestamp) return !pod.metadata.finalizers?.length
-    return (
-      pod.spec.nodeName &&
-      !warned.has(pod.metadata.uid) &&
-      pod.status?.phase !== 'Failed' &&
-      !mayNeverBeReady(pod) &&
-      (!isFine(pod) || isRunningJob(pod))
-    )
+    const isStuck = !pod.spec.nodeName || warned.has(pod.metadata.uid) || pod.status?.phase === 'Failed' || mayNeverBeReady(pod)
+    return !isStuck && (!isReadyOrDone(pod) || isRunningJob(pod))
   }
   const isWaitingForMinReady = ({ spec, status }: Unstructured): boolean =>
     spec.minReadySeconds > 0 && status?.readyReplicas > (status?.availableReplicas ?? 0)

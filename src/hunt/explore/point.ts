@@ -5,13 +5,16 @@ import type { Edit, Path } from './edits.js'
 
 export interface ExplorePoint {
   readonly fault: 'explore'
-  /** change: both updates between the sample and the changed sample end like a creation. rollback: undoing the change recovers. */
+  /**
+   * With 'change', the updates to the changed sample and back must each end like a creation. With 'rollback', the value is a bad one, and
+   * undoing it must repair the application.
+   */
   readonly check: 'change' | 'rollback'
   /** Keys and list indexes, such as ['spec', 'replicas']. */
   readonly path: Path
   /** Absent to remove the field. */
   readonly value?: unknown
-  /** Made to the sample first, such as turning on the feature that the field belongs to. */
+  /** Edits that are made to the sample first, such as turning on the feature that the field belongs to. */
   readonly context?: readonly Edit[]
   /** If present, `value` or one of these must have an effect. */
   readonly otherValues?: readonly unknown[]
@@ -26,6 +29,7 @@ const isPath = (path: unknown): boolean =>
 const isEdit = (edit: unknown): boolean =>
   isRecord(edit) && isPath(edit['path']) && Object.keys(edit).every((key) => key === 'path' || key === 'value')
 
+/** Validates the `sampleChanges` of a plan file, and returns the error message if they are invalid. */
 export function sampleChangesProblem(changes: unknown = []): string | undefined {
   const isLabel = (edit: unknown): boolean =>
     isRecord(edit) && isList(edit['path']) && edit['path'].every(isKey) && edit['path'][0] === 'metadata' && edit['path'][1] === 'labels'
@@ -33,6 +37,7 @@ export function sampleChangesProblem(changes: unknown = []): string | undefined 
   return `sampleChanges must be a list of up to ${lengthMax} objects with a path, such as [spec, replicas], and a value`
 }
 
+/** Validates the point of a plan file, and returns the error message if it is invalid. */
 export function explorePointProblem(point: Record<string, unknown>): string | undefined {
   const { fault, check, path, context = [], otherValues = [] } = point
   const unknown = Object.keys(point).find((key) => !keys.includes(key))

@@ -11,9 +11,13 @@ import { usualValues } from './values.js'
 
 const switchesMax = 2
 const dryRunsMax = 30
+/** The change for a sample that has no field which is safe to edit. */
 const newLabel: Edit = { path: ['metadata', 'labels', 'example.com/explored'], value: 'one' }
 
-/** One lasting change, then switches and a count there and back. An operator that refuses to scale down may do nothing else afterwards. */
+/**
+ * Chooses one change that stays, then up to two booleans and one count, each of which is changed and changed back. The count comes last,
+ * because an operator that refuses to scale down may do nothing else afterwards.
+ */
 export async function chooseChanges(subject: Subject, cluster: Cluster, ignore: readonly string[]): Promise<Edit[]> {
   const fields = fieldsOf(subject.root).filter((field) => !isIgnored(subject, field, ignore))
   const free = fields.filter(isFree)
@@ -34,7 +38,10 @@ export async function safeChanges(subject: Subject, cluster: Cluster): Promise<E
   return chosen.length > 0 ? chosen : [newLabel]
 }
 
-/** Each is to another field, and valid after `before()`, which gets those chosen so far. */
+/**
+ * Returns the first `count` edits, each to another field, that pass a dry run. `before` returns the edits that are made ahead of a
+ * candidate, which by default are those chosen so far.
+ */
 async function firstValid(
   { object, admit }: Subject,
   edits: readonly Edit[],
@@ -49,7 +56,7 @@ async function firstValid(
   return chosen
 }
 
-/** It is the operator's own field, may be updated, and needs no other field to be set. */
+/** Whether a boolean or integer can be changed by itself: it is the operator's own, may be updated, and needs no switch turned on. */
 function isFree(field: Field): boolean {
   if (!['boolean', 'integer'].includes(field.schema.type ?? '') || typeof field.path.at(-1) === 'number') return false
   if (isFixed(field) || isEmbedded(field) || whyUnobservable(field) || ancestorsOf(field).some(shapeValues)) return false
@@ -57,10 +64,12 @@ function isFree(field: Field): boolean {
   return basicContext(field).every(({ path, value }) => typeof path.at(-1) === 'string' && typeof value !== 'boolean')
 }
 
+/** Whether the sample has the field's parent, or the field is directly below `spec`. */
 const isInSample = ({ parent }: Field): boolean => parent?.value !== undefined || parent?.path.length === 1
+/** Sorts the fields that the sample sets before the others. */
 const setFirst = (a: Field, b: Field): number => Number(a.value === undefined) - Number(b.value === undefined)
 
-/** Several values for each count, because a rule may allow only odd numbers. */
+/** Returns edits that change a number of pods. Each field gets several values, because a rule may allow only odd numbers. */
 function scalings(fields: readonly Field[], scalePath: string | undefined): Edit[] {
   const declared = fields.filter(({ path }) => `.${dotted(path)}` === scalePath)
   const named = fields.filter((field) => isCount(field) && isInSample(field) && !isNamed(field, /^(min|max)\b/)).sort(setFirst)
@@ -69,7 +78,7 @@ function scalings(fields: readonly Field[], scalePath: string | undefined): Edit
   )
 }
 
-/** The booleans that the sample sets, then feature switches, then other booleans. */
+/** Returns edits that flip a boolean: first those that the sample sets, then feature switches, then others. */
 function toggles(fields: readonly Field[]): Edit[] {
   const isSwitch = (field: Field): boolean => isNamed(field, /\b(enabled?|disabled?)\b/)
   // The operator may clear such a field, or repeat the action for as long as it is set.

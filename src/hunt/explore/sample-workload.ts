@@ -33,7 +33,10 @@ export async function sampleWorkload(
   return { steps: [create, ...patches, remove, { ...create }], waitsForPods: true, generated: { object, changes, rejections } }
 }
 
-/** A dry run shows neither the operator's webhooks nor rules for updates. A rejection in some runs only still shows, as another spec. */
+/**
+ * Returns the step for one edit. The operator's webhook or a rule for updates may reject it although its dry run passed. That is recorded,
+ * and does not fail the step. If it happens in only some runs, their different specs still show it.
+ */
 function patchStep({ ref }: Subject, before: Unstructured, edit: Edit, rejections: Map<string, string>): Step {
   const description = `patch ${ref}: ${describeEdit(edit)}`
   const patch = mergePatchOf(before, edited(before, [edit]))

@@ -1,4 +1,4 @@
-/** Reads a sample object. */
+/** Reads the sample: the user's example of a custom resource, from which hunt generates its workload and the changes of --explore. */
 import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
@@ -27,7 +27,7 @@ export async function readSample(source: ManifestSource, files: Files): Promise<
   return { objects: objects.map(withoutServerFields) }
 }
 
-/** The output of `kubectl get -o yaml` is a valid sample. */
+/** Removes what the API server has assigned, so that the output of `kubectl get -o yaml` is a valid sample. */
 function withoutServerFields({ status: _, ...object }: Unstructured): Unstructured {
   const assigned = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields']
   return edited(

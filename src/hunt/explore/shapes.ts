@@ -6,6 +6,7 @@ import { ancestorsOf, type Field, isNamed } from './field.js'
 /** The sim runtime fails to pull an image with this in its name or tag, and no registry has one. */
 const missingImage = 'troupe-missing-image'
 const key = 'example.com/explored'
+/** Makes two variants of a value, from ('one', 1) and ('two', 2). */
 const two = <T>(make: (word: string, n: number) => T): T[] => [make('one', 1), make('two', 2)]
 const onLinux = { matchExpressions: [{ key: 'kubernetes.io/os', operator: 'In', values: ['linux'] }] }
 const podTerms = two((word, weight) => ({
@@ -14,10 +15,11 @@ const podTerms = two((word, weight) => ({
   ],
 }))
 
+/** How to recognize a Kubernetes type in a CRD, and the values to try for it. */
 interface Shape {
   /** Matches the words of the field's name. */
   readonly name: RegExp
-  /** It has one of these properties, unless its schema declares none. */
+  /** A property that the field's schema must declare, if it declares any. */
   readonly has?: string
   /** For a list, items to add. For a map, entries to add. */
   readonly values: readonly object[]
@@ -63,16 +65,23 @@ export function shapeValues(field: Field): readonly object[] | undefined {
   const isMap = isRecord(additionalProperties)
   if (type !== 'object') return undefined
   const isItem = typeof field.path.at(-1) === 'number'
-  if (!isItem && !properties && isNamed(field, isMap ? /^(requests|limits|resources)$/ : /^(requests|limits)$/)) return amounts(field)
-  if (!isItem && !properties && !field.value && isNamed(field, /\bresources$/)) return two((_, n) => ({ requests: { cpu: `${n}5m` } }))
-  const fits = ({ name, has }: Shape): boolean =>
-    isNamed(field, name) && (properties ? has !== undefined && has in properties : !(isMap && has))
+  if (!isItem && !properties) {
+    const isResourceList = isNamed(field, /^(requests|limits)$/) || (isMap && isNamed(field, /^resources$/))
+    if (isResourceList) return amounts(field)
+    if (!field.value && isNamed(field, /\bresources$/)) return two((_, n) => ({ requests: { cpu: `${n}5m` } }))
+  }
+  const fits = ({ name, has }: Shape): boolean => {
+    if (!isNamed(field, name)) return false
+    // A shape without `has` is a plain map, such as labels.
+    if (has === undefined) return !properties
+    return properties ? has in properties : !isMap
+  }
   return (isItem ? itemShapes : objectShapes).find(fits)?.values
 }
 
 const isVolume = (field: Field): boolean => ancestorsOf(field).some((one) => isNamed(one, /\b(storage|persistence|volume|claim|pvc)\b/))
 
-/** Requests shrink and limits grow, so that no request exceeds its limit. */
+/** Returns new values for requests or limits. Requests shrink and limits grow, so that no request exceeds its limit. Storage only grows. */
 function amounts(field: Field): object[] {
   const isLimit = field.name === 'limits'
   const current = Object.entries(isRecord(field.value) ? field.value : {})
@@ -90,6 +99,7 @@ function scaled(amount: unknown, factor: number): unknown {
   return number < 2 ** 20 ? `${Math.ceil(number * factor * 1000)}m` : `${Math.ceil((number * factor) / 2 ** 20)}Mi`
 }
 
+/** Valid values for a string, by the words of its name. A slash separates its parent's name, as in 'service/type'. */
 const stringShapes: readonly (readonly [RegExp, readonly string[]])[] = [
   [/\bpull policy$/, ['Always', 'IfNotPresent']],
   [/\bservice[ /]type$/, ['NodePort', 'ClusterIP']],

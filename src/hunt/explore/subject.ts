@@ -10,7 +10,7 @@ export interface Subject {
   readonly object: Unstructured
   /** The sample's other objects. */
   readonly others: readonly Unstructured[]
-  /** Such as 'widget/demo'. */
+  /** The resource as kubectl names it, such as 'widget/demo'. */
   readonly ref: string
   readonly root: Field
   /** The field of its scale subresource, such as '.spec.replicas'. */
@@ -19,12 +19,12 @@ export interface Subject {
   admit(object: Unstructured): Promise<object | undefined>
 }
 
-/** A webhook that denies a request can give any reason, or none. One that cannot be reached has rejected nothing. */
+/** Whether validation or a webhook refused a write. A webhook's denial can have any code, and an unreachable one has refused nothing. */
 export function isRejection(error: unknown): boolean {
   return ['Invalid', 'BadRequest', 'Forbidden'].includes(codeOf(error) ?? '') || isWebhookDenial(error)
 }
 
-/** Takes the last object that has a CRD. */
+/** Finds the resource to test, which is the sample's last object that has a CRD. Throws 'InvalidWorkload' if none has, or it is invalid. */
 export async function findSubject(objects: readonly Unstructured[], cluster: Cluster): Promise<Subject> {
   const definitions: Unstructured[] = await cluster.client.list<Unstructured>('customresourcedefinitions')
   const definitionOf = ({ apiVersion, kind }: Unstructured): Unstructured | undefined =>
@@ -57,7 +57,7 @@ export async function findSubject(objects: readonly Unstructured[], cluster: Clu
 
 async function admit(cluster: Cluster, object: Unstructured): Promise<object | undefined> {
   const content = ({ metadata: _, status: __, ...rest }: Unstructured): object => rest
-  // The last run can have left the sample in the cluster.
+  // The last run can have left the sample in the cluster. The dry run then uses another name of the same length.
   const metadata = { ...object.metadata, name: `${object.metadata.name.slice(0, -1)}${object.metadata.name.endsWith('x') ? 'y' : 'x'}` }
   const create = (one: Unstructured): Promise<Unstructured> => cluster.client.create(one, { dryRun: true })
   try {

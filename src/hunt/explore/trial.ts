@@ -12,11 +12,12 @@ import type { Step } from '../workload.js'
 import { hasPodInTransit, podsBlockingRollback } from './pods.js'
 import { isRejection, type Subject } from './subject.js'
 
+/** One state of the sample in a trial. */
 export interface Version {
   readonly description: string
   /** Absent to delete the object. */
   readonly object?: Unstructured
-  /** Further time to allow after it, unless `isEnough` for the cluster at rest. */
+  /** How much longer to wait once the cluster is at rest. The wait ends early when `isEnough` holds. */
   readonly patienceMs?: number
   isEnough?(snapshot: Snapshot): boolean
 }
@@ -25,9 +26,9 @@ export interface Snapshot {
   readonly objects: readonly KubeObject[]
   /** Whether the API server rejected a write of the operator as invalid since the previous version. */
   readonly hasInvalidWrite: boolean
-  /** In the operator's last lines of output, if pods are simulated. */
+  /** The failed connections in the operator's last lines of output, if pods are simulated. */
   readonly connectionErrors: readonly string[]
-  /** See Unanswered. */
+  /** The resources whose status may be stale, because the operator could not reach their application. See Unanswered. */
   readonly cutOff?: readonly string[] | undefined
 }
 
@@ -37,16 +38,17 @@ export interface Trial {
   readonly start: readonly KubeObject[]
   /** One for each version, until one was rejected or the run failed. */
   readonly snapshots: readonly Snapshot[]
-  /** The API server's or a webhook's reason. */
+  /** Why the API server or a webhook rejected a version, if one did. */
   readonly rejection: string | undefined
   /** Pods were still starting or stopping when a snapshot was taken. */
   readonly isUnfinished: boolean
+  /** Whether hunt deleted pods that blocked a StatefulSet's rollback. */
   readonly hasForcedRollback: boolean
   /** Why the run ended early. */
   readonly error: string | undefined
-  /** It ended early, and the operator had waited for a CPU for longer than it ran. */
+  /** Whether the run ended early after the operator had waited for a CPU for longer than it ran. */
   readonly isStarved: boolean
-  /** How far into a version's further time an object still changed. */
+  /** The latest time within any version's `patienceMs` at which an object still changed. */
   readonly lateMs: number
 }
 
@@ -75,16 +77,16 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
     const offset = run.timeline.length
     result.rejection = await write(testbed, subject, [previous, object], options)
     if (result.rejection !== undefined) return
-    let snapshot = await rest(offset)
+    let snapshot = await snapshotAtRest(offset)
     const began = clock.monotonic()
     while (!isEnough?.(snapshot) && clock.monotonic() < began + patienceMs) {
       const hasChanged = await untilChange(testbed, began + patienceMs, run.signal)
       if (hasChanged) result.lateMs = Math.max(result.lateMs, clock.monotonic() - began)
-      snapshot = await rest(offset)
+      snapshot = await snapshotAtRest(offset)
     }
     snapshots.push(snapshot)
   }
-  async function rest(offset: number): Promise<Snapshot> {
+  async function snapshotAtRest(offset: number): Promise<Snapshot> {
     const outcome = await settle(testbed, settleMs, run.signal).catch((error: unknown) => {
       result.isStarved = codeOf(error) === 'NotSettled' && testbed.operator.isStarved()
       throw error
@@ -113,7 +115,7 @@ export async function runTrial(testbed: Testbed, subject: Subject, settleMs: num
   return { ...result, run, snapshots, error }
 }
 
-/** Returns the reason if it is rejected. */
+/** Creates, updates or deletes the resource. Returns the reason if that is rejected. */
 async function write(
   { cluster }: Testbed,
   subject: Subject,
@@ -131,14 +133,14 @@ async function write(
   }
 }
 
-/** False at the deadline. */
+/** Resolves with true when any object changes, and with false at the deadline. */
 async function untilChange({ observer, clock }: Testbed, deadline: number, signal: AbortSignal): Promise<boolean> {
   const seen = observer.lastChange
   while (seen === observer.lastChange && clock.monotonic() < deadline) await sleep(clock, pollMs, signal)
   return seen !== observer.lastChange
 }
 
-/** Waits for the operator and for pods, in turns. */
+/** Waits until the operator is idle and no pod is starting or stopping. It deletes the pods that block a StatefulSet's rollback. */
 async function settle(testbed: Testbed, idleMs: number, signal: AbortSignal): Promise<Pick<Trial, 'isUnfinished' | 'hasForcedRollback'>> {
   const { cluster, observer, clock, settings } = testbed
   const deadline = clock.monotonic() + settings.timeoutMs

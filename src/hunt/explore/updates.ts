@@ -1,4 +1,11 @@
-/** Checks that the operator survives a change, and that an update ends like a creation with the same spec. */
+/**
+ * Checks that the operator survives a change, and that an update ends like a creation with the same spec. With the stages of experiment.ts:
+ *
+ *   stage    must end like    or else
+ *   ab       b                UpdateDiffers, or UpdateIgnored if it would have to change an immutable field
+ *   ba       a                NotReverted
+ *   aba      a                NotReverted, or NotRecovered if B did not work
+ */
 
 import { newConnectionError } from '../connection-errors.js'
 import { isAmong, type Symptom, symptomsOf } from '../symptoms.js'
@@ -27,7 +34,10 @@ export async function checkUpdates(experiment: Experiment, first: Round): Promis
   return undefined
 }
 
-/** The second round explains most differences. Only the third waits for a timer that is not known yet. */
+/**
+ * Confirms a difference at one stage with up to two more rounds. The first waits for the operator's known timer, which explains most
+ * differences. Only the last waits for the whole repair timeout.
+ */
 async function checkUpdate(experiment: Experiment, first: Round, stage: Update): Promise<ExploreOutcome | undefined> {
   const isEnough = (at: Stages): boolean => !mismatchAt(experiment, at, stage)
   let problem = problemAt(experiment, first, stage)
@@ -47,6 +57,7 @@ async function checkUpdate(experiment: Experiment, first: Round, stage: Update):
   return needsApplication(experiment, stage) ?? failed(problem)
 }
 
+/** Returns 'not-reached' if the update made the operator connect to its application, which simulated pods do not run. */
 function needsApplication(experiment: Experiment, stage: Update): ExploreOutcome | undefined {
   const { observer } = experiment.bench.testbed
   const updated = experiment.rounds.at(-1)?.at[stage]
@@ -56,6 +67,7 @@ function needsApplication(experiment: Experiment, stage: Update): ExploreOutcome
   return notReached(`an update of ${experiment.name}`, `it may need real pods, because the operator logged: ${line}`)
 }
 
+/** The creation that an update must end like. */
 const modelOf = (stage: Update): 'a' | 'b' => (stage === 'ab' ? 'b' : 'a')
 
 function crashIn({ bench, name, point }: Experiment, { forward, backward }: Round): Problem | undefined {
@@ -78,7 +90,7 @@ function mismatchAt(experiment: Experiment, at: Stages, stage: Update): Mismatch
   return traceAt(experiment, at, stage) ?? (stage === 'ab' ? ignoredUpdate(experiment, at) : undefined)
 }
 
-/** An operator need not change what Kubernetes makes immutable, but the user must learn that the update did nothing. */
+/** Finds an update that is ignored in silence. An operator need not change what Kubernetes makes immutable, but must report that. */
 function ignoredUpdate(experiment: Experiment, { a, ab, b }: Stages): Mismatch | undefined {
   const { bench, field, point, name } = experiment
   const { baseline } = bench
@@ -96,6 +108,7 @@ function ignoredUpdate(experiment: Experiment, { a, ab, b }: Stages): Mismatch |
   return { failure: { check: 'UpdateIgnored', message }, differences, symptoms }
 }
 
+/** Compares the objects after an update with those after a creation with the same spec. */
 function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | undefined {
   const [reached, model] = [at[stage], at[modelOf(stage)]]
   const check = checkAt(experiment, at, stage)
@@ -116,7 +129,7 @@ function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | 
   return { failure: { check, message }, differences, symptoms: symptomsOf(differences) }
 }
 
-/** Undefined where a correct operator need not end like a creation. */
+/** Returns the check that a difference at this stage would fail, or undefined if a correct operator may differ there too. */
 function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiffers' | 'NotReverted' | 'NotRecovered' | undefined {
   const { baseline } = experiment.bench
   const [before, after] = [{ ab: at.a, ba: at.b, aba: at.ab }[stage], at[stage]]
@@ -137,13 +150,13 @@ function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiff
   return stage === 'ab' ? 'UpdateDiffers' : 'NotReverted'
 }
 
-/** The operator clears the field once it has acted, so there is nothing to undo. */
+/** Whether the field is a one-time request, such as `restart: true`. The operator clears it after acting, so there is nothing to undo. */
 function isTrigger({ point, a: { kind, metadata } }: Experiment, { ab }: Stages): boolean {
   const stored = ab?.objects.find((one) => one.kind === kind && one.metadata.name === metadata.name)
   return point.value === true && stored !== undefined && !valueAt(stored, point.path)
 }
 
-/** A paused operator, or one that waits for a missing object, rightly creates less than an update leaves in place. */
+/** Whether B pauses the operator, or makes it wait for a missing object. A creation then rightly has less than an update leaves. */
 function isStalled({ field, point, bench }: Experiment, a: Snapshot, b: Snapshot): boolean {
   if (isPause(field)) return true
   const isNewReference = isReference(field) && typeof point.value !== 'boolean' && point.otherValues !== undefined

@@ -9,7 +9,7 @@ import { shapeStrings, shapeValues } from './shapes.js'
 
 const depthMax = 16
 const itemsMax = 20
-/** More pods than this would only test the machine. */
+/** The largest number of pods to ask for. More would only test the machine. */
 const countMax = 7
 const byFormat: Readonly<Record<string, readonly string[]>> = {
   'date-time': ['2040-01-02T03:04:05Z', '2041-01-02T03:04:05Z'],
@@ -54,6 +54,7 @@ export function requiredPart(field: Field, variant = 0): Record<string, unknown>
   return Object.fromEntries(children.map((child) => [child.name, effectiveValue(child) ?? example(child, variant)]))
 }
 
+/** Returns some value for a required field. Variants 0 and 1 differ where possible. */
 function example(field: Field, variant: number): unknown {
   const isPlainObject = field.schema.properties && !shapeValues(field) && field.path.length <= depthMax
   if (isPlainObject) return requiredPart(field, variant)
@@ -77,17 +78,19 @@ function isInRange(field: Field, n: number | undefined): boolean {
   return (exclusiveMinimum ? n > minimum : n >= minimum) && (exclusiveMaximum ? n < maximum : n <= maximum)
 }
 
-/** Where a small number would be invalid, or would end the pods. */
+/** Starting values for the fields in which a small number would be invalid, or would end the pods. */
 const usualNumbers: readonly (readonly [RegExp, number])[] = [
   [/\bnode port$/, 30_080],
   [/\bport$/, 18_080],
   [/\b(deadline|ttl)\b/, 3_600],
 ]
 
+/** Returns numbers around the field's present value, or around a typical one. */
 function numbers(field: Field): number[] {
   const { minimum, maximum, multipleOf: step = 1, type } = field.schema
   const given = effectiveValue(field)
-  const usual = Math.min(Math.max(minimum ?? 1, usualNumbers.find(([name]) => isNamed(field, name))?.[1] ?? 1), maximum ?? Infinity)
+  const typical = usualNumbers.find(([name]) => isNamed(field, name))?.[1] ?? 1
+  const usual = Math.min(Math.max(minimum ?? 1, typical), maximum ?? Infinity)
   const start = typeof given === 'number' ? given : Math.ceil(usual / step) * step
   const middle = type === 'number' && minimum !== undefined && maximum !== undefined ? [(minimum + maximum) / 2] : []
   // A far value comes second, for an operator that rounds or has a threshold.
@@ -95,6 +98,7 @@ function numbers(field: Field): number[] {
   return [start + step, far, start - step, start + 2 * step, start, ...middle].filter((n) => n !== 0 && isInRange(field, n))
 }
 
+/** Returns strings that fit the schema: meaningful ones if there are any, and otherwise ever more arbitrary ones. */
 function strings(field: Field): string[] {
   const { pattern, minLength = 0, maxLength = Infinity, example: documented } = field.schema
   const given = effectiveValue(field)
@@ -126,7 +130,7 @@ function successors(text: string): string[] {
   return [1, 2].map((step) => `${before}${Number(digits) + step}${after}`)
 }
 
-/** Many CRDs list a string's values only in its description. */
+/** Extracts a string's values from its description, as in "one of fast, safe or off". Many CRDs have no enum for them. */
 function documentedChoices({ schema: { description = '' }, parent }: Field): string[] {
   const quoted = [...description.matchAll(/["`']([A-Za-z][\w-]{1,30})["`']/g)].map(([, word = '']) => word)
   const listed = /(?:one of|values are|options are|either):? ((?:[\w-]+(?:,? or |,? and |, ?|\|))+[\w-]+)/i.exec(description)?.[1]
@@ -134,6 +138,7 @@ function documentedChoices({ schema: { description = '' }, parent }: Field): str
   return words.length > 1 ? words.filter((word) => !(word in (parent?.schema.properties ?? {}))) : []
 }
 
+/** Returns up to two versions of a list with a new item, or with as many as minItems needs. A full list first loses its last item. */
 function lists(field: Field): unknown[][] {
   const given = effectiveValue(field)
   const current: unknown[] = Array.isArray(given) ? given : []
@@ -147,7 +152,7 @@ function lists(field: Field): unknown[][] {
   return items.slice(0, 2).map((_, i) => [...kept, ...Array.from({ length: count }, (_, k) => items[(i + k) % items.length])])
 }
 
-/** Like the first item, with other values in the fields that can identify it. */
+/** Returns two new items for a list. Each is like the first item, with other values in the fields that can identify it. */
 function newItems(first: Field): unknown[] {
   if (first.schema.type === 'array' || !childrenOf(first).length) return usualValues(first)
   const scalars = childrenOf(first).filter(isScalar)
@@ -159,20 +164,13 @@ function newItems(first: Field): unknown[] {
   const siblings: unknown[] = Array.isArray(first.parent?.value) ? first.parent.value : []
   const unused = (child: Field): unknown[] =>
     usualValues(child).filter((value) => !siblings.some((one) => isRecord(one) && one[child.name] === value))
-  return [0, 1].map((variant) => ({
-    ...requiredPart(first, variant),
-    ...(isRecord(first.value) ? first.value : {}),
-    ...Object.fromEntries(
-      varied.flatMap((child) =>
-        unused(child)
-          .slice(variant, variant + 1)
-          .map((value) => [child.name, value]),
-      ),
-    ),
-  }))
+  return [0, 1].map((variant) => {
+    const newValues = varied.map((child) => [child.name, unused(child)[variant]]).filter(([, value]) => value !== undefined)
+    return { ...requiredPart(first, variant), ...(isRecord(first.value) ? first.value : {}), ...Object.fromEntries(newValues) }
+  })
 }
 
-/** An object with declared properties has no values of its own: its properties are explored instead. */
+/** Returns versions of a map with an entry added or changed. An object with declared properties has none: those are explored instead. */
 function objects(field: Field): object[] {
   const given = effectiveValue(field)
   const current = isRecord(given) ? given : {}
@@ -181,12 +179,9 @@ function objects(field: Field): object[] {
   if (!isRecord(field.schema.additionalProperties)) return []
   const entry = childOf(field, 'explored')
   const values = isScalar(entry) ? usualValues(entry) : newItems(entry)
-  const changed = Object.keys(current)
-    .slice(0, 1)
-    .flatMap((key) =>
-      usualValues(childOf(field, key))
-        .slice(0, 1)
-        .map((value) => ({ ...current, [key]: value })),
-    )
-  return [...values.slice(0, 2).map((explored) => ({ ...current, explored })), ...changed]
+  const added = values.slice(0, 2).map((explored) => ({ ...current, explored }))
+  const [firstKey] = Object.keys(current)
+  if (firstKey === undefined) return added
+  const [changed] = usualValues(childOf(field, firstKey))
+  return changed === undefined ? added : [...added, { ...current, [firstKey]: changed }]
 }

@@ -15,7 +15,10 @@ import { isListening, ServerCommand } from './server.js'
 const groups = new WeakMap<object, Group>()
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`)
 
-/** Clusters with the same `owner` share their servers. Undefined for an empty list. Throws 'InvalidOption', 'FileUnusable' or 'StandInFailed'. */
+/**
+ * Starts the stand-ins of a list or a file, and resolves with undefined if there are none. Clusters with the same `owner` share their
+ * servers. Throws 'InvalidOption', 'FileUnusable' or 'StandInFailed'.
+ */
 export async function startStandIns(
   source: string | readonly StandIn[],
   runtime: string,
@@ -34,13 +37,15 @@ export async function startStandIns(
   return group.join(signal)
 }
 
+/** The clusters that share stand-ins. Uses and failures are recorded as files in a temporary folder, which every thread can reach. */
 class Group {
+  /** The number of clusters that have joined and not yet left. */
   members = 0
   readonly #list: readonly StandIn[]
   readonly #place: Omit<StandInsConfig, 'list'>
   readonly #shared: ServerCommand[] = []
   readonly #sharedPorts = new Map<StandIn, Promise<number>>()
-  /** What the record held before it was deleted. */
+  /** The recorded uses and failure, saved when the last cluster leaves and the folder is deleted. */
   #final: { readonly unused: string[]; readonly failure: CodedError | undefined } | undefined
 
   constructor(list: readonly StandIn[], cwd: string) {
@@ -48,17 +53,14 @@ class Group {
     this.#place = { cwd, directory: mkdtempSync(join(tmpdir(), 'stand-ins-')) }
   }
 
+  /** Adds a cluster. It starts the shared servers unless they are running, and this cluster's own copy of each `fresh` one. */
   async join(signal: AbortSignal): Promise<RunningStandIns> {
     this.members++
     const own: ServerCommand[] = []
     const ports = new Map<string, number>()
     try {
       for (const one of this.#list) {
-        if (one.ports && one.command && !one.fresh && !this.#sharedPorts.has(one))
-          this.#sharedPorts.set(one, this.#start(one, this.#shared, signal))
-        if (one.hostPort && !(await isListening(one.hostPort)))
-          recordFailure(this.#place.directory, one, `has no server on 127.0.0.1:${one.hostPort}`)
-        const port = one.hostPort ?? (await (one.fresh ? this.#start(one, own, signal) : this.#sharedPorts.get(one)))
+        const port = await this.#portOf(one, own, signal)
         if (port) ports.set(one.name, port)
         this.#check()
       }
@@ -66,6 +68,7 @@ class Group {
       await this.#leave(own)
       throw error
     }
+    // Resets run one after another, and close() waits for the last.
     let restarted: Promise<unknown> = Promise.resolve()
     const restart = (): Promise<unknown> => Promise.all(own.map((server) => server.restart(signal)))
     return {
@@ -76,6 +79,15 @@ class Group {
       reset: () => (restarted = restarted.then(restart, restart)),
       close: () => Promise.allSettled([restarted]).then(() => this.#leave(own)),
     }
+  }
+
+  /** Returns the host port of a stand-in's server, if it has one, and starts the server if necessary. */
+  async #portOf(standIn: StandIn, own: ServerCommand[], signal: AbortSignal): Promise<number | undefined> {
+    const { ports, command, fresh, hostPort } = standIn
+    const isSharedServer = ports && command && !fresh
+    if (isSharedServer && !this.#sharedPorts.has(standIn)) this.#sharedPorts.set(standIn, this.#start(standIn, this.#shared, signal))
+    if (hostPort && !(await isListening(hostPort))) recordFailure(this.#place.directory, standIn, `has no server on 127.0.0.1:${hostPort}`)
+    return hostPort ?? (fresh ? this.#start(standIn, own, signal) : this.#sharedPorts.get(standIn))
   }
 
   async #start(standIn: StandIn, started: ServerCommand[], signal: AbortSignal): Promise<number> {
@@ -108,6 +120,7 @@ class Group {
   }
 }
 
+/** Fills in a stand-in's own host port, and the references to other stand-ins' ports in its command. */
 function withPorts(standIn: StandIn, ports: ReadonlyMap<string, number>): StandIn {
   const hostPort = ports.get(standIn.name)
   const command = standIn.command?.map((word) => word.replace(portReference, (_, name) => String(ports.get(name))))

@@ -1,4 +1,4 @@
-/** The process of a stand-in that has ports and a command. Failures go to the record, and are not thrown. */
+/** Runs the server process of a stand-in. It can fail at any time, so failures are recorded with recordFailure() and not thrown. */
 import { mkdir, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
 import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
@@ -7,7 +7,7 @@ import { readFailure, recordFailure } from '../../../stand-ins/drivers/record.js
 
 const pollMs = 50
 const startSecondsDefault = 120
-/** Many servers log their errors to standard output. */
+/** A command prefix that sends standard output to standard error, because many servers log their errors there. */
 const mergingOutput = ['/bin/sh', '-c', 'exec "$@" >&2', 'sh']
 
 export function isListening(port: number): Promise<boolean> {
@@ -29,7 +29,7 @@ export class ServerCommand {
     this.#place = place
   }
 
-  /** Starts it with an empty folder, and waits until it listens. */
+  /** Starts the server with an empty folder, and waits until it listens or a stand-in has failed. */
   async restart(signal: AbortSignal): Promise<void> {
     const { name, command: words = [], startSeconds = startSecondsDefault } = this.#standIn
     const { directory, cwd } = this.#place
@@ -39,6 +39,7 @@ export class ServerCommand {
     await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     await mkdir(folder)
     signal.throwIfAborted()
+    // Replace {port} and {dir}, except after a dollar sign, where they are a shell's variables.
     const filled = words.map((word) => word.replace(/(?<!\$)\{(port|dir)\}/g, (_, key) => (key === 'dir' ? folder : String(this.port))))
     const command = startCommand([...mergingOutput, ...filled], cwd)
     this.#command = command
