@@ -44,6 +44,26 @@ const staleMs = 2_000
 /** Delays between the hidden change and the restart: immediately, and after the actor has handled the change. */
 const staleDelaysMs = [20, 1_000] as const
 
+/** A hold just long enough to start the store leader's crash while the write is on its way. */
+const leaderCrashHoldMs = 1
+/** The gap between two steps that must happen in order. */
+const orderingGapMs = 1
+
+/** The timing of a missed event. See missedEvent(). */
+const missed = {
+  /** How long the write is held, so that the watch is frozen before its event is sent. */
+  holdMs: 5,
+  /** How long after the next event the watch is cut. That event can come later than it did in the reference run. */
+  cutMarginMs: 100,
+  /** How long the cut lasts. */
+  cutMs: 5,
+  /** How long the freeze outlasts the start of the cut, so that no held event slips through. */
+  freezeMarginMs: 20,
+  /** How long the error waits for the actor to watch again. */
+  reconnectMs: 5_000,
+}
+
+/** A point that has no number yet, and only the steps of its plan. */
 type Draft = Omit<Point, 'number' | 'plan'> & { readonly steps: readonly Omit<Step, 'name'>[] }
 
 /** Returns all points: first those about writes, then those about watch events, each in order of occurrence. */
@@ -58,14 +78,8 @@ export function pointsOf({ writes, notices }: Reference, { seed, targets, durati
     ...writes.filter((write) => matchesActor(targets, { name: write.actor, role: write.role })).flatMap(ofWrite),
     ...changesOf(notices, writes, targets, hidden).flatMap((change) => eventPoints(change, writes)),
   ]
-  const reachable = drafts.filter(
-    ({ steps, about }) =>
-      !hidden.hides(
-        'long-state',
-        about,
-        steps.some(({ atMs }) => atMs >= durationMs),
-      ),
-  )
+  const outlastsPlan = ({ steps }: Draft): boolean => steps.some(({ atMs }) => atMs >= durationMs)
+  const reachable = drafts.filter((draft) => !hidden.hides('long-state', draft.about, outlastsPlan(draft)))
   return reachable.map(({ steps, ...draft }, at) => ({
     ...draft,
     number: at + 1,
@@ -87,20 +101,23 @@ export function writersOf({ writes }: Reference): string[] {
   return [...new Set(writes.filter((write) => !filterOf(write)).map(({ actor }) => actor))].sort()
 }
 
-/** The filter for a write that is no part of a controller's work. */
+/** Returns the filter that hides a write which is no part of a controller's work, such as a heartbeat. */
 function backgroundFilter({ resource, role, verb, namespace }: WriteRequest): FilterName | undefined {
   if (resource === 'nodes' && role === 'kubelet') return 'node-heartbeat'
   const filter = filterOfResource(resource)
+  // Renewing a Lease is background work. Creating or deleting one outside the system's namespaces may be real work.
   const isOwnLease = filter === 'lease-request' && !hasSystemLeases(namespace) && verb !== 'update' && verb !== 'patch'
   return isOwnLease ? undefined : filter
 }
 
-/** Returns a function that gives the filter which hides a write. A write has stored something if it was the first to return its revision. */
+/** Returns a function that names the filter, if any, that hides a write: background work, or a write that stored nothing. */
 function writeFilter(writes: readonly WriteRequest[]): (write: WriteRequest) => FilterName | undefined {
   const first = new Map<number, WriteRequest>()
   for (const write of writes) if (write.revision !== undefined && !first.has(write.revision)) first.set(write.revision, write)
   return (write) => {
-    const hasStored = write.done && write.subresource !== 'token' && (write.revision === undefined || first.get(write.revision) === write)
+    // A write that changes nothing returns the revision of an earlier write.
+    const isNoOp = write.revision !== undefined && first.get(write.revision) !== write
+    const hasStored = write.done && write.subresource !== 'token' && !isNoOp
     return backgroundFilter(write) ?? (hasStored ? undefined : 'idle-write')
   }
 }
@@ -122,6 +139,7 @@ function triggerOf(write: WriteRequest, writes: readonly WriteRequest[], moment:
   return { type: 'requests', requests, count: countOf(write, writes, moment), moment, holdMs: hold }
 }
 
+/** The position of a write, from 1, among the like requests that were sent ('before') or that succeeded ('after'). */
 function countOf(write: WriteRequest, writes: readonly WriteRequest[], moment: 'before' | 'after'): number {
   const requests = selectorOf(write)
   const like = writes.filter((one) => selects(requests, one))
@@ -175,7 +193,11 @@ function writePoints(write: WriteRequest, writes: readonly WriteRequest[]): Draf
       { fault: kill('apiserver'), atMs: 0, when: after },
     ]),
     draft('leader-crash', `the store's leader crashes as ${actor} ${what}`, [
-      { fault: { type: 'kill', actors: ['store-replica'], pick: 'leader' }, atMs: 0, when: triggerOf(write, writes, 'before', 1) },
+      {
+        fault: { type: 'kill', actors: ['store-replica'], pick: 'leader' },
+        atMs: 0,
+        when: triggerOf(write, writes, 'before', leaderCrashHoldMs),
+      },
     ]),
   ]
 }
@@ -188,7 +210,9 @@ interface Change {
   readonly cause: WriteRequest
 }
 
+/** Selects the watch events to which a target must react, and links each to its cause and to the object's next event. */
 function changesOf(notices: readonly WatchNotice[], writes: readonly WriteRequest[], targets: readonly string[], hidden: Hidden): Change[] {
+  // By actor and object: the latest event, and the latest change, which may still lack its `next`.
   const last = new Map<string, WatchNotice>()
   const open = new Map<string, { notice: WatchNotice; cause: WriteRequest; next: WatchNotice | undefined }>()
   const found: Change[] = []
@@ -220,19 +244,14 @@ function requiresAction(before: WatchNotice | undefined, { type, generation, del
   return generation === undefined || generation !== before?.generation || deleting !== before.deleting
 }
 
-function causeOf(
-  { type, resource, namespace, name, revision, atMs }: WatchNotice,
-  writes: readonly WriteRequest[],
-): WriteRequest | undefined {
-  return (
-    writes.find((write) => write.revision === revision && write.resource === resource && write.object === name) ??
-    (type === 'DELETED'
-      ? writes.findLast((write) => {
-          const same = write.resource === resource && write.namespace === namespace && write.object === name
-          return same && write.done && write.subresource === '' && write.verb !== 'create' && write.atMs <= atMs
-        })
-      : undefined)
-  )
+/** Finds the write behind a watch event. The response to a deletion may lack the event's revision, so that is matched by time. */
+function causeOf(notice: WatchNotice, writes: readonly WriteRequest[]): WriteRequest | undefined {
+  const ofObject = writes.filter(({ resource, object }) => resource === notice.resource && object === notice.name)
+  const byRevision = ofObject.find(({ revision }) => revision === notice.revision)
+  if (byRevision || notice.type !== 'DELETED') return byRevision
+  // An update can delete an object too, by removing its last finalizer.
+  const mayHaveDeleted = ({ done, subresource, verb }: WriteRequest): boolean => done && subresource === '' && verb !== 'create'
+  return ofObject.findLast((write) => write.namespace === notice.namespace && write.atMs <= notice.atMs && mayHaveDeleted(write))
 }
 
 const eventPhrases: Readonly<Record<WatchNotice['type'], string>> = {
@@ -254,19 +273,25 @@ function eventPoints({ notice, next, cause }: Change, writes: readonly WriteRequ
       about: `${actor} restarts ${delay} ms after ${object} ${eventPhrases[type]}, with a cache from before that change`,
       steps: [
         { fault: { type: 'view-frozen', revision: revision - 1, scope: 'allowed', ...reads }, atMs: delay, forMs: staleMs, when },
-        { fault: kill(actor), atMs: delay + 1, when },
+        { fault: kill(actor), atMs: delay + orderingGapMs, when },
       ],
     }),
   )
   return next ? [...stale, ...missedEvent(notice, next, cause, writes)] : stale
 }
 
-/** Freezes the watch from before the change until after the next one, and then breaks it, so that the actor relists. */
+/**
+ * Makes an actor miss one state of an object, in three steps:
+ *
+ * 1. Its watch is frozen from just before the change until after the object's next change.
+ * 2. Its next watch request is set to fail with 410 Gone, so that it cannot resume where it left off.
+ * 3. The frozen watch is cut. The actor lists the objects again, and sees only the later state.
+ */
 function missedEvent(notice: WatchNotice, next: WatchNotice, cause: WriteRequest, writes: readonly WriteRequest[]): Draft[] {
   const { actor, resource, namespace, name, type } = notice
-  const lengthMs = Math.ceil(next.atMs - cause.atMs) + holdMs + 50
+  const cutAtMs = Math.ceil(next.atMs - cause.atMs) + missed.cutMarginMs
   // Only one step holds the request. Several holds would add up and shift the steps relative to each other.
-  const first = triggerOf(cause, writes, 'before', 5)
+  const first = triggerOf(cause, writes, 'before', missed.holdMs)
   const when = triggerOf(cause, writes, 'before', 0)
   const watches = { requests: { actor: [actor], verb: ['watch'], resource: [resource] }, probability: 1, skip: 0 }
   return [
@@ -276,9 +301,9 @@ function missedEvent(notice: WatchNotice, next: WatchNotice, cause: WriteRequest
       kind: `missed-event ${groupOf(notice)} ${type} ${resource}`,
       about: `${actor} does not see that ${resource} ${namespace ? `${namespace}/` : ''}${name} ${eventPhrases[type]}, only a later state`,
       steps: [
-        { fault: { type: 'view-frozen', scope: 'allowed', ...watches }, atMs: 0, forMs: lengthMs + 20, when: first },
-        { fault: { type: 'api-error', code: 410, ...watches, times: 1 }, atMs: lengthMs - 1, forMs: 5_000, when },
-        { fault: { type: 'api-watch-cut', ...watches }, atMs: lengthMs, forMs: 5, when },
+        { fault: { type: 'view-frozen', scope: 'allowed', ...watches }, atMs: 0, forMs: cutAtMs + missed.freezeMarginMs, when: first },
+        { fault: { type: 'api-error', code: 410, ...watches, times: 1 }, atMs: cutAtMs - orderingGapMs, forMs: missed.reconnectMs, when },
+        { fault: { type: 'api-watch-cut', ...watches }, atMs: cutAtMs, forMs: missed.cutMs, when },
       ],
     },
   ]
