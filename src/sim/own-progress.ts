@@ -17,7 +17,7 @@ async function progressOf({ supervisor }: ScenarioContext, name: string): Promis
 }
 
 /** A backoff that grew during the faults looks like idleness. It doubles each time, so it is about as long as the run so far. */
-export async function awaitControllers(sim: ScenarioContext, names: readonly string[], { onUnchecked }: ScenarioOptions): Promise<void> {
+export async function awaitControllers(sim: ScenarioContext, names: readonly string[], { reporter }: ScenarioOptions): Promise<void> {
   const { clock } = sim.context
   const deadline = clock.monotonic() + Math.min(retryMsMax, Math.max(retryMsMin, clock.monotonic()))
   for (const name of names) {
@@ -30,17 +30,17 @@ export async function awaitControllers(sim: ScenarioContext, names: readonly str
       if (progress?.reconciles !== reconciles) sinceMs = clock.monotonic()
     }
     if (progress?.current !== undefined && clock.monotonic() - sinceMs > blockedMs)
-      onUnchecked?.(`Controller "${name}" is blocked: the reconcile of ${progress.current} has not returned`)
+      reporter.unchecked(`Controller "${name}" is blocked: the reconcile of ${progress.current} has not returned`)
   }
 }
 
-export async function reportControllers(sim: ScenarioContext, names: readonly string[], { onMeasured }: ScenarioOptions): Promise<void> {
+export async function reportControllers(sim: ScenarioContext, names: readonly string[], { reporter }: ScenarioOptions): Promise<void> {
   for (const name of names) {
     const progress = await progressOf(sim, name)
-    onMeasured?.(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
+    reporter.measured(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
     for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax)) {
       sim.warn(`Controller "${name}": the reconcile of ${key} ${state}`)
-      onMeasured?.(outOfScope(`the unfinished work of controller "${name}" on ${key}`))
+      reporter.measured(outOfScope(`the unfinished work of controller "${name}" on ${key}`))
     }
   }
 }

@@ -100,7 +100,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
     expectedCrashes: own.expectedCrashes,
     async run(sim, options) {
       const { signal, crash } = sim.context
-      const scope = reportingTimers(rejectionScope, `${workloadField}()`, options.onUnchecked)
+      const scope = reportingTimers(rejectionScope, `${workloadField}()`, options.reporter.unchecked)
       const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in ${workloadField}(): ${messageOf(cause)}`, { cause })))
       const names = Object.keys(controllers)
       const counted = allInvariants.map(countEvaluations)
@@ -113,7 +113,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
         mask: endMask,
         hasUserCode: true,
       }).finally(() => reportControllers(sim, names, options))
-      for (const obligation of counted.flatMap((one) => one.obligations())) options.onMeasured?.(obligation)
+      for (const obligation of counted.flatMap((one) => one.obligations())) options.reporter.measured(obligation)
     },
   }
 }

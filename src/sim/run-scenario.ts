@@ -1,14 +1,14 @@
 /** Runs one scenario in one simulated cluster and collects what it reports. Every kind of exploration goes through here. */
 import { type CodedError, codeOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
-import { type Obligation, outOfScope, type Topic, unmeasured } from '../base/obligations.js'
+import { type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
 import { nodes as nodesResource } from '../client/resources.js'
 import type { HostObserver } from '../kernel/recording.js'
 import type { TraceRecorder } from '../trace/recorder.js'
 import type { ScenarioContext } from './scenario-context.js'
-import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
+import type { Scenario, ScenarioOptions, ScenarioReporter } from './scenarios/scenario.js'
 import type { Schedule } from './schedule/strategy.js'
 import { type DrivenSimulation, type SimulateOptions, type SimulationResult, simulate } from './simulation.js'
 import { assessRun, type RunAssessment, type RunEnd } from './tally.js'
@@ -36,7 +36,9 @@ export interface ScenarioRun {
   readonly wrapBinding?: SimulateOptions['wrapBinding']
   /** Overrides the scenario's cluster settings for this run. */
   readonly settings?: Pick<SimulateOptions, 'nodes' | 'wire'> | undefined
-  readonly options?: Partial<ScenarioOptions> | undefined
+  readonly options?: Partial<Omit<ScenarioOptions, 'reporter'>> | undefined
+  /** Receives these reports of the scenario as they happen. */
+  readonly listener?: Partial<Pick<ScenarioReporter, 'planStarted' | 'faultRequested' | 'finalObjects' | 'rehearsalStarted'>>
 }
 
 export interface ScenarioOutcome {
@@ -47,7 +49,7 @@ export interface ScenarioOutcome {
   readonly chaos?: ChaosResult | undefined
   /** Set if the plan does not fit the running actors (code 'InvalidPlan'), or a Node cannot be used ('InvalidManifest'). */
   readonly refused?: CodedError | undefined
-  /** See ScenarioOptions.onChecked. Absent if no history was checked. */
+  /** See ScenarioReporter.historyChecked. Absent if no history was checked. */
   readonly judged?: number | undefined
   readonly assessment: RunAssessment
 }
@@ -56,15 +58,10 @@ export interface ScenarioOutcome {
 export async function runScenario(request: ScenarioRun, { scenario: _, drive, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
   const { seed, mutants, schedule, observer, wrapBinding, settings, options } = request
   const scenario = request.scenario.fresh?.() ?? request.scenario
-  let plan: Plan | undefined
-  let chaos: ChaosResult | undefined
-  let judged: number | undefined
+  const reported: Reported = { obligations: [], goals: [] }
+  const { obligations, goals } = reported
+  const reporter = reporterInto(reported, request.listener)
   let refused: CodedError | undefined
-  const obligations: Obligation[] = []
-  const onMeasured = (obligation: Obligation): void => void obligations.push(obligation)
-  const goals: Obligation[] = []
-  const onGoal = (goal: Obligation): void => void goals.push(goal)
-  const onUnchecked = (reason: string, topic?: Topic): void => onMeasured(unmeasured(reason, topic))
   const { nodes, replicas } = scenario
   const cluster = {
     topology: scenario.topology,
@@ -72,22 +69,9 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
     ...(replicas === undefined ? {} : { replicas }),
     ...scenario.settings?.(seed),
     ...settings,
-    own: scenario.own?.(onUnchecked),
+    own: scenario.own?.(reporter.unchecked),
     monitor: scenario.monitor,
     expectedCrashes: scenario.expectedCrashes,
-  }
-  const onPlan = (one: Plan): void => {
-    plan = one
-    options?.onPlan?.(one)
-  }
-  const onResult = (one: ChaosResult): void => {
-    chaos = one
-    obligations.push(...planObligations(one))
-    options?.onResult?.(one)
-  }
-  const onChecked = (operations: number): void => {
-    judged = operations
-    options?.onChecked?.(operations)
   }
   const assess = (end: Pick<RunEnd, 'ok' | 'message'>, events: number): RunAssessment => {
     const met = `the assertions of the scenario and its actors, over ${events} events`
@@ -96,15 +80,46 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
   const driven = drive && { drive: (simulation: DrivenSimulation) => drive(withAssessment(simulation, assess)) }
   const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment, ...driven }, async (sim) => {
     if (options?.plan?.steps.some(({ fault }) => 'zones' in fault)) await awaitNodes(sim)
-    await scenario
-      .run(sim, { seed, mutants, ...options, onPlan, onResult, onChecked, onUnchecked, onMeasured, onGoal })
-      .catch((error: unknown) => {
-        if (codeOf(error) === 'InvalidPlan' || codeOf(error) === 'InvalidManifest') refused = error as CodedError
-        throw error
-      })
+    await scenario.run(sim, { seed, mutants, ...options, reporter }).catch((error: unknown) => {
+      if (codeOf(error) === 'InvalidPlan' || codeOf(error) === 'InvalidManifest') refused = error as CodedError
+      throw error
+    })
   })
   const assessment = { ...assess(result, result.events), ...(goals.length > 0 && { goals }) }
+  const { plan, chaos, judged } = reported
   return { result, plan, chaos, judged, assessment, refused }
+}
+
+/** What a scenario has reported so far. */
+interface Reported {
+  plan?: Plan
+  chaos?: ChaosResult
+  judged?: number
+  readonly obligations: Obligation[]
+  readonly goals: Obligation[]
+}
+
+function reporterInto(reported: Reported, listener: ScenarioRun['listener'] = {}): ScenarioReporter {
+  const { obligations, goals } = reported
+  return {
+    planStarted(plan) {
+      reported.plan = plan
+      listener.planStarted?.(plan)
+    },
+    planFinished(result) {
+      reported.chaos = result
+      obligations.push(...planObligations(result))
+    },
+    historyChecked(operations) {
+      reported.judged = operations
+    },
+    measured: (obligation) => void obligations.push(obligation),
+    goal: (goal) => void goals.push(goal),
+    unchecked: (reason, topic) => void obligations.push(unmeasured(reason, topic)),
+    faultRequested: (description) => listener.faultRequested?.(description),
+    finalObjects: (objects) => listener.finalObjects?.(objects),
+    rehearsalStarted: (report) => listener.rehearsalStarted?.(report),
+  }
 }
 
 /** Makes a stepped run end with the same outcome as one that runs by itself. */

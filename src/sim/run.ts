@@ -14,7 +14,7 @@ import { manifestsScenario } from './manifests/scenario.js'
 import { mutantOf } from './mutants/catalog.js'
 import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from './run-scenario.js'
 import { scenarioOf } from './scenarios/catalog.js'
-import type { Scenario, ScenarioOptions } from './scenarios/scenario.js'
+import type { Scenario } from './scenarios/scenario.js'
 import { createScript, formatDeviations, parseDeviations, recorded } from './schedule/script.js'
 import { memberOf, scheduleOf } from './schedule/strategies.js'
 import type { Deviation, Schedule } from './schedule/strategy.js'
@@ -116,10 +116,9 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   if (checker) return checker.execute(spec, environment)
   const injected: string[] = []
   let rehearsal: (() => RehearsalReport) | undefined
-  const own: Partial<ScenarioOptions> = {
-    skip: spec.skip,
-    onFault: (description) => void injected.push(description),
-    onRehearsal: (report) => void (rehearsal = report),
+  const listener: ScenarioRun['listener'] = {
+    faultRequested: (description) => void injected.push(description),
+    rehearsalStarted: (report) => void (rehearsal = report),
   }
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
@@ -131,7 +130,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   let about: string | undefined
   if (number === undefined) {
     const { options, ...overrides } = swarmOverrides(swarm, plan)
-    outcome = await runScenario({ ...common, ...overrides, options: { ...options, ...own } }, environment)
+    outcome = await runScenario({ ...common, ...overrides, options: { ...options, skip: spec.skip }, listener }, environment)
     about = swarm?.description
   } else {
     const point = await runPoint({ ...common, targets, number, plan }, environment)

@@ -61,23 +61,27 @@ function scenarioOfOneRun(definition: SystemDefinition, rejectionScope: Rejectio
       [...workers.keys()].map((name) => ownActor(name, reportingEscapes(rejectionScope, `Actor "${name}"`, onUnchecked))),
     monitor: (run) => states.attach(run),
     expectedCrashes: definition.expectedCrashes,
-    async run(
-      { supervisor, faultTarget, join, recordFault, warn },
-      { seed, explore, skip, onFault, onUnchecked = () => {}, onGoal = () => {} },
-    ) {
+    async run({ supervisor, faultTarget, join, recordFault, warn }, { seed, explore, skip, reporter }) {
       const scenario: SystemDefinition['scenario'] = (system) => {
         states.begin()
         explore?.()
         return definition.scenario(system)
       }
       const launch = { entry: ownActorEntry, config: undefined }
-      const scope = reportingEscapes(rejectionScope, 'The scenario', onUnchecked)
-      const reports = { recordFault, warn, onUnchecked, onMeasured: onGoal, onFault, convergence }
+      const scope = reportingEscapes(rejectionScope, 'The scenario', reporter.unchecked)
+      const reports = {
+        recordFault,
+        warn,
+        onUnchecked: reporter.unchecked,
+        onMeasured: reporter.goal,
+        onFault: reporter.faultRequested,
+        convergence,
+      }
       const value = await runScenario(
         { ...definition, scenario },
         { seed, skip, launch, supervisor, faults: faultTarget.faults, join, rejectionScope: scope, ...reports },
       )
-      for (const goal of [...states.properties.obligations(), needsModel]) onGoal(goal)
+      for (const goal of [...states.properties.obligations(), needsModel]) reporter.goal(goal)
       onValue?.(value)
     },
   }

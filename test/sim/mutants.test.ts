@@ -75,7 +75,11 @@ async function runWithReference(mutant: string, seed: string): Promise<string> {
   const request = { scenario: scenarioOf('tour'), seed, mutants: mutant ? [mutant] : [] }
   let reference: readonly KubeObject[] = []
   const baseline = await runScenario(
-    { ...request, options: { plan: referencePlan(seed), onEnd: (objects) => (reference = objects) } },
+    {
+      ...request,
+      options: { plan: referencePlan(seed), isReference: true },
+      listener: { finalObjects: (objects) => (reference = objects) },
+    },
     { turn: nextTurn },
   )
   if (!baseline.result.ok) return baseline.result.message

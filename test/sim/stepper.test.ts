@@ -36,7 +36,7 @@ t.test('a stepped run that lacks evidence is inconclusive', async (t) => {
     [1, 'passed', 'the run ended without a failure'],
     [0, 'inconclusive', 'the run was inconclusive: no reads'],
   ]) {
-    const scenario = { ...lostUpdate, fresh: undefined, run: async (_, { onMeasured }) => onMeasured({ measured, unmet: 'no reads' }) }
+    const scenario = { ...lostUpdate, fresh: undefined, run: async (_, { reporter }) => reporter.measured({ measured, unmet: 'no reads' }) }
     const { stepper, say } = await opened(t, { of: steppableRun({ seed }, { turn: nextTurn, scenario, replay: () => '' }) })
     t.has((await stepper.runTo({ type: 'end' })).place.over, { ok: true, outcome })
     t.equal(formatResult(await say('list')), text)

@@ -3,9 +3,8 @@ import { CodedError } from '../../base/errors.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from '../run-scenario.js'
 import type { Scenario } from '../scenarios/scenario.js'
-import type { SimulationResult } from '../simulation.js'
 import type { Point } from './points.js'
-import { type Prepared, prepare, referencePlan } from './prepare.js'
+import { type Prepared, type PrepareOptions, prepare, referencePlan } from './prepare.js'
 
 export interface DirectedSpec {
   readonly seed: string
@@ -34,13 +33,11 @@ export function injectionPoints(spec: DirectedSpec, environment: RunEnvironment)
   const known = prepared.get(scenario) ?? new Map<string, Promise<Prepared>>()
   prepared.set(scenario, known)
   const key = JSON.stringify([seed, targets, mutants])
+  const runReference: PrepareOptions['run'] = async (recording) =>
+    (await runScenario({ scenario, seed, mutants, ...recording }, environment)).result
   const found = known.get(key) ?? prepare({ seed, targets, own: (scenario.own?.() ?? []).map(({ name }) => name), run: runReference })
   known.set(key, found)
   return found
-
-  async function runReference(...[observer, options]: Parameters<Parameters<typeof prepare>[0]['run']>): Promise<SimulationResult> {
-    return (await runScenario({ scenario, seed, mutants, observer, options }, environment)).result
-  }
 }
 
 export interface PointOutcome extends ScenarioOutcome {
@@ -61,7 +58,7 @@ export async function runPoint(spec: PointSpec, environment: RunEnvironment): Pr
   const request = { scenario, seed, mutants, schedule, observer, wrapBinding }
   if (number === 0 && spec.plan === undefined)
     return {
-      ...(await runScenario({ ...request, options: { plan: referencePlan(seed), onEnd: () => {} } }, environment)),
+      ...(await runScenario({ ...request, options: { plan: referencePlan(seed), isReference: true } }, environment)),
       point: undefined,
     }
   const { points, objects } = await injectionPoints(spec, { turn: environment.turn, manyListeners: environment.manyListeners })

@@ -8,8 +8,7 @@ import type { Plan } from '../../chaos/plan/plan.js'
 import { canonicalActor } from '../../chaos/vocabulary.js'
 import { Hidden } from '../../checks/hidden.js'
 import { matchesActor } from '../../kernel/faults.js'
-import type { HostObserver } from '../../kernel/recording.js'
-import type { ScenarioOptions } from '../scenarios/scenario.js'
+import type { ScenarioRun } from '../run-scenario.js'
 import type { SimulationResult } from '../simulation.js'
 import type { DirectedScope } from '../tally.js'
 import { type Point, pointsOf, writersOf } from './points.js'
@@ -32,9 +31,10 @@ export interface PrepareOptions {
   readonly seed: string
   /** Actor names or roles. Default: the scenario's own actors or, if it has none, every writer except the scenario itself. */
   readonly targets?: readonly string[] | undefined
+  /** The names of the scenario's own actors, such as a user's controllers. */
   readonly own: readonly string[]
-  /** Runs the scenario with this observer and these options. */
-  readonly run: (observer: HostObserver, options: Partial<ScenarioOptions>) => Promise<SimulationResult>
+  /** Runs the scenario once, with what is needed to record it. */
+  readonly run: (recording: Pick<ScenarioRun, 'observer' | 'options' | 'listener'>) => Promise<SimulationResult>
 }
 
 /** Returns a plan without faults that lasts as long as the plans of injection points. */
@@ -46,8 +46,11 @@ export function referencePlan(seed: string): Plan {
 export async function prepare({ seed, targets: names, own, run }: PrepareOptions): Promise<Prepared> {
   const targets = names?.map(canonicalActor)
   const recorder = recordReference()
-  const onEnd = (objects: readonly KubeObject[]): void => recorder.end(objects)
-  const { ok, message, hash } = await run(recorder.observer, { plan: referencePlan(seed), onPlan: () => recorder.begin(), onEnd })
+  const { ok, message, hash } = await run({
+    observer: recorder.observer,
+    options: { plan: referencePlan(seed), isReference: true },
+    listener: { planStarted: recorder.begin, finalObjects: recorder.end },
+  })
   if (!ok) throw new CodedError('ReferenceFailed', `Cannot explore: the run fails without any fault: ${message}`)
   const reference = recorder.reference()
   const writers = writersOf(reference)

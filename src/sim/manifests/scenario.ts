@@ -53,10 +53,10 @@ export function manifestsScenario(spec: RehearsalSpec): Scenario {
         failureOf: probeFailureOf,
       },
     }),
-    async run(sim, { seed, onRehearsal }) {
+    async run(sim, { seed, reporter }) {
       const run = new Rehearsal(sim, spec)
       current = run
-      onRehearsal?.(() => run.ledger.report(seed, [...run.broken]))
+      reporter.rehearsalStarted(() => run.ledger.report(seed, [...run.broken]))
       run.watchers.add(new LoopWatch(run)).add(watchClaims(run))
       await run.startObserving(store)
       await prepareNodes(run)

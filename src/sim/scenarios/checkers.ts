@@ -45,12 +45,12 @@ export interface CheckedScenario {
 const tickMs = 1_000
 
 /** Whether this is a directed run or its reference run. These have no faults but their plan's. */
-export const isDirected = ({ reference, onEnd }: ScenarioOptions): boolean => reference !== undefined || onEnd !== undefined
+export const isDirected = ({ reference, isReference = false }: ScenarioOptions): boolean => reference !== undefined || isReference
 
 /** Runs the scenario. Rejects with code 'Violated' if a check fails. */
 export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
   const { clock } = sim.context
-  const { reference, onEnd } = options
+  const { reference, isReference, reporter } = options
   const { invariants = [], mask = {} } = scenario
   const history = new ChangeHistory(mask)
   const comparison = reference ? [sameEndState(reference, mask, (object) => history.scheduled.strip(object))] : []
@@ -81,18 +81,18 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   }
   for (const violation of monitor.finish()) sim.violated(violation)
   mustHold(monitor.violations)
-  options.onMeasured?.({
+  reporter.measured({
     measured: changes,
     met: `the Kubernetes invariants, on ${changes} changes in the store`,
     unmet: 'The invariants saw no change in the store',
   })
   if (reference)
-    options.onMeasured?.({
+    reporter.measured({
       measured: reference.length,
       met: 'the final state, against the run without faults',
       unmet: 'The run without faults left no object to compare',
     })
-  onEnd?.(monitor.cluster.everything().flatMap((object) => history.scheduled.strip(object) ?? []))
+  if (isReference) reporter.finalObjects(monitor.cluster.everything().flatMap((object) => history.scheduled.strip(object) ?? []))
 }
 
 async function runWorkAndFaults(
@@ -102,7 +102,7 @@ async function runWorkAndFaults(
   observe: (event: Observed) => void,
 ): Promise<void> {
   const plan = options.plan ?? generatePlan(sim, options, scenario.faultsMs)
-  options.onPlan?.(plan)
+  options.reporter.planStarted(plan)
   options.explore?.()
   const working = scenario.work(sim)
   // A programming error in the workload ends the run at once. Other failures wait for the plan's verdict, which often explains them.
@@ -121,7 +121,7 @@ async function runWorkAndFaults(
   })
   // The plan sends no more events, so a fault left open would suspend the time limits for ever.
   for (const id of active) observeFault({ id, phase: 'end' })
-  options.onResult?.(result)
+  options.reporter.planFinished(result)
   mustPass(result)
   await working
   await scenario.converged?.(sim)
@@ -133,11 +133,11 @@ async function awaitEnd(
   options: ScenarioOptions,
   { hasUserCode = false }: CheckedScenario,
 ): Promise<void> {
-  if (hasUserCode || isDirected(options)) for (const open of await ending.awaitRest(hasUserCode)) options.onMeasured?.(open)
+  if (hasUserCode || isDirected(options)) for (const open of await ending.awaitRest(hasUserCode)) options.reporter.measured(open)
   else await ending.awaitRules()
   for (const { invariant, objects, message } of monitor.pending()) {
     const about = objects?.length > 0 ? ` (${objects.join(', ')})` : ''
-    options.onMeasured?.(unmeasured(`Invariant "${invariant}" was still pending at the end: ${message}${about}`))
+    options.reporter.measured(unmeasured(`Invariant "${invariant}" was still pending at the end: ${message}${about}`))
   }
 }
 

@@ -28,17 +28,18 @@ export const contention: Scenario = {
   topology: 'cluster',
   settings: (seed) => ({ nodes: 1, apiServers: createRandom(`contention/${seed}`).between(1, 3) }),
   run(sim, options) {
-    const onResult = (result: ChaosResult): void => {
-      options.onResult?.(result)
-      options.onMeasured?.(summaryOf(result.contention ? [result.contention] : []))
+    const planFinished = (result: ChaosResult): void => {
+      options.reporter.planFinished(result)
+      options.reporter.measured(summaryOf(result.contention ? [result.contention] : []))
       // A search over seeds lists what none of them has checked.
       for (const { name } of allContests) {
         const measured = result.contention?.contests.find((one) => one.name === name)?.rounds ?? 0
-        options.onMeasured?.({ measured, met: `contention for ${name}`, unmet: `contention for ${name}`, optional: true })
+        options.reporter.measured({ measured, met: `contention for ${name}`, unmet: `contention for ${name}`, optional: true })
       }
     }
     const plan = options.plan && { contention: true, ...options.plan }
     const draw = (wanted: RandomPlanOptions): Plan => drawPlan(wanted, options.draw)
-    return runChecked(sim, { ...options, plan, draw, onResult }, { work: async () => {}, faultsMs: 5_000, workload: false })
+    const reporter = { ...options.reporter, planFinished }
+    return runChecked(sim, { ...options, plan, draw, reporter }, { work: async () => {}, faultsMs: 5_000, workload: false })
   },
 }

@@ -7,7 +7,7 @@ import { authority, credentialTasks } from './controllers/credentials.js'
 import { storageTasks } from './controllers/storage.js'
 import { User } from './controllers/user.js'
 import { workloadTasks } from './controllers/workloads.js'
-import type { Scenario, ScenarioOptions } from './scenario.js'
+import type { Scenario, ScenarioOptions, ScenarioReporter } from './scenario.js'
 
 const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
 
@@ -33,17 +33,18 @@ function components(): ComponentSettings {
 function run(sim: ScenarioContext, options: ScenarioOptions): Promise<void> {
   let endClockFaults = (): void => {}
   const user = new User(sim, new Promise((resolve) => (endClockFaults = resolve)))
-  const observed: ScenarioOptions = {
-    ...withKill(options, 'scheduler', 1000),
-    onPlan(plan) {
+  const reporter: ScenarioReporter = {
+    ...options.reporter,
+    planStarted(plan) {
       if (!plan.steps.some(({ fault }) => fault.type.startsWith('clock-'))) endClockFaults()
-      options.onPlan?.(plan)
+      options.reporter.planStarted(plan)
     },
-    onResult(result) {
+    planFinished(result) {
       endClockFaults()
-      options.onResult?.(result)
+      options.reporter.planFinished(result)
     },
   }
+  const observed = { ...withKill(options, 'scheduler', 1000), reporter }
   return runChecked(sim, observed, {
     faultsMs: 6000,
     workload: false,

@@ -15,36 +15,42 @@ import type { ScenarioContext } from '../scenario-context.js'
 import type { SimulateOptions } from '../simulation.js'
 import type { TreeOptions } from '../tree.js'
 
+/** Receives what a scenario does and measures while it runs. runScenario() builds the run's result from that. */
+export interface ScenarioReporter {
+  /** The chaos plan that is about to run. */
+  readonly planStarted: (plan: Plan) => void
+  readonly planFinished: (result: ChaosResult) => void
+  /** A fault of the scenario's own, which `skip` could leave out. */
+  readonly faultRequested: (description: string) => void
+  /** The number of client operations checked, or 0 if the linearizability search gave up. */
+  readonly historyChecked: (operations: number) => void
+  /** Something that this run must have measured in order to pass, and how much of it there was. */
+  readonly measured: (obligation: Obligation) => void
+  /** Like `measured`, but in a search it is enough that one of the runs meets it. */
+  readonly goal: (obligation: Obligation) => void
+  /** Something that could not be injected or observed. It makes the run inconclusive. */
+  readonly unchecked: OnUnchecked
+  /** The objects at the end of a reference run, once the cluster is idle. */
+  readonly finalObjects: (objects: readonly KubeObject[]) => void
+  /** A function that returns what a rehearsal of manifests has found so far. It also works after a failed run. */
+  readonly rehearsalStarted: (report: () => RehearsalReport) => void
+}
+
 export interface ScenarioOptions {
   readonly seed: string
+  readonly reporter: ScenarioReporter
   /** The faults to inject. Default: a random plan generated from the seed. */
   readonly plan?: Plan | undefined
   /** The names of the enabled planted bugs, for those that are in the scenario itself. */
   readonly mutants?: readonly string[] | undefined
   /** Generates the plan if `plan` is not set. Default: randomPlan(). */
   readonly draw?: ((options: RandomPlanOptions) => Plan) | undefined
-  /** Called with the plan that is about to run. */
-  readonly onPlan?: (plan: Plan) => void
-  /** Called with the plan's result. */
-  readonly onResult?: (result: ChaosResult) => void
+  /** Whether this is the reference run of a directed exploration, which has no faults and must report its final objects. */
+  readonly isReference?: boolean
   /** The final objects of the reference run. This run must end in the same state. */
   readonly reference?: readonly KubeObject[] | undefined
-  /** Called with the number of client operations checked, or with 0 if the linearizability search gave up. */
-  readonly onChecked?: (operations: number) => void
-  /** Called for what could not be injected or observed. It makes the run inconclusive. */
-  readonly onUnchecked?: OnUnchecked
-  /** Called with what the scenario had to measure, and how much it did. */
-  readonly onMeasured?: (obligation: Obligation) => void
-  /** The same, for what one run of a search can meet for all. */
-  readonly onGoal?: (obligation: Obligation) => void
-  /** Called with the final objects, once the cluster is idle. */
-  readonly onEnd?: (objects: readonly KubeObject[]) => void
   /** The numbers of the scenario's own faults to leave out, from 1. */
   readonly skip?: readonly number[] | undefined
-  /** Called for each fault that the scenario asks for and that `skip` could leave out. */
-  readonly onFault?: (description: string) => void
-  /** Called with a function that returns what a rehearsal of manifests has found so far. */
-  readonly onRehearsal?: (report: () => RehearsalReport) => void
   /** The scenario calls this at the point where exhaustive exploration should start to vary the order of events. */
   readonly explore?: () => void
 }
@@ -60,14 +66,14 @@ export interface Scenario {
   /** Cluster settings, which may depend on the seed. */
   readonly settings?: (seed: string) => Omit<TreeOptions, 'topology'> & Pick<SimulateOptions, 'limits' | 'surroundings'>
   /** Creates the scenario's own actors. It is called for each run. */
-  readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
+  readonly own?: (onUnchecked?: OnUnchecked) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */
   readonly fresh?: () => Scenario
   readonly monitor?: SimulateOptions['monitor']
   /** Whether it supports `skip`. */
   readonly skippable?: boolean
   readonly expectedCrashes?: readonly CrashRule[] | undefined
-  /** Whether the scenario supports directed exploration: it runs any given plan and calls `onEnd`. */
+  /** Whether the scenario supports directed exploration: it runs any given plan and reports its final objects. */
   readonly directed?: boolean
   /** Whether the scenario has fixed faults, or none, and so accepts no plan. */
   readonly takesNoPlan?: boolean

@@ -43,14 +43,14 @@ export const store: Scenario = {
   description: 'runs store clients under random faults; checks linearizability, watch guarantees and Raft invariants',
   topology: 'store',
   settings: storeOf,
-  async run(sim, { seed, plan: given, draw = randomPlan, onPlan, onResult, onChecked, onUnchecked, onMeasured }) {
+  async run(sim, { seed, plan: given, draw = randomPlan, reporter }) {
     const { context, faultTarget } = sim
     const recorder = createHistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>(() => context.clock.monotonic())
     const members = watchMembers(sim)
     const over = new AbortController()
     const known = { revision: 1 }
     const plan = given ?? draw({ seed, stage: 'sim', actors: faultTarget.actors(), durationMs: faultsMs, stepsMax, endsMax, kinds })
-    onPlan?.(plan)
+    reporter.planStarted(plan)
     const steps = async (): Promise<void> => {
       await sim.leader()
       const everyMs = createRandom(`clients/${seed}`).pick(operationEveryMs)
@@ -62,7 +62,7 @@ export const store: Scenario = {
       )
       const faults = injectRandomFaults(sim, members, seed, untilMs)
       const result = await runPlan(faultTarget, plan, { workload: false, mayIdle: !given })
-      onResult?.(result)
+      reporter.planFinished(result)
       mustPass(result)
       await Promise.all([...working, faults])
       await recovered(sim, members)
@@ -73,11 +73,12 @@ export const store: Scenario = {
     await Promise.race([steps(), members.broken]).finally(() => over.abort())
     const history = recorder.history()
     const checked = checkStoreHistory(history, { stepsMax: stepsOfSearchMax })
-    onChecked?.(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
-    if (checked.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
+    reporter.historyChecked(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
+    if (checked.linearizability.verdict === 'unknown')
+      reporter.unchecked(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
     else {
       const measured = history.operations.filter(({ outcome }) => outcome === 'ok').length
-      onMeasured?.({ measured, met: `linearizability of ${measured} successful operations`, unmet: 'No client operation succeeded' })
+      reporter.measured({ measured, met: `linearizability of ${measured} successful operations`, unmet: 'No client operation succeeded' })
     }
     for (const violation of sortedByTime(checked.violations)) sim.violated(violation)
     mustHold([...members.violations, ...checked.violations])

@@ -37,7 +37,7 @@ export const tour: Scenario = {
   topology: 'cluster',
   // One replica is enough, because the tour does not test the store.
   settings: () => ({ nodes: nodeNames.length, replicas: 1 }),
-  async run(sim, { mutants = [], plan, reference, onPlan, onResult, onEnd, onMeasured }) {
+  async run(sim, { mutants = [], plan, reference, isReference, reporter }) {
     const { context, faultTarget } = sim
     const over = new AbortController()
     const invariants = reference ? [...kubernetesInvariants, sameEndState(reference, mask)] : kubernetesInvariants
@@ -62,13 +62,13 @@ export const tour: Scenario = {
       observe(event)
     })
     const steps = async (): Promise<void> => {
-      if (plan) onPlan?.(plan)
+      if (plan) reporter.planStarted(plan)
       const faults = plan && runPlan(faultTarget, plan, { workload: false })
       // A plan without steps selects a run without any faults.
       await exercise(sim, observe, { mutants, crashes: plan?.steps.length !== 0 })
       const result = await faults
       if (result) {
-        onResult?.(result)
+        reporter.planFinished(result)
         mustPass(result)
       }
       await clients.written
@@ -77,8 +77,8 @@ export const tour: Scenario = {
     await Promise.race([steps(), broken]).finally(() => over.abort())
     // Let the closed watches finish before the final checks.
     await sleep(context.clock, 100)
-    mustHold([...monitor.violations, ...clients.violations(onMeasured), ...monitor.finish()])
-    onEnd?.(monitor.cluster.everything())
+    mustHold([...monitor.violations, ...clients.violations(reporter.measured), ...monitor.finish()])
+    if (isReference) reporter.finalObjects(monitor.cluster.everything())
   },
 }
 
