@@ -10,7 +10,7 @@ import { byVariety } from '../../src/checks/search/variety.js'
 import { type Client, configMaps, directed, type OwnController, type OwnScenario, simulate, sleep } from '../../src/entry/sim.js'
 import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { injectionPoints, runPoint } from '../../src/sim/directed/explore.js'
-import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
+import { scenarioOf, scenarios } from '../../src/sim/scenarios/catalog.js'
 import type { Scenario } from '../../src/sim/scenarios/scenario.js'
 
 const namespace = 'default'
@@ -169,7 +169,8 @@ t.test('a whole cluster has thousands of valid points, ordered with one of each 
 })
 
 t.test('invalid scenarios, targets and points are rejected', async (t) => {
-  await t.rejects(directed('crashes'), { code: 'InvalidOption' })
+  const supported = scenarios.filter((one) => one.directed).map(({ name }) => `"${name}"`)
+  await t.rejects(directed('crashes'), { code: 'InvalidOption', message: `use ${supported.join(', ')} or a scenario file` })
   await t.rejects(directed(inTwoSteps(true), { targets: ['nobody'] }), { code: 'InvalidOption', message: /"nobody".*shopkeeper/ })
   await t.rejects(simulate(inTwoSteps(true), { strategy: 'directed:999' }), { code: 'InvalidOption' })
   for (const [scenario, message] of [
