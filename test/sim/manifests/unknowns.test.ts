@@ -213,3 +213,49 @@ t.test('an object in a removed API version has the scope of its kind', async (t)
     [true, false, false],
   )
 })
+
+t.test('a conversion webhook concerns its own CRD, and not the same kind in another group', async (t) => {
+  const schema = { openAPIV3Schema: { type: 'object', properties: { size: { type: 'integer' } } } }
+  const versions = [{ name: 'v1', served: true, storage: true, schema }]
+  const definition = (group, conversion) =>
+    object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `clusters.${group}`, {
+      spec: { group, scope: 'Namespaced', names: { kind: 'Cluster', plural: 'clusters' }, versions, conversion },
+    })
+  const webhook = { conversionReviewVersions: ['v1'], clientConfig: { service: { namespace: 'default', name: 'converter' } } }
+  const { found } = await rehearse(
+    [
+      workload('web'),
+      definition('a.example.com', { strategy: 'Webhook', webhook }),
+      definition('b.example.com', { strategy: 'None' }),
+      object('a.example.com/v1', 'Cluster', 'converted', { size: 'large' }),
+      object('b.example.com/v1', 'Cluster', 'plain', { size: 'large' }),
+    ],
+    { steps: ['validate'] },
+  )
+  t.strictSame(found, ['refused plain'])
+})
+
+t.test('an autoscaler needs requests only from the containers that it measures', async (t) => {
+  const target = { type: 'Utilization', averageUtilization: 50 }
+  const cpu = { type: 'Resource', resource: { name: 'cpu', target } }
+  const cpuOf = (container) => ({ type: 'ContainerResource', containerResource: { name: 'cpu', container, target } })
+  // An unknown metric also makes the autoscaler inactive.
+  const queue = { type: 'External', external: { metric: { name: 'queue' }, target: { type: 'Value', value: '1' } } }
+  const scaled = (name, metric, pod) => {
+    const { spec, ...rest } = autoscaler(name, 1, 3)
+    return [workload(name, { container: requests('100m'), pod }), { ...rest, spec: { ...spec, metrics: [metric, queue] } }]
+  }
+  const helper = { name: 'helper', image: 'example.com/helper:1' }
+  const sidecar = { initContainers: [{ ...helper, restartPolicy: 'Always' }] }
+  const { noted } = await rehearse(
+    [
+      ...scaled('init', cpu, { initContainers: [helper] }),
+      ...scaled('sidecar', cpu, sidecar),
+      ...scaled('pod-level', cpu, { ...sidecar, ...requests('200m') }),
+      ...scaled('named', cpuOf('helper'), sidecar),
+      ...scaled('other', cpuOf('c'), sidecar),
+    ],
+    { steps: ['install'] },
+  )
+  t.strictSame(noted, ['autoscaler-inactive named', 'autoscaler-inactive sidecar'])
+})

@@ -1,7 +1,8 @@
 /** Checks that each Service, disruption budget and autoscaler refers to something that exists, and that each autoscaler can work. */
 import { findCondition } from '../../../api/meta/conditions.js'
 import type { KubeObject } from '../../../api/meta/object.js'
-import type { Service } from '../../../api/types/core-v1.js'
+import type { MetricSpec } from '../../../api/types/autoscaling-v2.js'
+import type { PodSpec, Service } from '../../../api/types/core-v1.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { containersIn, podMetadataOf, podSpecOf, scales } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
@@ -75,12 +76,24 @@ async function reportConflict(run: Rehearsal, object: Autoscaler, target: KubeOb
   ledger.add({ rule: 'autoscaler-conflict', object, field: targetField, workloads, message, remedy, why: await ledger.why(object) })
 }
 
+/**
+ * Returns the resource of a utilization metric if a measured container does not request it. An autoscaler measures sidecars, but no other
+ * init containers. A request of the whole pod is enough, unless the metric names one container.
+ */
+function missingRequestOf({ resource, containerResource }: MetricSpec, pod: PodSpec): string | undefined {
+  const metric = resource ?? containerResource
+  if (metric?.target.type !== 'Utilization') return undefined
+  if (resource && pod.resources?.requests?.[metric.name]) return undefined
+  const sidecars = (pod.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  const measured = [...pod.containers, ...sidecars].filter(({ name }) => !containerResource || name === containerResource.container)
+  return measured.some(({ resources }) => !resources?.requests?.[metric.name]) ? metric.name : undefined
+}
+
 /** Notes a utilization target for a resource that some container does not request. Utilization is usage divided by the request. */
 function noteMissingRequest({ pods, ledger }: Rehearsal, object: Autoscaler, workload: string): void {
   const [sample] = pods.present(workload)
-  const containers = sample ? containersIn(podSpecOf(sample.pod)) : []
-  const measured = (object.spec.metrics ?? []).flatMap(({ resource }) => (resource?.target.type === 'Utilization' ? resource.name : []))
-  const unrequested = measured.find((name) => containers.some(({ resources }) => !resources?.requests?.[name]))
+  if (!sample) return
+  const [unrequested] = (object.spec.metrics ?? []).flatMap((metric) => missingRequestOf(metric, podSpecOf(sample.pod)) ?? [])
   if (!unrequested) return
   const message = `${describeObject(object)} cannot compute a utilization, because a container of ${workload} has no ${unrequested} request.`
   const remedy = 'Set the request on every container, unless a LimitRange does.'

@@ -11,7 +11,7 @@ import { groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../lean.js'
 import { affectsPods } from '../input/entries.js'
 import { assumeInert, reportRefusal } from '../install/writes.js'
-import { extendsServer, identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
+import { defines, extendsServer, identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
 import { type Refusal, withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { rangeOf, withoutIpv6 } from '../service-ranges.js'
@@ -95,7 +95,7 @@ const report = (run: Rehearsal, object: KubeObject, refusal: Refusal, previous: 
 /** Whether a custom resource has its CRD, and no webhook could convert it or fill in its required fields. */
 function canValidateCustom({ cluster, installer, spec }: Rehearsal, object: KubeObject): boolean {
   const definitions = cluster.all('apiextensions.k8s.io/CustomResourceDefinition')
-  const definition = definitions.find((one) => valueAt(one, 'spec', 'names', 'kind') === object.kind)
+  const definition = definitions.find((one) => defines(one, object))
   const mayBeConverted = valueAt(definition, 'spec', 'conversion', 'strategy') === 'Webhook'
   const mayBeMutated = (spec.upgrade ?? spec.release).passive.some(({ kind }) => kind === 'MutatingWebhookConfiguration')
   return installer.typeOf(object) !== undefined && !mayBeConverted && !mayBeMutated
