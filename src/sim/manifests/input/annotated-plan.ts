@@ -8,16 +8,18 @@ import type { Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, isExported, type ReleaseEvent } from './entries.js'
 import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
 
+/** Argo CD's phases. Helm's pre and post hooks correspond to the first and the last. */
 type Phase = 'PreSync' | 'Sync' | 'PostSync'
 const phases: readonly Phase[] = ['PreSync', 'Sync', 'PostSync']
 
+/** The values of an annotation: helm(job, 'hook') can be ['pre-install', 'pre-upgrade']. */
 const helm = (object: KubeObject, key: string): string[] => annotationList(object, `helm.sh/${key}`)
 const argo = (object: KubeObject, key: string): string[] => annotationList(object, `argocd.argoproj.io/${key}`)
 const hooksOf = (object: KubeObject): string[] => [...argo(object, 'hook'), ...helm(object, 'hook')]
 const waveOf = (object: KubeObject): number => Number(argo(object, 'sync-wave')[0] ?? helm(object, 'hook-weight')[0]) || 0
 const deletion = (object: KubeObject): Action => ({ type: 'delete', object })
 
-/** Argo CD cannot tell an installation from an upgrade, so it runs Helm's hooks for both. Its own annotation takes precedence. */
+/** The phases in which the object is applied: none for a hook of another event. Argo CD's annotation takes precedence over Helm's. */
 function phasesOf(object: KubeObject, events: readonly ReleaseEvent[]): Phase[] {
   if (hooksOf(object).length === 0) return ['Sync']
   if (argo(object, 'hook').length > 0) return phases.filter((phase) => argo(object, 'hook').includes(phase.toLowerCase()))
@@ -25,10 +27,11 @@ function phasesOf(object: KubeObject, events: readonly ReleaseEvent[]): Phase[] 
   return phases.filter((phase) => (phase === 'PreSync' && runs('pre')) || (phase === 'PostSync' && runs('post')))
 }
 
-/** The two tools differ only in how they spell a policy. */
+/** Whether a hook has this deletion policy. Helm writes hook-succeeded, and Argo CD writes HookSucceeded. */
 function hasPolicy(object: KubeObject, policy: 'beforehookcreation' | 'hooksucceeded'): boolean {
   const given = [...argo(object, 'hook-delete-policy'), ...helm(object, 'hook-delete-policy')].map((one) => one.replaceAll('-', ''))
-  return hooksOf(object).length > 0 && (given.length > 0 ? given.includes(policy) : policy === 'beforehookcreation')
+  const policies = given.length > 0 ? given : ['beforehookcreation']
+  return hooksOf(object).length > 0 && policies.includes(policy)
 }
 
 const isRecreated = (object: KubeObject): boolean =>
@@ -40,6 +43,7 @@ const cleanUp = (objects: readonly KubeObject[]): Action[] => objects.filter((on
 /** `pruned` are the objects of the previous release that this one deletes. */
 export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, pruned: readonly KubeObject[], assumed: Assumptions): Plan {
   const isArgo = given.some(({ object }) => ['hook', 'sync-wave'].some((key) => annotationOf(object, `argocd.argoproj.io/${key}`)))
+  // Argo CD cannot tell an installation from an upgrade, so it runs Helm's hooks for both.
   const events: readonly ReleaseEvent[] = isArgo ? ['install', 'upgrade'] : [event]
   // What was exported exists already, and a hook needs its namespace.
   const isFirst = ({ object, manifest }: Entry): boolean => isExported(manifest.object) || isKind(object, 'Namespace')
@@ -49,26 +53,34 @@ export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, prun
   const active = entries.filter(({ object }) => affectsPods(object))
   const ordered = objectsOf(active.filter((entry) => !isFirst(entry)))
   const pruning = pruned.map(deletion)
-  if (!ordered.some((object) => isArgo || hooksOf(object).length > 0))
-    return { entries, idleHooks, actions: [...creation(objectsOf(active)), ...pruning] }
+  const hasOrder = ordered.some((object) => isArgo || hooksOf(object).length > 0)
+  if (!hasOrder) return { entries, idleHooks, actions: [...creation(objectsOf(active)), ...pruning] }
   assumed.add(
     isArgo
       ? 'Argo CD syncs the manifests as one application, in the order of their hook and sync-wave annotations'
       : 'Helm did not install the rendered manifests, so they follow their hook annotations. A check of the chart itself runs Helm',
   )
-  const inPhase = (phase: Phase): KubeObject[] => ordered.filter((object) => phasesOf(object, events).includes(phase))
-  const actions = isArgo
-    ? [...phases.flatMap((phase) => [...waves(inPhase(phase), phase), ...(phase === 'Sync' ? pruning : [])]), ...cleanUp(ordered)]
-    : [
-        ...helmHooks(inPhase('PreSync')),
-        ...creation(inPhase('Sync')),
-        ...pruning,
-        ...(inPhase('PostSync').length > 0 ? [releaseWait(inPhase('Sync')), ...helmHooks(inPhase('PostSync'))] : []),
-      ]
+  const inPhase: InPhase = (phase) => ordered.filter((object) => phasesOf(object, events).includes(phase))
+  const actions = isArgo ? [...argoActions(inPhase, pruning), ...cleanUp(ordered)] : helmActions(inPhase, pruning)
   return { entries, idleHooks, actions: [{ type: 'sync', objects: objectsOf(active.filter(isFirst)) }, ...actions] }
 }
 
-/** One after another, by weight, name and kind. They are deleted when all have succeeded. */
+type InPhase = (phase: Phase) => KubeObject[]
+
+const argoActions = (inPhase: InPhase, pruning: readonly Action[]): Action[] => [
+  ...waves(inPhase('PreSync'), 'PreSync'),
+  ...waves(inPhase('Sync'), 'Sync'),
+  ...pruning,
+  ...waves(inPhase('PostSync'), 'PostSync'),
+]
+
+function helmActions(inPhase: InPhase, pruning: readonly Action[]): Action[] {
+  const [release, postHooks] = [inPhase('Sync'), inPhase('PostSync')]
+  const afterwards = postHooks.length > 0 ? [releaseWait(release), ...helmHooks(postHooks)] : []
+  return [...helmHooks(inPhase('PreSync')), ...creation(release), ...pruning, ...afterwards]
+}
+
+/** Helm runs hooks one after another, by weight, name and kind. It applies hook-succeeded when all have succeeded. */
 function helmHooks(hooks: KubeObject[]): Action[] {
   const byName = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject): number => Number(a.name > b.name) - Number(a.name < b.name)
   hooks.sort((a, b) => waveOf(a) - waveOf(b) || byName(a, b) || Number(isWorkload(a)) - Number(isWorkload(b)))
@@ -78,6 +90,7 @@ function helmHooks(hooks: KubeObject[]): Action[] {
   ]
 }
 
+/** Argo CD applies the objects of one wave together, and waits for its workloads before the next wave. */
 function waves(objects: readonly KubeObject[], phase: Phase): Action[] {
   return [...grouped(objects, waveOf)]
     .sort(([a], [b]) => a - b)

@@ -11,7 +11,9 @@ import type { NodeModel } from '../rehearsal-spec.js'
 import type { Assumptions } from './assumptions.js'
 import { isNodeName } from './own-nodes.js'
 
+/** A node whose size is not chosen yet. */
 type Draft = Pick<NodeModel, 'name' | 'labels'>
+/** The fields by which a pod, a volume or a RuntimeClass restricts its nodes. */
 type Selection = Pick<PodSpec, 'nodeSelector' | 'affinity' | 'nodeName'>
 
 const hostLabel = 'kubernetes.io/hostname'
@@ -20,6 +22,7 @@ const usualCapacity = new Map([
   ['memory', 32 * 2 ** 30],
   ['ephemeral-storage', 100 * 2 ** 30],
 ])
+/** A pool is three nodes, one in each zone. */
 const podsPerPool = 100
 
 export function assumedNodes(
@@ -29,7 +32,8 @@ export function assumedNodes(
   assumed: Assumptions,
 ): NodeModel[] {
   const workloads = objects.filter(isWorkload)
-  const first = Array.from({ length: 3 * Math.max(hasZonalDisk(objects) ? 2 : 1, Math.ceil(pods / podsPerPool)) }, (_, i) => draftAt(i))
+  const pools = Math.max(hasZonalDisk(objects) ? 2 : 1, Math.ceil(pods / podsPerPool))
+  const first = Array.from({ length: 3 * pools }, (_, i) => draftAt(i))
   assumed.add(`The cluster has ${first.length} nodes in 3 zones. Add Node objects to the input to describe yours`)
   const nodes = withSelected(first, selectionsOf(objects), assumed)
   for (const key of new Set(workloads.flatMap((one) => topologyKeysOf(podSpecOf(one)))))
@@ -49,7 +53,10 @@ function draftAt(index: number, name = `node-${index + 1}`): Draft {
   return { name, labels: { ...Object.fromEntries(platform), [hostLabel]: name, [zoneLabel]: zoneAt(index) } }
 }
 
-/** With one node in its zone, a Deployment's new pod could only land on the node that has its disk. */
+/**
+ * Whether a Deployment with a disk may be tied to one zone. That zone then needs a second node. Otherwise a new pod would always land on
+ * the node that has the disk, and a rollout that can get stuck would pass.
+ */
 function hasZonalDisk(objects: readonly KubeObject[]): boolean {
   const users = objects.filter(
     (one) => isKind(one, 'apps/Deployment') && itemsOf(podSpecOf(one).volumes).some((volume) => volume.persistentVolumeClaim),
@@ -58,10 +65,11 @@ function hasZonalDisk(objects: readonly KubeObject[]): boolean {
   const fitting = (selection: Selection, count: number): number =>
     Array.from({ length: count }, (_, i) => draftAt(i)).filter((node) => fits(selection, node)).length
   const selections = selectionsOf([...users, ...objects.filter((one) => isKind(one, 'PersistentVolume'))])
-  return selections.some(({ selection }) => fitting(selection, 3) === 1 && fitting(selection, 6) === 2)
+  const selectsOneZone = (selection: Selection): boolean => fitting(selection, 3) === 1 && fitting(selection, 6) === 2
+  return selections.some(({ selection }) => selectsOneZone(selection))
 }
 
-/** A DaemonSet needs no node, so it gets none of its own. */
+/** Every selection in the input. A DaemonSet that matches no node is healthy, so no node is added for it. */
 function selectionsOf(objects: readonly KubeObject[]): { selection: Selection; needsNode: boolean }[] {
   return objects.flatMap((object) => {
     if (isWorkload(object)) return { selection: podSpecOf(object), needsNode: !isKind(object, 'apps/DaemonSet') }
@@ -84,7 +92,10 @@ function fits(spec: Selection, { name, labels }: Draft): boolean {
   }
 }
 
-/** Labels the first nodes so that each selection finds one, and adds nodes where selections conflict. */
+/**
+ * Makes sure that each selection finds a node. For `disk: ssd`, all the first nodes get that label. A later `disk: hdd` conflicts with it,
+ * and gets a pool of its own.
+ */
 function withSelected(first: readonly Draft[], selections: ReturnType<typeof selectionsOf>, assumed: Assumptions): Draft[] {
   let base = first
   const added: Draft[] = []
@@ -95,22 +106,22 @@ function withSelected(first: readonly Draft[], selections: ReturnType<typeof sel
       name: node.name,
       labels: { ...node.labels, ...Object.fromEntries([...wanted].map(([key, values]) => [key, values[i % values.length] ?? ''])) },
     })
-    const names = wanted.get(hostLabel)
-    const keepsOthers = base.every((node, i) =>
+    const keepsOtherSelections = base.every((node, i) =>
       selections.every((one) => !fits(one.selection, node) || fits(one.selection, labelled(node, i))),
     )
-    const isNew = [...wanted].every(([key, values]) =>
+    // Zones can be renamed, as long as three remain.
+    const areLabelsFree = [...wanted].every(([key, values]) =>
       key === zoneLabel ? values.length >= 3 : !Object.hasOwn(base[0]?.labels ?? {}, key),
     )
     const description = [...wanted].map(([key, values]) => `${key}=${values.slice(0, 3).join('|')}`).join(' and ')
-    if (isNew && keepsOthers && wanted.size > 0) {
+    if (areLabelsFree && keepsOtherSelections && wanted.size > 0) {
       base = base.map(labelled)
       assumed.add('The nodes have the labels that the workloads select', description)
     } else if (needsNode) {
       const count = base.length + added.length
-      const pool = (names ?? [undefined, undefined, undefined]).map((name, i) =>
-        labelled(draftAt(count + i, isNodeName(name) ? name : undefined), i),
-      )
+      // Without host names in the selection, a pool has three nodes with the usual names.
+      const names = wanted.get(hostLabel) ?? ['', '', '']
+      const pool = names.map((name, i) => labelled(draftAt(count + i, isNodeName(name) ? name : undefined), i))
       const usable = pool.filter((node) => fits(selection, node) && ![...base, ...added].some(({ name }) => name === node.name))
       added.push(...usable)
       if (usable.length > 0) assumed.add('There are further nodes with these labels', description)
@@ -151,7 +162,7 @@ function topologyKeysOf({ affinity, topologySpreadConstraints }: PodSpec): strin
   return [...terms, ...itemsOf(topologySpreadConstraints)].map(({ topologyKey }) => topologyKey).filter(isLabelKey)
 }
 
-/** An upper bound. A limit without a request is also the request. */
+/** By resource, an upper bound of what one pod requests. A limit without a request is also the request. */
 function requestsOf(spec: PodSpec): Map<string, number> {
   const total = new Map<string, number>()
   for (const { resources } of [spec, ...containersIn(spec)])
@@ -160,7 +171,10 @@ function requestsOf(spec: PodSpec): Map<string, number> {
   return total
 }
 
-/** Priorities matter only when nodes are full, so manifests that rank their own workloads keep the usual size. */
+/**
+ * The size of each node: enough for all pods at once. But priorities matter only when nodes are full, so if the workloads have different
+ * priorities, a node keeps the usual size, or that of the largest pod.
+ */
 function capacityFor(
   objects: readonly KubeObject[],
   podsOf: (workload: KubeObject) => number,
@@ -177,10 +191,10 @@ function capacityFor(
       if (amount > (usualCapacity.get(name) ?? 0))
         assumed.add('A node can meet these unusual requests', `${name} of ${describeObject(workload)}`)
       const known = capacity.get(name) ?? 0
-      capacity.set(
-        name,
-        isRanked && usualCapacity.has(name) ? Math.max(known, amount) : known + Math.max(0, amount) * (2 * podsOf(workload) + 4),
-      )
+      const keepsUsualSize = isRanked && usualCapacity.has(name)
+      // A rollout can double the pods, and a few more can be terminating.
+      const podsAtOnce = 2 * podsOf(workload) + 4
+      capacity.set(name, keepsUsualSize ? Math.max(known, amount) : known + Math.max(0, amount) * podsAtOnce)
     }
   const size = `${Math.ceil(capacity.get('cpu') ?? 0)} CPUs and ${Math.ceil((capacity.get('memory') ?? 0) / 2 ** 30)} GiB`
   assumed.add(isRanked ? `Each node has ${size}` : 'The nodes have room for every pod')

@@ -1,4 +1,7 @@
-/** Supplies what the pods need and the input lacks, because it may be made elsewhere. */
+/**
+ * Adds the objects that pods need and the input lacks. If a Deployment mounts a Secret that no manifest defines, the check assumes that
+ * the Secret is made elsewhere, and creates one with the keys in use. contradictions.ts has the exceptions.
+ */
 import { matchesLabels } from '../../../api/meta/labels.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { queryOf } from '../../../api/scheduling/pod-info.js'
@@ -13,16 +16,16 @@ import { neededStorage } from './storage.js'
 
 export const assumedLabel = 'troupe.dev/assumed'
 
-const builtIn = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
 export interface Supply {
   readonly assumedObjects: readonly KubeObject[]
-  /** By identityOf(), why an object is not assumed. */
+  /** By identityOf(), why a missing object is not assumed. */
   readonly absent: Readonly<Record<string, string>>
 }
 
 /**
- * Returns the assumed objects for the entries, and changes the objects that depend on outside controllers. `contradictionOf` says why an object
+ * Returns the objects to assume, and removes from the entries what depends on outside controllers. `contradictionOf` says why an object
  * cannot be made elsewhere.
  */
 export function assumeMissingObjects(
@@ -34,6 +37,7 @@ export function assumeMissingObjects(
   const known = grouped(all, identityOf)
   const assumedObjects: KubeObject[] = []
   const absent: Record<string, string> = {}
+  /** Returns the input's own definitions of the object, or else an assumed one, or none if that is contradicted. */
   const need = (wanted: KubeObject): readonly KubeObject[] => {
     const found = known.get(identityOf(wanted))
     if (found) return found
@@ -45,16 +49,17 @@ export function assumeMissingObjects(
     }
     wanted.metadata.labels = { [assumedLabel]: 'true' }
     assumedObjects.push(wanted)
-    if (wanted.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', wanted.metadata.name)
-    else if (!wanted.metadata.annotations) assumed.add('These are made elsewhere', describeObject(wanted))
+    reportAssumed(wanted, assumed)
     return [wanted]
   }
-  for (const { metadata } of all) if (metadata.namespace && !builtIn.includes(metadata.namespace)) need(namespaceObject(metadata.namespace))
+  for (const { metadata } of all)
+    if (metadata.namespace && !builtInNamespaces.includes(metadata.namespace)) need(namespaceObject(metadata.namespace))
   const workloads = all.filter(isWorkload)
   const empty = new Set(objectsOf(entries.filter(({ manifest }) => keysOf(manifest.object).length === 0)))
   for (const { object, keys } of workloads.flatMap(needsOf).filter((one) => !isKind(one.object, 'PersistentVolumeClaim')))
     for (const source of need(object)) {
-      if (keys.length === 0 || !(empty.has(source) || assumedObjects.includes(source))) continue
+      const hasUnknownKeys = empty.has(source) || assumedObjects.includes(source)
+      if (keys.length === 0 || !hasUnknownKeys) continue
       source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
       if (empty.has(source)) assumed.add('These are empty, and are filled by another program', describeObject(source))
     }
@@ -63,8 +68,16 @@ export function assumeMissingObjects(
   return { assumedObjects, absent }
 }
 
+function reportAssumed(object: KubeObject, assumed: Assumptions): void {
+  // Only the default StorageClass has annotations, and no manifest names it.
+  if (object.metadata.annotations) return
+  if (object.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', object.metadata.name)
+  else assumed.add('These are made elsewhere', describeObject(object))
+}
+
 export const isAssumed = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[assumedLabel] !== undefined
 
+/** The fields of a pod that wait for a controller which does not run here, each with what its removal assumes. */
 const outsideFields = {
   readinessGates: 'The readiness gates of these workloads open at once',
   schedulingGates: 'The scheduling gates of these workloads are removed at once',
@@ -72,6 +85,7 @@ const outsideFields = {
   resourceClaims: 'Every node has the devices that these workloads claim',
 } as const
 
+/** Removes what would block the workload's pods for ever: those fields, finalizers, and affinity to pods that the input lacks. */
 function dropOutsideNeeds(workload: KubeObject, workloads: readonly KubeObject[], assumed: Assumptions): void {
   const spec = podSpecOf(workload)
   for (const field of Object.keys(outsideFields) as (keyof typeof outsideFields)[]) {

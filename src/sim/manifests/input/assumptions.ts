@@ -5,6 +5,7 @@ const namedMax = 8
 export class Assumptions {
   readonly #subjects = new Map<string, Set<string>>()
 
+  /** The subjects of one sentence share a line, as in "These are made elsewhere: Secret shop/db, Secret shop/tls." */
   add(sentence: string, subject?: string): void {
     const subjects = this.#subjects.get(sentence) ?? new Set()
     this.#subjects.set(sentence, subject === undefined ? subjects : subjects.add(subject))

@@ -11,18 +11,25 @@ export interface Evidence {
   readonly objects: readonly KubeObject[]
   /** By identityOf(), the objects that the input has at another time, with a clause that says when. */
   readonly atOtherTimes: ReadonlyMap<string, string>
-  /** Names say nothing about an export, which is a part of a cluster that works. */
+  /** Whether the input was exported from a cluster. That cluster works, so a similar name is no sign of a mistake. */
   readonly isExport: boolean
+  /** For a chart: whether it derives this name from the name of its release. */
   readonly isOwnName: ((name: string) => boolean) | undefined
 }
 
-/** The result continues a sentence that names the object. */
+/**
+ * Why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the object's
+ * name, such as "which the input lacks, although it has Secret shop/db-pasword".
+ */
 export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, isOwnName }: Evidence): string | undefined {
   const { name, namespace } = wanted.metadata
+  if (typeof name !== 'string') return undefined
   const mayCreate = objects.some((one) => allowsCreating(one, wanted))
-  if (typeof name !== 'string' || objects.some((one) => asksFor(one, wanted) || (mayCreate && isToldOf(one, name)))) return undefined
-  const known = atOtherTimes.get(identityOf(wanted))
-  if (known || isExport) return known
+  const hasMaker = objects.some((one) => asksFor(one, wanted) || (mayCreate && isJobThatNames(one, name)))
+  if (hasMaker) return undefined
+  const atOtherTime = atOtherTimes.get(identityOf(wanted))
+  if (atOtherTime) return atOtherTime
+  if (isExport) return undefined
   const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted))
   const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
   const although = (similar: KubeObject): string => `which the input lacks, although it has ${describeObject(similar)}`
@@ -44,13 +51,14 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
 /** The hook Jobs that may create the object. There are none if something else in the input may. */
 export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
   const { name } = wanted.metadata
-  const jobs = objects.filter((one) => isToldOf(one, name) && !isUsed(wanted, [one]))
+  const jobs = objects.filter((one) => isJobThatNames(one, name) && !isUsed(wanted, [one]))
   const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || (isOperated(one) && name.includes(one.metadata.name)))
   return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
 }
 
-/** The built-in groups have no dot, or end in k8s.io. */
+/** Whether it is a custom resource. The built-in groups have no dot, or end in k8s.io. */
 const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
+/** Whether it is a custom resource for which an operator may create objects: a database, but not a ServiceMonitor. */
 const isOperated = (object: KubeObject): boolean => isCustom(object) && !/(Monitor|Rule|Policy|Route)$/.test(object.kind)
 
 /** Whether a controller makes the Secret or ConfigMap for this object, as for a Certificate, an ExternalSecret or an annotated Service. */
@@ -58,13 +66,19 @@ function asksFor(object: KubeObject, wanted: KubeObject): boolean {
   if (!isKind(wanted, 'Secret', 'ConfigMap')) return false
   const { name } = wanted.metadata
   const annotations = Object.entries(object.metadata.annotations ?? {})
-  if (annotations.some(([key, value]) => value === name && /(cert|generate).*secret/.test(key))) return true
-  if (object.kind === wanted.kind && object.metadata.name === name) return annotations.some(([key]) => /reflect|replicat|kubed/.test(key))
-  const isIssued = object.kind === 'Ingress' && annotations.some(([key]) => /cert-manager|tls-acme/.test(key))
+  const hasAnnotation = (pattern: RegExp): boolean => annotations.some(([key]) => pattern.test(key))
+  // As with OpenShift's serving-cert-secret-name.
+  const isNamedByAnnotation = annotations.some(([key, value]) => value === name && /(cert|generate).*secret/.test(key))
+  if (isNamedByAnnotation) return true
+  // Reflector, kubernetes-replicator and kubed copy an object to other namespaces.
+  const isOriginal = object.kind === wanted.kind && object.metadata.name === name
+  if (isOriginal) return hasAnnotation(/reflect|replicat|kubed/)
+  const isIssued = object.kind === 'Ingress' && hasAnnotation(/cert-manager|tls-acme/)
   const isMaker = isIssued || (isCustom(object) && /Secret|Certificate|Bundle|Password|User/.test(object.kind))
   return isMaker && [object.metadata.name, ...stringsIn(object['spec'])].includes(name)
 }
 
+/** Whether `role` is a Role or ClusterRole that allows creating objects of this kind. */
 function allowsCreating(role: KubeObject, { kind }: KubeObject): boolean {
   const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
   const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
@@ -74,27 +88,29 @@ function allowsCreating(role: KubeObject, { kind }: KubeObject): boolean {
 }
 
 /** Whether a Job has the name in its command line or environment. */
-const isToldOf = (job: KubeObject, name: string): boolean =>
+const isJobThatNames = (job: KubeObject, name: string): boolean =>
   isKind(job, 'batch/Job') &&
   containersIn(podSpecOf(job)).some(({ command, args, env }) =>
     stringsIn([command, args, itemsOf(env).map(({ value }) => value)]).some((text) => text.split(/[^\w.-]+/).includes(name)),
   )
 
-/** A Secret can also serve an Ingress, a custom resource or an image pull. */
+/** Whether one of `objects` uses the candidate. Besides a workload, a Secret can serve an Ingress, a custom resource or an image pull. */
 function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
-  if (isKind(candidate, 'Secret') && /docker|service-account/.test(String(candidate['type']))) return true
-  return objects.some((one) =>
-    isWorkload(one)
-      ? needsOf(one).some(({ object }) => identityOf(object) === identityOf(candidate))
-      : (one.kind === 'Ingress' || isOperated(one)) &&
-        isKind(candidate, 'Secret') &&
-        stringsIn(one['spec']).includes(candidate.metadata.name),
-  )
+  const isSecret = isKind(candidate, 'Secret')
+  if (isSecret && /docker|service-account/.test(String(candidate['type']))) return true
+  return objects.some((one) => {
+    if (isWorkload(one)) return needsOf(one).some(({ object }) => identityOf(object) === identityOf(candidate))
+    const takesSecrets = one.kind === 'Ingress' || isOperated(one)
+    return isSecret && takesSecrets && stringsIn(one['spec']).includes(candidate.metadata.name)
+  })
 }
 
 const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-._]/)
 
-/** Numbers and short words tell real objects apart, as in db-1 and db-2, or db-ro and db-rw. */
+/**
+ * Whether two names differ only in punctuation or by one typing error, as app-config and app-conifg do. Numbers and short words do not
+ * count, because db-1 and db-2, or db-ro and db-rw, are different objects.
+ */
 function isMisspelling(a: string, b: string): boolean {
   const [left, right] = [wordsOf(a), wordsOf(b)]
   if (left.join('') === right.join('')) return true

@@ -1,5 +1,6 @@
 /** Turns the input into objects that can be applied to a new cluster. */
 import type { KubeObject } from '../../../api/meta/object.js'
+import { grouped } from '../../../base/lists.js'
 import { isRecord } from '../../../base/records.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { annotationOf, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, valueAt } from '../objects.js'
@@ -8,8 +9,9 @@ import type { Assumptions } from './assumptions.js'
 
 export type ReleaseEvent = 'install' | 'upgrade'
 
+/** One object of the input, in two forms: `manifest` as the user wrote it, and `object` as the simulated cluster gets it. */
 export interface Entry {
-  /** A copy, which may be changed. */
+  /** A copy, which later stages change in place. */
   readonly object: KubeObject
   readonly manifest: Manifest
   /** Whether the API server has accepted it from Helm, as it is written. */
@@ -36,16 +38,24 @@ const namespacedKinds = [
   'autoscaling/HorizontalPodAutoscaler',
 ]
 
+/** Whether the object matters to how pods run. Others, such as an Ingress or a Role, are only validated. */
 export const affectsPods = (object: KubeObject): boolean => isWorkload(object) || isKind(object, ...clusterKinds, ...namespacedKinds)
 
-/** Whether it was read from a running cluster. */
+/** Whether the object was read from a running cluster, as by `kubectl get -o yaml`. */
 export const isExported = ({ metadata }: KubeObject): boolean => Boolean(metadata.uid || metadata.resourceVersion)
 
+/** Keeps the last entry of each object. */
+export const lastOfEach = (entries: readonly Entry[]): Entry[] => [
+  ...new Map(entries.map((entry) => [identityOf(entry.object), entry])).values(),
+]
+
+/** The entries of one release, without repeated definitions and without the exported objects that a cluster creates itself. */
 export function entriesOf(manifests: readonly Manifest[], namespace: string, event: ReleaseEvent, assumed: Assumptions): Entry[] {
   const entries = new Map<string, Entry>()
-  const owners = manifests.map(({ object }) => object).filter(isWorkload)
+  const workloads = manifests.map(({ object }) => object).filter(isWorkload)
+  const workloadsByName = grouped(workloads, ({ metadata }) => metadata.name)
   for (const [i, manifest] of manifests.entries()) {
-    if (isExported(manifest.object) && isMadeByCluster(manifest.object, owners)) continue
+    if (isExported(manifest.object) && isMadeByCluster(manifest.object, workloadsByName)) continue
     const copy = copyOf(manifest.object, namespace, `${event}${i}`)
     const object = manifest.helm === 'output' ? inServedVersion(copy, assumed) : copy
     if (!object) continue
@@ -57,7 +67,7 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
   return [...entries.values()]
 }
 
-/** The removed versions that charts fall back to, each with its successor if that has the same fields. */
+/** The removed versions that charts fall back to, each with its successor, or with '' if no successor has the same fields. */
 const fallbacks: Readonly<Record<string, string>> = {
   'policy/v1beta1 PodDisruptionBudget': 'policy/v1',
   'batch/v1beta1 CronJob': 'batch/v1',
@@ -71,6 +81,7 @@ const fallbacks: Readonly<Record<string, string>> = {
   'policy/v1beta1 PodSecurityPolicy': '',
 }
 
+/** The object in an API version that still exists, or undefined if it cannot be converted. */
 function inServedVersion(object: KubeObject, assumed: Assumptions): KubeObject | undefined {
   const apiVersion = fallbacks[`${object.apiVersion} ${object.kind}`]
   if (apiVersion === undefined) return object
@@ -78,31 +89,35 @@ function inServedVersion(object: KubeObject, assumed: Assumptions): KubeObject |
   return apiVersion ? { ...object, apiVersion } : undefined
 }
 
-/** The new cluster creates these itself, or their work is over. */
-function isMadeByCluster(object: KubeObject, workloads: readonly KubeObject[]): boolean {
-  const { name, namespace, ownerReferences, deletionTimestamp } = object.metadata
+type ByName = ReadonlyMap<string, readonly KubeObject[]>
+
+/** Whether the new cluster creates this exported object itself, as it does a Deployment's pods, or the object's work is over. */
+function isMadeByCluster(object: KubeObject, workloads: ByName): boolean {
+  const { name, namespace, deletionTimestamp } = object.metadata
   if (isKind(object, 'Service')) return name === 'kubernetes' && namespace === 'default'
   if (isKind(object, 'ConfigMap')) return name === 'kube-root-ca.crt'
   if (isKind(object, 'Event', 'events.k8s.io/Event', 'Endpoints', 'discovery.k8s.io/EndpointSlice', 'apps/ControllerRevision')) return true
   if (!isWorkload(object)) return false
   const hasEnded =
     ['Succeeded', 'Failed'].includes(String(valueAt(object, 'status', 'phase'))) || valueAt(object, 'status', 'completionTime')
-  const ownerNames = ({ metadata }: KubeObject): string[] => [
-    metadata.name,
-    `${metadata.name}-${object.metadata.labels?.['pod-template-hash']}`,
-  ]
-  const isOwned = itemsOf(ownerReferences).some((owner) =>
-    workloads.some(
-      (one) =>
-        one.metadata.namespace === namespace &&
-        (one.kind === owner.kind || (one.kind === 'Deployment' && owner.kind === 'ReplicaSet')) &&
-        ownerNames(one).includes(owner.name),
-    ),
-  )
-  return Boolean(deletionTimestamp || hasEnded || isOwned || annotationOf(object, 'kubernetes.io/config.mirror'))
+  const isStaticPod = annotationOf(object, 'kubernetes.io/config.mirror')
+  return Boolean(deletionTimestamp || hasEnded || isStaticPod) || hasOwnerIn(workloads, object)
 }
 
+/** An export may lack ReplicaSets, so a pod of the ReplicaSet web-7d4b9 also counts as owned by the Deployment web. */
+function hasOwnerIn(workloads: ByName, { metadata }: KubeObject): boolean {
+  const hashSuffix = `-${metadata.labels?.['pod-template-hash']}`
+  return itemsOf(metadata.ownerReferences).some(({ kind, name }) => {
+    const names = typeof name === 'string' && name.endsWith(hashSuffix) ? [name, name.slice(0, -hashSuffix.length)] : [name]
+    const kinds = kind === 'ReplicaSet' ? [kind, 'Deployment'] : [kind]
+    const candidates = names.flatMap((one) => workloads.get(one) ?? [])
+    return candidates.some((one) => kinds.includes(one.kind) && one.metadata.namespace === metadata.namespace)
+  })
+}
+
+/** A copy that a new cluster accepts: without status, and without what a server assigns. `suffix` completes a `generateName`. */
 export function copyOf(given: KubeObject, defaultNamespace: string, suffix: string): KubeObject {
+  // Only what affects pods is changed later, and so needs a deep copy.
   const { status: _, ...object } = isWorkload(given) ? withoutNulls(given) : affectsPods(given) ? structuredClone(given) : given
   const metadata = { ...object.metadata }
   for (const field of serverFields) delete metadata[field]
@@ -122,7 +137,7 @@ export function asWritten({ object: { apiVersion, metadata }, manifest }: Entry)
   return { ...written, apiVersion, metadata }
 }
 
-/** Owners and finalizers belong to controllers that do not run here. */
+/** The metadata that a copy loses. Owners and finalizers belong to controllers that do not run here. */
 const serverFields = [
   'uid',
   'resourceVersion',
@@ -135,14 +150,14 @@ const serverFields = [
   'finalizers',
 ] as const
 
-/** Templates leave many empty fields behind. */
+/** A deep copy without the fields that have no value, of which templates leave many. */
 function withoutNulls<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withoutNulls) as T
   if (!isRecord(value)) return value
   return Object.fromEntries(Object.entries(value).flatMap(([key, one]) => (one === null ? [] : [[key, withoutNulls(one)]]))) as T
 }
 
-/** The address families and ranges of the user's cluster are unknown. */
+/** Lets the new cluster assign a Service's addresses and node ports. The address families and ranges of the user's are unknown. */
 function dropAddresses(spec: Record<string, unknown>): void {
   for (const field of ['ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort']) delete spec[field]
   if (spec['clusterIP'] !== 'None') delete spec['clusterIP']
@@ -161,7 +176,7 @@ function dropBindings(object: KubeObject, spec: Record<string, unknown>): void {
   dropJobSelector(object)
 }
 
-/** The API server derives it from the Job's uid. */
+/** Removes the selector and labels that an API server derived from a Job's uid. */
 export function dropJobSelector(object: KubeObject): void {
   const { spec } = object
   if (!isKind(object, 'batch/Job') || !isRecord(spec) || spec['manualSelector']) return

@@ -1,4 +1,4 @@
-/** Accounts for the controllers between a repository and its cluster, which do not run in a check. */
+/** Adapts the manifests of a GitOps repository. Flux, Argo CD, SOPS and the operators that create Secrets do not run in a check. */
 
 import type { KubeObject } from '../../../api/meta/object.js'
 import { CodedError } from '../../../base/errors.js'
@@ -13,13 +13,15 @@ import { type InputRemarks, listLines, type Skipped } from './remarks.js'
 import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
-  /** With a recording, these surround the chart. */
+  /** The plain manifests. With a chart, they are what its cluster has already, such as Nodes and CRDs. */
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
+  /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
   readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined
 }
 
+/** The settings of asDelivered(), and the remarks that it collects. */
 interface Delivery {
   readonly assumed: Assumptions
   readonly leftOut: Skipped[]
@@ -27,7 +29,7 @@ interface Delivery {
   readonly namespace: string
 }
 
-/** The kinds that make a controller deploy other objects. */
+/** The kinds that make a controller deploy other objects, each with that controller's name. */
 const deployers: Readonly<Record<string, string>> = {
   'helm.toolkit.fluxcd.io/HelmRelease': 'Flux',
   'helm.fluxcd.io/HelmRelease': 'Flux',
@@ -47,7 +49,7 @@ export function asDelivered(
   const { remarks = { assumed: [], skipped: [] }, recording, namespace = 'default' } = input
   const ofChart = [...(recording?.install.rendered ?? []), ...(recording?.upgrade?.rendered ?? [])]
   const all = [...ofChart, ...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
-  const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some((one) => deployerOf(one) === 'Flux'), namespace }
+  const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some(isFluxObject), namespace }
   for (const one of all) if (deployerOf(one)) delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
   const deliver = (given: readonly Manifest[]): Manifest[] =>
     withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
@@ -61,11 +63,13 @@ export function asDelivered(
   return { manifests, upgradeTo, remarks: { ...remarks, assumed: [...remarks.assumed, ...delivery.assumed.lines()], notChecked } }
 }
 
-/** With placeholders for what SOPS has encrypted. */
+/** The manifests with placeholders for what SOPS has encrypted. */
 export const decrypted = (manifests: readonly Manifest[]): Manifest[] =>
   manifests.flatMap((one) => resolved(one, { assumed: new Assumptions(), leftOut: [], usesFlux: false, namespace: '' }) ?? [])
 
 const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
+
+export const isFluxObject = (object: KubeObject): boolean => deployerOf(object) === 'Flux'
 
 /** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
 function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
@@ -86,11 +90,12 @@ function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery):
   // Without its `sops` field, nothing can decrypt an object.
   const hasSops = isRecord(sops)
   const given = hasSops ? (rest as KubeObject) : manifest.object
-  const substitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'
-  if (!hasSops && !(substitutes && unknownFields(given, hasVariable).length > 0)) return manifest
-  const object = withKnownValues(given, (text) => (hasSops && isEncrypted(text)) || (substitutes && hasVariable(text)))
-  const isAnonymous = unknownFields([given.kind, given.metadata.name, given.metadata.namespace], isEncrypted).length > 0
-  const name = isAnonymous ? manifest.locate([]).file : describeObject(given)
+  const fluxSubstitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'
+  const hasVariables = fluxSubstitutes && unknownFields(given, hasVariable).length > 0
+  if (!hasSops && !hasVariables) return manifest
+  const object = withKnownValues(given, (text) => (hasSops && isEncrypted(text)) || (fluxSubstitutes && hasVariable(text)))
+  const hasEncryptedName = unknownFields([given.kind, given.metadata.name, given.metadata.namespace], isEncrypted).length > 0
+  const name = hasEncryptedName ? manifest.locate([]).file : describeObject(given)
   if (object && hasSops) assumed.add('These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
   if (!object && !deployerOf(given))
     leftOut.push([`objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"}`, name])

@@ -4,9 +4,10 @@ import { isRecord } from '../../../base/records.js'
 import { isKind, itemsOf, valueAt } from '../objects.js'
 import { placeholder } from './unknown-values.js'
 
+/** A Secret that the operator will create. */
 interface Target {
   readonly name: unknown
-  /** None if they are unknown. An empty Secret later gets the keys that pods need. */
+  /** Its keys, or none if they are unknown. An empty Secret later gets the keys that pods need. */
   readonly keys: readonly string[]
 }
 
@@ -18,7 +19,7 @@ export function secretsMadeFrom(object: KubeObject): KubeObject[] {
   const annotations = Object.fromEntries(Object.entries(object.metadata.annotations ?? {}).filter(([key]) => orderAnnotation.test(key)))
   return targetsOf(object).flatMap(({ name, keys }) => {
     if (typeof name !== 'string' || !/^[a-z\d.-]+$/.test(name)) return []
-    // A key can be a template.
+    // A key such as `{{ .name }}` is a template, so the real keys are unknown.
     const known = keys.every((key) => /^[\w.-]+$/.test(key)) ? keys : []
     const data = Object.fromEntries(known.map((key) => [key, placeholder.base64]))
     return { apiVersion: 'v1', kind: 'Secret', metadata: { name, annotations, ...(namespace && { namespace }) }, data }
@@ -43,6 +44,7 @@ function targetsOf(object: KubeObject): Target[] {
   return [{ name: metadata.name, keys: isPatch ? [] : keysOf(valueAt(spec, 'encryptedData'), valueAt(spec, 'template', 'data')) }]
 }
 
+/** An ExternalSecret fetches the keys of `spec.data`. The keys of a template replace them, unless its `mergePolicy` is Merge. */
 function externalTarget({ spec, metadata }: KubeObject): Target[] {
   const target = valueAt(spec, 'target')
   const policy = valueAt(target, 'creationPolicy') ?? 'Owner'
@@ -51,7 +53,7 @@ function externalTarget({ spec, metadata }: KubeObject): Target[] {
   const templated = keysOf(valueAt(template, 'data'))
   const keepsFetched = templated.length === 0 || valueAt(template, 'mergePolicy') === 'Merge'
   const fetched = keepsFetched ? listAt(spec, 'data').map((one) => String(valueAt(one, 'secretKey'))) : []
-  const hasOthers =
+  const hasUnknownKeys =
     policy !== 'Owner' || listAt(template, 'templateFrom').length > 0 || (keepsFetched && listAt(spec, 'dataFrom').length > 0)
-  return [{ name: valueAt(target, 'name') || metadata.name, keys: hasOthers ? [] : [...templated, ...fetched] }]
+  return [{ name: valueAt(target, 'name') || metadata.name, keys: hasUnknownKeys ? [] : [...templated, ...fetched] }]
 }

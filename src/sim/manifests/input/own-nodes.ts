@@ -9,13 +9,13 @@ import type { NodeModel } from '../rehearsal-spec.js'
 import type { Manifest } from '../types.js'
 import type { Assumptions } from './assumptions.js'
 
-/** The node lifecycle controller sets these again if they apply. */
+/** The taints that mirror a node's condition. They are dropped, and the node lifecycle controller sets them again if they apply. */
 const conditionTaint = /^node\.kubernetes\.io\/(not-ready|unreachable|unschedulable|network-unavailable|.*-pressure)$/
 
 export const isNodeName = (name = ''): boolean =>
   name.length <= 253 && name.split('.').every((part) => /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(part))
 
-/** Throws 'InvalidManifest'. */
+/** The simulated node for a Node object: its name, labels, taints and size. Throws 'InvalidManifest'. */
 export function ownNode({ object, locate }: Manifest, assumed: Assumptions): NodeModel {
   const {
     metadata: { name, labels },
@@ -35,8 +35,9 @@ export function ownNode({ object, locate }: Manifest, assumed: Assumptions): Nod
   const capacity = new Map<string, string>()
   for (const list of ['capacity', 'allocatable'] as const)
     for (const [resource, amount] of Object.entries(status?.[list] ?? {})) {
-      if (!((Quantity.tryParse(String(amount))?.toNumber() ?? -1) >= 0))
-        refuse(['status', list, resource], 'must be a quantity, such as 4 or 16Gi')
+      const quantity = Quantity.tryParse(String(amount))
+      const isValid = quantity && quantity.toNumber() >= 0
+      if (!isValid) refuse(['status', list, resource], 'must be a quantity, such as 4 or 16Gi')
       capacity.set(resource, String(amount))
     }
   if (!capacity.has('cpu') || !capacity.has('memory'))

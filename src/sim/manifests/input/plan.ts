@@ -1,4 +1,7 @@
-/** An installation or an upgrade, before it has its assumed objects. */
+/**
+ * A plan is the writes, deletions and waits of an installation or an upgrade, in order. recorded-plan.ts makes one from what Helm did, and
+ * annotated-plan.ts from plain manifests.
+ */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { identityOf, isBatch, isHook, isWorkload } from '../objects.js'
 import type { Action } from '../rehearsal-spec.js'
@@ -8,7 +11,7 @@ export interface Plan {
   /** What the actions write. A hook that runs twice can have two entries. */
   readonly entries: readonly Entry[]
   readonly actions: readonly Action[]
-  /** The hooks of other events. */
+  /** The hooks that do not run, such as a pre-upgrade hook at an installation. */
   readonly idleHooks: readonly KubeObject[]
 }
 
@@ -31,13 +34,13 @@ export function deletedBy(actions: readonly Action[]): Map<string, KubeObject> {
 
 export const hookWait = (hook: KubeObject): Action => ({ type: 'wait', objects: [hook], description: 'Helm waits for this hook' })
 
-/** Helm's --wait leaves out Jobs. */
+/** The wait of Helm's --wait, which leaves out Jobs. */
 export const releaseWait = (objects: readonly KubeObject[]): Action => ({
   type: 'wait',
   objects: objects.filter((object) => isWorkload(object) && !isBatch(object) && !isHook(object)),
   description: 'With --wait, Helm waits for it before the remaining hooks',
 })
 
-/** Continues a sentence that names the object. */
+/** Why a deleted object is missing, as a clause that follows its name. */
 export const deletionClause = (object: KubeObject): string =>
   isHook(object) ? 'which is a hook that its deletion policy removes' : 'which the upgrade deletes'

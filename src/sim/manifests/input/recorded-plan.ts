@@ -1,4 +1,4 @@
-/** Turns a recording of Helm into the actions of a run. */
+/** Turns the requests that Helm sent to a temporary cluster into a plan, which the simulated runs repeat. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { isRecord } from '../../../base/records.js'
 import { annotationList, identityOf, isKind, isManifestOf, isWorkload, numberAt } from '../objects.js'
@@ -20,7 +20,7 @@ export function recordedPlan({ rendered, requests, failures }: Recording, event:
     else if (request.type === 'delete') actions.push({ type: 'delete', object })
     else {
       const manifest = rendered.findLast((one) => isManifestOf(one.object, request.object, namespace))
-      // That is --create-namespace.
+      // A Namespace that is not in the chart comes from --create-namespace.
       if (isKind(object, 'Namespace') && !manifest) continue
       entries.push(entryOf(object, manifest ?? { object: request.object, locate: () => ({ file: 'the chart' }) }))
       actions.push({ type: request.type, object })
@@ -37,14 +37,15 @@ export function recordedPlan({ rendered, requests, failures }: Recording, event:
   const idleHooks = objectsOf(unwritten).filter(isIdle)
   if (event === 'upgrade' || failures.length === 0) return { entries, actions, idleHooks }
   // The objects that Helm did not get to are created anyway, so that the later steps can check them.
-  const rest = unwritten.filter(({ object }) => !isIdle(object) && !(isWorkload(object) && eventsOf(object).length > 0))
+  const isHookWorkload = (object: KubeObject): boolean => isWorkload(object) && eventsOf(object).length > 0
+  const rest = unwritten.filter(({ object }) => !isIdle(object) && !isHookWorkload(object))
   const writes = objectsOf(rest)
     .filter(affectsPods)
     .map((object): HelmWrite => ({ type: 'create', object }))
   return { entries: [...entries, ...rest.map((entry) => ({ ...entry, isValidated: true }))], actions: [...actions, ...writes], idleHooks }
 }
 
-/** Helm 3's objects come back from a server, but were not exported from the user's cluster. */
+/** A copy of an object that Helm wrote. Helm 3's have a uid from the temporary cluster, which must not make them look exported. */
 function fromHelm(given: KubeObject, namespace: string): KubeObject {
   const { uid, resourceVersion: _, ...metadata } = given.metadata
   const object = copyOf({ ...given, metadata }, namespace, '')
@@ -59,15 +60,18 @@ function entryOf(object: KubeObject, manifest: Manifest): Entry {
   return { object, manifest, isValidated: true }
 }
 
-/** The index of the first write of a hook that does not run before the release, or that has done so already. */
+/** The index of the first action for a post-install or post-upgrade hook. With --wait, Helm would wait for the release there. */
 function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): number | undefined {
   const written = new Set<string>()
   for (const [i, action] of actions.entries()) {
     if (action.type !== 'apply' && action.type !== 'create') continue
     const [events, identity] = [eventsOf(action.object), identityOf(action.object)]
-    if (events.includes(`post-${event}`) && (!events.includes(`pre-${event}`) || written.has(identity))) {
+    // A hook for both events is written twice: before the release, and after it.
+    const runsAsPreHook = events.includes(`pre-${event}`) && !written.has(identity)
+    if (events.includes(`post-${event}`) && !runsAsPreHook) {
       const previous = actions[i - 1]
-      return previous?.type === 'delete' && eventsOf(previous.object).length > 0 && identityOf(previous.object) === identity ? i - 1 : i
+      const isDeletedFirst = previous?.type === 'delete' && eventsOf(previous.object).length > 0 && identityOf(previous.object) === identity
+      return isDeletedFirst ? i - 1 : i
     }
     written.add(identity)
   }

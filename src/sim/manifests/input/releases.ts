@@ -9,19 +9,19 @@ import { annotatedPlan } from './annotated-plan.js'
 import { assumeMissingObjects, type Supply } from './assumed-objects.js'
 import type { Assumptions } from './assumptions.js'
 import { contradictionOf, creatingHooksOf } from './contradictions.js'
-import { affectsPods, asWritten, type Entry, isExported, type ReleaseEvent } from './entries.js'
+import { affectsPods, asWritten, type Entry, isExported, lastOfEach, type ReleaseEvent } from './entries.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
 
 interface Input {
-  /** The manifests of the two releases, apart from a recorded chart. */
+  /** The plain manifests of the installation, and of the upgrade if there is one. A chart's objects are in `recording`. */
   readonly first: readonly Entry[]
   readonly second: readonly Entry[] | undefined
   readonly recording: ChartRecording | undefined
   readonly namespace: string
 }
 
-interface Plans extends Input {
+export interface Plans extends Input {
   readonly install: Plan
   readonly upgrade: Plan | undefined
   /** The objects of the installation, and those after the upgrade. Both include the hooks that ran. */
@@ -30,44 +30,47 @@ interface Plans extends Input {
 }
 
 const identitiesOf = (entries: readonly Entry[]): Set<string> => new Set(objectsOf(entries).map(identityOf))
-const latest = (entries: readonly Entry[]): Entry[] => [...new Map(entries.map((entry) => [identityOf(entry.object), entry])).values()]
 
 export function planReleases(input: Input, assumed: Assumptions): Plans {
   const { first, second, recording } = input
   for (const kind of recording?.assumedKinds ?? [])
     assumed.add('These kinds of custom resource have a CRD in the cluster, and are valid', kind)
   const install = planOf(input, 'install', first, [], assumed)
-  const before = latest(install.entries)
+  const before = lastOfEach(install.entries)
   if (!second) return { ...input, install, upgrade: undefined, before, after: before }
   const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(first, second, assumed), assumed)
   const deleted = deletedBy(upgrade.actions)
-  const after = latest([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
+  const after = lastOfEach([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
   return { ...input, install, upgrade, before, after }
 }
 
-/** The manifests beside a chart come first, and so do the chart's namespaces that they are in. */
+/** The plan of one release. Plain manifests are applied before the chart, but after those of its Namespaces that they are in. */
 function planOf(
   { recording, namespace }: Input,
   event: ReleaseEvent,
   entries: readonly Entry[],
-  left: KubeObject[],
+  toDelete: KubeObject[],
   assumed: Assumptions,
 ): Plan {
-  const plain = annotatedPlan(entries, event, left, assumed)
+  const plain = annotatedPlan(entries, event, toDelete, assumed)
   const recorded = recording?.[event]
   if (!recorded) return plain
   const chart = recordedPlan(recorded, event, namespace)
   const inUse = new Set(entries.map(({ object }) => object.metadata.namespace))
-  const isShared = (action: Action): boolean =>
+  const createsSharedNamespace = (action: Action): boolean =>
     (action.type === 'apply' || action.type === 'create') && isKind(action.object, 'Namespace') && inUse.has(action.object.metadata.name)
   return {
     entries: [...plain.entries, ...chart.entries],
-    actions: [...chart.actions.filter(isShared), ...plain.actions, ...chart.actions.filter((action) => !isShared(action))],
+    actions: [
+      ...chart.actions.filter(createsSharedNamespace),
+      ...plain.actions,
+      ...chart.actions.filter((action) => !createsSharedNamespace(action)),
+    ],
     idleHooks: [...plain.idleHooks, ...chart.idleHooks],
   }
 }
 
-/** If Helm rendered both releases, the upgrade deletes the objects that it no longer has. kubectl apply keeps them. */
+/** The objects that the upgrade deletes: those that it no longer has, if Helm rendered both releases. kubectl apply deletes none. */
 function pruned(first: readonly Entry[], second: readonly Entry[], assumed: Assumptions): KubeObject[] {
   const present = identitiesOf(second)
   const prunes = second.some(({ manifest }) => manifest.helm)
@@ -79,7 +82,7 @@ function pruned(first: readonly Entry[], second: readonly Entry[], assumed: Assu
   return objectsOf(left.filter((entry) => !stays(entry)))
 }
 
-/** This changes the objects, so the nodes must have been chosen. */
+/** Adds the assumed objects to the plans. Choose the nodes first, because this removes fields from the workloads. */
 export function completeReleases(plans: Plans, assumed: Assumptions): Pick<RehearsalSpec, 'release' | 'upgrade'> {
   const { install, upgrade, after } = plans
   const idle = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>
@@ -96,9 +99,11 @@ export function completeReleases(plans: Plans, assumed: Assumptions): Pick<Rehea
   return { release: releaseOf(plans, install, first), upgrade: { ...releaseOf(plans, upgrade, second), removed } }
 }
 
+/** Why an object of the input is missing from a release, as in "which only the upgrade creates". */
 type Clause = readonly [identity: string, text: string]
 const clauses = (objects: readonly KubeObject[], text: string): Clause[] => objects.map((object) => [identityOf(object), text])
 
+/** The assumed objects of one release. What the installation assumed is still there at the upgrade. */
 function supply(
   { recording }: Plans,
   entries: readonly Entry[],
@@ -121,27 +126,10 @@ function supply(
 }
 
 function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply): Release {
-  const entries = latest(plan.entries)
-  const replaced = new Set(assumedObjects.map(identityOf))
-  // A controller creates such an object again as soon as it is deleted.
-  const actions = plan.actions.filter((action) => action.type !== 'delete' || !replaced.has(identityOf(action.object)))
-  const early: KubeObject[] = []
-  // What a chart's hook creates exists only when the first such hook has run.
-  for (const object of assumedObjects) {
-    const hooks = plans.recording?.isOwnName(String(object.metadata.name))
-      ? creatingHooksOf(object, objectsOf(entries)).map(identityOf)
-      : []
-    const at = actions.findIndex((action) => action.type === 'wait' && action.objects.some((one) => hooks.includes(identityOf(one))))
-    if (at < 0) early.push(object)
-    else actions.splice(at + 1, 0, { type: 'sync', objects: [object] })
-  }
-  const [head, ...tail] = actions
+  const entries = lastOfEach(plan.entries)
   return {
     helm: plans.recording?.install.helm,
-    actions:
-      head?.type === 'sync'
-        ? [{ type: 'sync', objects: [...early, ...head.objects] }, ...tail]
-        : [{ type: 'sync', objects: early }, ...actions],
+    actions: actionsWith(assumedObjects, plan, plans.recording),
     absent,
     active: [...assumedObjects, ...objectsOf(entries).filter(affectsPods)],
     passive: objectsOf(entries).filter((object) => !affectsPods(object)),
@@ -149,6 +137,28 @@ function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply)
   }
 }
 
+/** The plan's actions, with writes of the assumed objects. Each is written at the start, or after the first hook that may create it. */
+function actionsWith(assumedObjects: readonly KubeObject[], plan: Plan, recording: ChartRecording | undefined): Action[] {
+  const objects = objectsOf(lastOfEach(plan.entries))
+  const identities = new Set(assumedObjects.map(identityOf))
+  // The controller that makes an assumed object would create it again as soon as it is deleted.
+  const actions = plan.actions.filter((action) => action.type !== 'delete' || !identities.has(identityOf(action.object)))
+  const atStart: KubeObject[] = []
+  for (const object of assumedObjects) {
+    const hooks = recording?.isOwnName(String(object.metadata.name)) ? creatingHooksOf(object, objects).map(identityOf) : []
+    const at = actions.findIndex((action) => action.type === 'wait' && action.objects.some((one) => hooks.includes(identityOf(one))))
+    if (at < 0) atStart.push(object)
+    else actions.splice(at + 1, 0, { type: 'sync', objects: [object] })
+  }
+  const [head, ...tail] = actions
+  if (head?.type === 'sync') return [{ type: 'sync', objects: [...atStart, ...head.objects] }, ...tail]
+  return [{ type: 'sync', objects: atStart }, ...actions]
+}
+
+/**
+ * The objects for the step `validate`, which no API server would otherwise see as they are written: those that do not affect pods, and
+ * those that the check has rewritten, such as a Service with a `nodePort`.
+ */
 function unvalidatedOf({ first, second = [] }: Plans, entries: readonly Entry[]): KubeObject[] {
   const plain = [...first, ...second]
   const exported = identitiesOf(plain.filter(({ manifest }) => isExported(manifest.object)))

@@ -9,6 +9,7 @@ export interface InputRemarks {
   readonly hasExclusions?: boolean
 }
 
+/** Something that is not checked, such as ['files that are not Kubernetes objects', 'compose.yaml']. */
 export type Skipped = readonly [title: string, name: string]
 
 const namesPerLine = 8

@@ -7,13 +7,13 @@ export type IsUnknown = (text: string) => boolean
 
 export const isEncrypted: IsUnknown = (text) => text.startsWith('ENC[AES256_GCM,data:')
 
-/** `$${name}` is Flux's escape. */
+/** Whether the text has a variable of Flux, such as `${name}` or `${name:=default}`. `$${name}` is an escape, and no variable. */
 export const hasVariable: IsUnknown = (text) => /(?<!\$)\$\{[A-Za-z_]\w*[}:=/#%^,-]/.test(text)
 
-/** These take any text, and it has no effect on a simulated pod. */
+/** The paths of the fields that accept any text, and whose value has no effect on a simulated pod. */
 const freeText = /(^|\.)(annotations\..*|env\.\d+\.value|(args|command)\.\d+|image|nfs\.server)$/
 
-/** Every type of Secret accepts it, including those that need JSON. */
+/** What replaces an unknown value in a Secret or ConfigMap. Every type of Secret accepts it, including those that need JSON. */
 export const placeholder = { text: '{}', base64: 'e30=' } as const
 
 /** A copy that the API server can validate, or undefined if an unknown value could change the result. */
@@ -22,7 +22,8 @@ export function withKnownValues(object: KubeObject, isUnknown: IsUnknown): KubeO
   if (isKind(object, 'Secret', 'ConfigMap'))
     for (const field of ['data', 'stringData', 'binaryData']) {
       const values = object[field]
-      const known = field === (object.kind === 'Secret' ? 'data' : 'binaryData') ? placeholder.base64 : placeholder.text
+      const isBase64 = field === (object.kind === 'Secret' ? 'data' : 'binaryData')
+      const known = isBase64 ? placeholder.base64 : placeholder.text
       if (isRecord(values))
         copy[field] = Object.fromEntries(
           Object.entries(values).map(([key, one]) => [key, typeof one === 'string' && isUnknown(one) ? known : one]),
@@ -32,7 +33,7 @@ export function withKnownValues(object: KubeObject, isUnknown: IsUnknown): KubeO
   return unknownFields(copy, isUnknown).every((field) => freeText.test(field)) ? copy : undefined
 }
 
-/** The paths of the unknown values and keys, with a dot before each part. */
+/** The paths of the unknown values and keys, such as `.spec.containers.0.image`. */
 export function unknownFields(value: unknown, isUnknown: IsUnknown, path = ''): string[] {
   if (typeof value === 'string') return isUnknown(value) ? [path] : []
   return Object.entries(value ?? {}).flatMap(([key, one]) => (isUnknown(key) ? path : unknownFields(one, isUnknown, `${path}.${key}`)))
