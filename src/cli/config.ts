@@ -1,4 +1,7 @@
 /** Reads `troupe up --config`: Troupe's own file or kind's, from a path or from standard input. */
+
+import { listAt, sketchesOf } from '../api/codec/yaml-skim.js'
+import { limits } from '../base/limits.js'
 import { readTextFile, readTextStream } from '../client/drivers/user-file.js'
 import { type ConfigFile, readConfigFile } from '../cluster/config/config-file.js'
 import { fileError, readDocument } from '../flags/document.js'
@@ -12,6 +15,15 @@ export interface Config<Flags> {
   readonly text?: string
 }
 
+/** Refuses, before the file is parsed, more nodes than any runtime allows. */
+function checkNodeCount(name: string, text: string): void {
+  const lists = { nodes: {}, nodeNames: {} }
+  for (const value of sketchesOf(text, lists))
+    for (const field of Object.keys(lists))
+      if (listAt(value, field).length > limits.simulatedNodesMax)
+        throw fileError(name, `it has more than ${limits.simulatedNodesMax} nodes, which no runtime allows`, field)
+}
+
 /** Prints the file's warnings. Throws 'FileUnusable'. */
 export async function readConfig<Flags extends object>(path: string, flags: Flags): Promise<Config<Flags>> {
   const name = path === '-' ? 'standard input' : path
@@ -19,6 +31,7 @@ export async function readConfig<Flags extends object>(path: string, flags: Flag
   const text = isPiped ? await readTextStream(name, process.stdin, 16) : readTextFile(path, { role: '--config' })
   // The command before the pipe has probably failed.
   if (path === '-' && text.trim() === '') throw fileError(name, 'it is empty')
+  checkNodeCount(name, text)
   const fields = readDocument(name, text, 'text')
   if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
   const { translateKindFile } = await import('./kind/translate.js')

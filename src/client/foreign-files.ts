@@ -32,7 +32,7 @@ export function isForeignFile(name: string, text: string): boolean {
 }
 
 /** Other tools accept what kubectl cannot parse, such as templates and JSON with comments. */
-function isForeignText(name: string, text: string): boolean {
+export function isForeignText(name: string, text: string): boolean {
   if (/\bapiVersion["']?\s*:|^(kind|metadata|spec)\b|"kind"\s*:\s*"[A-Z]/m.test(text)) return false
   return toolFileName.test(name) || name.endsWith('.json') || /\{[{%]|<%/.test(text)
 }

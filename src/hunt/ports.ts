@@ -1,5 +1,6 @@
 /** The files, processes and sockets that a hunt uses. The files in drivers/ supply them. */
 
+import type { ObjectCounter } from '../client/manifest-skim.js'
 import type { ApiGateway, GatewayOptions } from '../cluster/gateway.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { ManifestSource } from '../cluster/handle/options.js'
@@ -8,8 +9,8 @@ import type { RunningStandIns } from '../cluster/stand-ins/types.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
-  readDocument(path: string): Promise<unknown>
-  readManifests(source: ManifestSource): Promise<Unstructured[]>
+  readDocument(path: string, ifEmpty?: unknown, checkSize?: (text: string) => void): Promise<unknown>
+  readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]>
   besideFile(file: string, path: string): string
 }
 

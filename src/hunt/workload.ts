@@ -1,5 +1,6 @@
 /** Reads and validates a workload. All its files are read once, before the cluster starts. */
 
+import { listAt, sketchesOf } from '../api/codec/yaml-skim.js'
 import { CodedError } from '../base/errors.js'
 import { isRecord } from '../base/records.js'
 import { parseDuration } from '../checks/duration.js'
@@ -36,6 +37,7 @@ export type Workload =
 
 const forms = ['apply', 'delete', 'merge,patch', 'for,wait', 'equals,field,wait']
 const stepsMax = 1_000
+const expectedSteps = `expected a list of 1 to ${stepsMax} steps, such as "- apply: widget.yaml", or "command: [PROGRAM, ARG]"`
 const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot read ${origin}: ${problem}`)
 const isRef = (value: unknown): value is string => typeof value === 'string' && /^\w[\w.-]*\/[^/\s]+$/.test(value)
 
@@ -53,15 +55,19 @@ export function stepsThrough(steps: readonly Step[], change: number): readonly S
 export async function readWorkload(given: HuntOptions['workload'], files: Files): Promise<Workload> {
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`
-  const document = file === undefined ? given : await files.readDocument(file)
+  const document = file === undefined ? given : await files.readDocument(file, undefined, (text) => checkStepCount(text, origin))
   const { command, steps: list = document } =
     isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
   if (isCommand(command)) return { command }
-  if (!Array.isArray(list) || list.length === 0 || list.length > stepsMax)
-    throw invalid(origin, `expected a list of 1 to ${stepsMax} steps, such as "- apply: widget.yaml", or "command: [PROGRAM, ARG]"`)
+  if (!Array.isArray(list) || list.length === 0 || list.length > stepsMax) throw invalid(origin, expectedSteps)
   const steps: Step[] = []
   for (const [i, step] of list.entries()) steps.push(await readStep(step, `step ${i + 1} of ${origin}`, file, files))
   return { steps }
+}
+
+function checkStepCount(text: string, origin: string): void {
+  for (const value of sketchesOf(text, { steps: {} }))
+    if ((Array.isArray(value) ? value : listAt(value, 'steps')).length > stepsMax) throw invalid(origin, expectedSteps)
 }
 
 async function readStep(given: unknown, origin: string, file: string | undefined, files: Files): Promise<Step> {

@@ -3,8 +3,9 @@ import { parseLocatedDocuments } from '../api/codec/yaml.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { posixShell } from '../base/shell.js'
 import { invalidManifest, objectsOf } from '../client/manifest-objects.js'
+import { skimManifests } from '../client/manifest-skim.js'
 import { type Manifest, parseManifestText } from '../client/manifest-text.js'
-import { runManifestCheck } from '../sim/manifests/check.js'
+import { ReleaseSize, runManifestCheck } from '../sim/manifests/check.js'
 import { manifestReportHtml } from '../sim/manifests/report/html.js'
 import type { ManifestFinding } from '../sim/manifests/types.js'
 import { executeRun } from '../sim/run.js'
@@ -34,6 +35,9 @@ export async function checkYaml(yaml: string, environment: Environment, onProgre
       'InvalidManifest',
       `Cannot check more than ${limits.checkCharacters} characters in a browser. Use troupe sim --manifests.`,
     )
+  const size = new ReleaseSize()
+  skimManifests(yaml, 'the YAML', size)
+  size.checkPodsAndNodes('default', 'install')
   const manifests = parse(yaml)
   if (manifests.length === 0) throw new CodedError('InvalidManifest', 'Cannot check the YAML: it has no objects')
   const result = await runManifestCheck({ manifests, execute: (spec) => executeRun(spec, environment), concurrency: 1, onProgress })

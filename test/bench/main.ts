@@ -38,6 +38,7 @@ const benchmarks = [
   'model',
   'hunt',
   'histories',
+  'limits',
   'manifests',
   'helm',
   'dashboard',

@@ -65,7 +65,7 @@ export function parseSimpleJson(text: string): unknown {
   }
 }
 
-const mayBeTooDeep = (text: string): boolean => text.length > 2 * depthMax && text.split(/[[{]/, depthMax + 1).length > depthMax
+const mayBeTooDeep = (text: string): boolean => text.length > 2 * jsonDepthMax && text.split(/[[{]/, jsonDepthMax + 1).length > jsonDepthMax
 
 /** Parses concatenated JSON values, as `jq` prints them. Throws JsonSyntaxError. */
 export function parseJsonStream(text: string): JsonText[] {
@@ -83,7 +83,7 @@ export function ordered(value: unknown): unknown {
 }
 
 /** The nesting limit. The parser and all code that walks the value are recursive, and must fit in any thread's stack. */
-const depthMax = Math.min(limits.documentDepthMax, 1_000)
+export const jsonDepthMax = Math.min(limits.documentDepthMax, 1_000)
 
 /** All but control characters, quotes and backslashes. Unlike a loop, a regular expression is fast before V8 has optimized its caller. */
 const plainCharacters = /[ !#-[\]-\uffff]*/y
@@ -141,7 +141,7 @@ class Parser {
   }
 
   #deeper(): void {
-    if (++this.#depth > depthMax) throw this.#unexpected('exceeded max depth')
+    if (++this.#depth > jsonDepthMax) throw this.#unexpected('exceeded max depth')
     this.#at++
     this.#skip()
   }

@@ -1,6 +1,7 @@
 /** YAML text to syntax trees. The `yaml` package follows YAML 1.2, so this adapts it where go-yaml accepts more or reads differently. */
 import { Composer, CST, type Document, Lexer, Parser } from 'yaml'
 import { adaptLexer, ahead, type LexerState } from './yaml-lexer.js'
+import { depthMax, tooDeep, tooManyTokens } from './yaml-limits.js'
 
 /** YAML or JSON that cannot be read. The message begins with `yaml: ` or `json: `. */
 export class YamlError extends Error {
@@ -14,11 +15,7 @@ export class YamlError extends Error {
  */
 export type YamlRules = 'kubectl' | 'specification' | 'text'
 
-/**
- * Nesting of a document. Composing recurses, and where V8 compiles a regular expression with no stack left it does not
- * throw but ends the process: that must stay far away, also on the smallest stack (984 KiB).
- */
-export const depthMax = 250
+export const startsAsJson = (text: string): boolean => /^\s*\{\s*"/.test(text)
 
 export class YamlSource {
   readonly text: string
@@ -82,8 +79,9 @@ function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, 
       if (token.type === 'error') return
       if (token.type === 'document') count = 0
     }
-    if (parser.stack.length > depthMax) throw new YamlError('yaml: exceeded max depth')
-    if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlError(`yaml: document has more than ${tokensMax} tokens; use JSON`)
+    // The stack has the document, each open collection, and at times a scalar.
+    if (parser.stack.length - (CST.isCollection(parser.stack.at(-1)) ? 1 : 2) > depthMax) throw new YamlError(tooDeep)
+    if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlError(tooManyTokens(tokensMax))
   }
   yield* parser.end()
 }

@@ -5,12 +5,9 @@ import { bytesOfBase64 } from '../../base/bytes.js'
 import { put } from '../../base/records.js'
 import { wholeNumber } from './json-text.js'
 import type { Outline } from './outline.js'
+import { depthMax, expansionBytesMax, nodeBytes, tooDeep, tooManyAliases } from './yaml-limits.js'
 import { isTimestamp, type PlainValue, resolvePlain } from './yaml-plain.js'
-import { depthMax, YamlError, type YamlSource } from './yaml-syntax.js'
-
-/** What aliases may add to one text, in all its documents. A node counts as `nodeBytes` plus the length of its string. */
-const expansionBytesMax = 8 * 2 ** 20
-const nodeBytes = 16
+import { YamlError, type YamlSource } from './yaml-syntax.js'
 
 const standardTag = 'tag:yaml.org,2002:'
 const offsetOf = (node: unknown): number => (node as Node | null)?.range?.[0] ?? 0
@@ -62,13 +59,13 @@ export class ValueReader {
   }
 
   #count(node: unknown, depth: number): void {
-    if (depth > depthMax) throw new YamlError('yaml: exceeded max depth')
+    if (depth > depthMax) throw new YamlError(tooDeep)
     this.#nodes++
     if (this.#expanding.size === 0) return
     this.#aliasedNodes++
     this.#expansionBytes += nodeBytes + (isScalar(node) ? (node.source?.length ?? 0) : 0)
     if (this.#expansionBytes > expansionBytesMax || (this.#nodes > 1_000 && this.#aliasedNodes / this.#nodes > aliasShareMax(this.#nodes)))
-      throw new YamlError('yaml: document contains excessive aliasing')
+      throw new YamlError(tooManyAliases)
   }
 
   /** Calls `read` with the node, or with its target if it is an alias. */

@@ -3,7 +3,9 @@ import { type Document, visit } from 'yaml'
 import { exact } from './exact-json.js'
 import { JsonSyntaxError, parseJsonStream } from './json-text.js'
 import { jsonOutline, type Outline, offsetIn } from './outline.js'
-import { composeDocuments, YamlError, type YamlRules, YamlSource } from './yaml-syntax.js'
+import { tokensMax } from './yaml-limits.js'
+import { checkBodyLimits, checkFileLimits } from './yaml-skim.js'
+import { composeDocuments, startsAsJson, YamlError, type YamlRules, YamlSource } from './yaml-syntax.js'
 import { ValueReader } from './yaml-values.js'
 
 export { YamlError, type YamlRules }
@@ -20,13 +22,9 @@ interface LocatedDocument extends YamlDocument {
   lineOf(path: readonly (string | number)[]): number
 }
 
-/**
- * The token limit per document. Words, punctuation and runs of spaces are tokens, and each takes about 400 bytes of heap during parsing.
- */
-const tokensMax = { body: 400_000, file: 3_000_000 }
-
 /** Parses the first document of a request body. The value is null if there is none. Throws YamlError. */
 export function parseYaml(text: string): YamlDocument {
+  checkBodyLimits(text)
   return withHints(text, 'kubectl', (source) => {
     const [document] = composeDocuments(source, tokensMax.body)
     return document ? read(document, source, new ValueReader(source)) : { value: null, strict: [] }
@@ -45,7 +43,8 @@ export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): 
 export const parseLocatedDocuments = (text: string): LocatedDocument[] => readDocuments(text, 'kubectl')
 
 function readDocuments(text: string, rules: YamlRules): LocatedDocument[] {
-  const json = /^\s*\{\s*"/.test(text) ? readJson(text) : undefined
+  checkFileLimits(text)
+  const json = startsAsJson(text) ? readJson(text) : undefined
   if (Array.isArray(json)) return json
   try {
     return withHints(text.endsWith('\n') ? text : `${text}\n`, rules, readAll)

@@ -3,12 +3,13 @@
  * contradictions are rejected with their path. Chaos Mesh resources are also accepted (mesh/chaos-mesh.ts).
  */
 import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
+import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { show } from '../../checks/report/parts.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isOperation } from '../faults/operations.js'
-import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
+import { checkWorkflowSize, isChaosMesh, planOfChaosMesh, workflowFields } from '../mesh/chaos-mesh.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
 import { parseFault, parseRequests } from './parse-fault.js'
 import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
@@ -22,6 +23,10 @@ const notOverADay = { min: 0, max: dayMs }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
 export function parsePlanText(text: string): Plan {
+  for (const sketch of sketchesOf(text, { clients: {}, ...workflowFields })) {
+    if (listAt(sketch, 'clients').length > clientsMax) refusePlan('clients', `has too many entries: at most ${clientsMax} are allowed`)
+    checkWorkflowSize(sketch)
+  }
   let documents: unknown[]
   try {
     const parsed = parseYamlDocuments(text, 'specification')

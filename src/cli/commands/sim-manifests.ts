@@ -8,12 +8,12 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
-import { manifestMiBMax, type ReadOptions, readPath, readText } from '../../cluster/handle/drivers/manifests.js'
+import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../jobs/drivers/manifest-check.js'
 import type { Caller } from '../../jobs/drivers/manifest-input.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { manifestReportText } from '../../sim/manifests/report/text.js'
-import type { Manifest, ManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
+import type { ManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
 import { simExitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 
@@ -54,15 +54,18 @@ export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['l
   }
 }
 
-async function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
-  if (path === '-') return readStandardInput(options.signal)
-  const manifests = await readPath(String(path), options)
-  if (manifests.length === 0 && !options.filter?.excludes(String(path)))
-    process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
-  return manifests
+async function read(path: unknown, options: ReadOptions): Promise<Unparsed> {
+  if (path === '-') return readStandardInput(options)
+  const parse = await readPath(String(path), options)
+  return () => {
+    const manifests = parse()
+    if (manifests.length === 0 && !options.filter?.excludes(String(path)))
+      process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
+    return manifests
+  }
 }
 
-async function readStandardInput(signal: AbortSignal | undefined): Promise<Manifest[]> {
+async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unparsed> {
   const { stdin } = process
   const origin = 'standard input'
   if (stdin.isTTY)
@@ -71,10 +74,13 @@ async function readStandardInput(signal: AbortSignal | undefined): Promise<Manif
       `Cannot read ${origin}: it is a terminal. Pipe the manifests in, as in: helm template ./chart | troupe sim --manifests -`,
     )
   const text = await readTextStream('<stdin>', signal ? addAbortSignal(signal, stdin) : stdin, manifestMiBMax)
-  const manifests = await readText(text, '<stdin>', { origin })
-  // If the command before the pipe failed, the other inputs must not pass without it.
-  if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
-  return manifests
+  const parse = await readText(text, '<stdin>', { origin }, counter)
+  return () => {
+    const manifests = parse()
+    // If the command before the pipe failed, the other inputs must not pass without it.
+    if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
+    return manifests
+  }
 }
 
 /** Fails before the run instead of after it. */

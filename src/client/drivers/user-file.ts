@@ -53,9 +53,16 @@ export async function readTextStream(name: string, stream: AsyncIterable<Buffer>
 /** TextDecoder drops the byte order mark. */
 const decode = (bytes: Buffer): string => new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]).decode(bytes)
 
+interface YamlFileOptions extends FileOptions {
+  readonly rules?: YamlRules
+  /** Receives the text before it is parsed, and throws if it is past a limit of the caller. */
+  readonly checkSize?: ((text: string) => void) | undefined
+}
+
 /** The YAML or JSON documents of a file, without the empty ones. Throws 'FileUnusable'. */
-export async function readYamlFile(path: string, options: FileOptions & { readonly rules?: YamlRules } = {}): Promise<YamlDocument[]> {
+export async function readYamlFile(path: string, options: YamlFileOptions = {}): Promise<YamlDocument[]> {
   const text = readTextFile(path, options)
+  options.checkSize?.(text)
   // Most threads never read YAML, so the parser is loaded on demand.
   const { parseYamlDocuments } = await import('../../api/codec/yaml.js')
   try {
@@ -66,8 +73,8 @@ export async function readYamlFile(path: string, options: FileOptions & { readon
 }
 
 /** Reads a file with one YAML or JSON document, or with none if `ifEmpty` is given. Throws 'FileUnusable'. */
-export async function readDocument(path: string, ifEmpty?: unknown): Promise<unknown> {
-  const [document, ...others] = await readYamlFile(path, { regularOnly: true, rules: 'specification' })
+export async function readDocument(path: string, ifEmpty?: unknown, checkSize?: YamlFileOptions['checkSize']): Promise<unknown> {
+  const [document, ...others] = await readYamlFile(path, { regularOnly: true, rules: 'specification', checkSize })
   if (!document && ifEmpty) return ifEmpty
   if (!document) throw unreadable(path, 'the file is empty')
   if (others.length > 0) throw unreadable(path, `expected one YAML document, found ${others.length + 1}`)

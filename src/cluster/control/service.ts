@@ -1,6 +1,7 @@
 /** Serves the test API as JSON: single calls for any client, and sessions for the library. It knows nothing of the transport. */
 import { exact, exactJson } from '../../api/codec/exact-json.js'
 import { parseJson } from '../../api/codec/json-text.js'
+import { checkFileLimits } from '../../api/codec/yaml-skim.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
@@ -135,6 +136,7 @@ export class ControlService {
 
 function fieldsOf(method: string, body: string): Fields {
   try {
+    checkFileLimits(body)
     const fields = exact(parseJson(body.trim() || '{}').value)
     if (isRecord(fields)) return fields
   } catch (error) {

@@ -15,8 +15,8 @@ import type { Manifest } from '../../sim/manifests/types.js'
 import { failuresOf, releaseObject, unknownKindsIn } from './failures.js'
 import { pinGeneratedValues } from './generated-values.js'
 import { Recorder } from './recorder.js'
-import { ageRelease, applySurroundings, ignoreRefusal, type KindRef, standInDefinition, startServer } from './server.js'
-import { createOutputReader, emptyChart, type readOutput, renderChart, templateFile } from './templates.js'
+import { ageRelease, applySurroundings, assumedDefinition, ignoreRefusal, type KindRef, startServer } from './server.js'
+import { createOutputReader, emptyChart, type readOutput, templateFile } from './templates.js'
 
 /** An installation or an upgrade. The release's `installed` objects are applied before it. */
 interface Operation {
@@ -58,7 +58,7 @@ export async function recordChart(
 
 interface Round {
   readonly outcomes: readonly Outcome[]
-  /** The custom kinds that the input does not define: those that got a stand-in CRD, and those that Helm missed. */
+  /** The custom kinds that the input does not define: those that got an assumed CRD, and those that Helm missed. */
   readonly assumed: readonly KindRef[]
   readonly unexpected: readonly KindRef[]
 }
@@ -70,7 +70,7 @@ async function recordOn(cluster: Cluster, operations: readonly Operation[], furt
   const lacksDefinition = (one: KindRef): boolean =>
     groupOf(one).includes('.') && !builtIn.includes(groupOf(one)) && !input.some((object) => defines(object, one))
   const assumed = [...objects, ...further].filter(lacksDefinition)
-  for (const uses of grouped(assumed, groupKindOf).values()) await cluster.apply(standInDefinition(uses)).catch(ignoreRefusal)
+  for (const uses of grouped(assumed, groupKindOf).values()) await cluster.apply(assumedDefinition(uses)).catch(ignoreRefusal)
   const outcomes: Outcome[] = []
   for (const operation of operations) outcomes.push(await perform(cluster, operation, outcomes[0]))
   const written = outcomes.flatMap(({ requests }) => requests.map(({ object }) => object))
@@ -88,11 +88,12 @@ function ignoreInvalid(error: unknown): undefined {
   return undefined
 }
 
-const operationOf = async (release: HelmRelease, read: Operation['read']): Promise<Operation> => ({
-  release,
-  read,
-  template: await renderChart(release, read).catch(ignoreInvalid),
-})
+async function operationOf(release: HelmRelease, read: Operation['read']): Promise<Operation> {
+  const output = await helmTemplate(release).catch(ignoreInvalid)
+  if (output === undefined) return { release, read, template: undefined }
+  release.checkSize?.(output)
+  return { release, read, template: await read(release.chart, output).catch(ignoreInvalid) }
+}
 
 /** A name can contain the release's name by chance. It is then also in the output for a release with another name. */
 async function ownNamesOf(releases: readonly HelmRelease[]): Promise<ChartRecording['isOwnName']> {

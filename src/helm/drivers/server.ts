@@ -68,7 +68,7 @@ export async function applySurroundings(cluster: Cluster, objects: readonly Kube
 export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
 
 /** A CRD that accepts any content. `uses` have one group and kind. */
-export function standInDefinition(uses: readonly KindRef[]): KubeObject {
+export function assumedDefinition(uses: readonly KindRef[]): KubeObject {
   const first = uses[0] as KindRef
   const [group, plural] = [groupOf(first), `${first.kind.toLowerCase()}s`]
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
@@ -76,7 +76,7 @@ export function standInDefinition(uses: readonly KindRef[]): KubeObject {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved, a stand-in' } },
+    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved, assumed' } },
     spec: {
       group,
       scope: 'Namespaced',

@@ -12,7 +12,9 @@ export function templateFile(chart: string, template: string): string {
   return existsSync(onDisk) ? onDisk : template
 }
 
-const parse = (chart: string, text: string): Promise<Manifest[]> => readText(text, chart, { origin: `the output of the chart "${chart}"` })
+export const outputOrigin = (chart: string): string => `the output of the chart "${chart}"`
+
+const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
 
 function inChart(chart: string, manifest: Manifest, linesBefore = 0): Manifest {
   return {
@@ -53,8 +55,11 @@ export function createOutputReader(): typeof readOutput {
 }
 
 /** The objects of `helm template`. Throws 'InvalidManifest'. */
-export const renderChart = async (release: HelmRelease, read = readOutput): Promise<Manifest[]> =>
-  read(release.chart, await helmTemplate(release))
+export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
+  const output = await helmTemplate(release)
+  release.checkSize?.(output)
+  return readOutput(release.chart, output)
+}
 
 export const emptyChart = (chart: string): CodedError =>
   new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)

@@ -14,8 +14,21 @@ export interface Sample {
 const objectsMax = 100
 const invalid = (problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot use the sample: ${problem}`)
 
+/** Refuses too many objects before it parses them. */
+export function readSampleObjects(source: ManifestSource, files: Files): Promise<Unstructured[]> {
+  let found = 0
+  const checkRoomFor = (count: number): void => {
+    if (found + count > objectsMax) throw invalid(`expected 1 to ${objectsMax} objects, found ${found + count} or more`)
+  }
+  const add = ({ length }: readonly unknown[]): void => {
+    checkRoomFor(length)
+    found += length
+  }
+  return files.readManifests(source, undefined, { fields: {}, add, checkRoomFor })
+}
+
 export async function readSample(source: ManifestSource, files: Files): Promise<Sample> {
-  const objects = await files.readManifests(source)
+  const objects = await readSampleObjects(source, files)
   if (objects.length === 0 || objects.length > objectsMax) throw invalid(`expected 1 to ${objectsMax} objects, found ${objects.length}`)
   const ids = new Set<string>()
   for (const object of objects) {

@@ -2,6 +2,7 @@
 
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
+import { readSampleObjects } from '../explore/sample.js'
 import { runsInPods } from '../operator/options.js'
 import { operatorContainer } from '../operator/pod-template.js'
 import { invalidOption, type Settings } from '../options.js'
@@ -44,7 +45,7 @@ export async function chooseFrom(project: Project, given: Settings, files: Files
   }
   const needsSample = given.sample === undefined && (given.workload === undefined || given.explore)
   const sample = needsSample ? chooseSample(project, notes) : undefined
-  const objects = sample ?? (await files.readManifests(given.sample ?? []))
+  const objects = sample ?? (await readSampleObjects(given.sample ?? [], files))
   const namespaces = distinct(objects.flatMap(({ metadata }) => metadata.namespace ?? [])).filter(
     (name) => !initialNamespaces.includes(name),
   )

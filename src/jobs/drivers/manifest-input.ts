@@ -5,12 +5,13 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { unreadable } from '../../client/drivers/user-file.js'
+import { skimManifests } from '../../client/manifest-skim.js'
 import type { HelmRelease } from '../../cluster/handle/drivers/helm.js'
-import { partsOf, pathOf, type readPart } from '../../cluster/handle/drivers/manifests.js'
+import { parseAll, partsOf, pathOf, type readPart, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
-import { emptyChart, renderChart } from '../../helm/drivers/templates.js'
-import { type CheckInput, decrypted } from '../../sim/manifests/check.js'
+import { emptyChart, outputOrigin, renderChart } from '../../helm/drivers/templates.js'
+import { type CheckInput, decrypted, ReleaseSize } from '../../sim/manifests/check.js'
 import type { Manifest, ManifestCheckOptions } from '../../sim/manifests/types.js'
 import { ManifestFilter } from './manifest-filter.js'
 
@@ -49,15 +50,18 @@ export async function readInput(
   { read, nameOf, loadRecorder }: Caller,
 ): Promise<CheckInput> {
   checkCharts(source, options, nameOf)
-  const { chart, upgradeTo, kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
+  const { chart, upgradeTo, namespace = 'default', kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
   const filter = new ManifestFilter(options.exclude ?? [], nameOf)
-  const readPlain = async (given: ManifestSource): Promise<Manifest[]> => {
-    const parts: Manifest[][] = []
-    for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, { signal, filter }))
-    return parts.flat()
+  const readPlain = async (given: ManifestSource, event: 'install' | 'upgrade'): Promise<Unparsed[]> => {
+    const counter = new ReleaseSize()
+    const parts: Unparsed[] = []
+    for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, { signal, filter, counter }))
+    counter.checkPodsAndNodes(namespace, event)
+    return parts
   }
-  const plain = await readPlain(source)
-  const next = upgradeTo === undefined ? undefined : await readPlain(upgradeTo)
+  const first = await readPlain(source, 'install')
+  const second = upgradeTo === undefined ? undefined : await readPlain(upgradeTo, 'upgrade')
+  const [plain, next] = [parseAll(first), second && parseAll(second)]
   const remarks = filter.remarks()
   const [nextChart] = chartsIn(upgradeTo ?? [])
   const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)
@@ -111,6 +115,16 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
     ...{ chart, name, namespace, values, set, isUpgrade, signal },
     kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
     installed: decrypted(others).map(({ object }) => object),
+    checkSize(output) {
+      const counter = new ReleaseSize()
+      if (!isUpgrade)
+        counter.add(
+          others.map(({ object }) => object),
+          true,
+        )
+      skimManifests(output, outputOrigin(chart), counter)
+      counter.checkPodsAndNodes(namespace, isUpgrade ? 'upgrade' : 'install')
+    },
     timeoutMs: helmTimeoutMs,
     wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
   }

@@ -22,6 +22,7 @@ import { selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
 export { type CheckInput, decrypted } from './input/gitops.js'
+export { ReleaseSize } from './input/size.js'
 export { checkFailOn } from './rules.js'
 
 export interface ManifestCheck extends ManifestCheckOptions, CheckInput {

@@ -20,6 +20,8 @@ export interface HelmRelease {
   readonly isUpgrade?: boolean
   /** The chart can test for the APIs that the CRDs among these objects add. */
   readonly installed: readonly Unstructured[]
+  /** Receives the output of `helm template` before it is parsed or installed, and throws if that is too large. */
+  readonly checkSize?: (output: string) => void
   readonly timeoutMs: number
   /** For errors: what the time limit is called, and what to pass without helm. */
   readonly wording: { readonly timeout: string; readonly instead: string }
@@ -34,7 +36,7 @@ async function builtInApis(kubeVersion: string): Promise<string> {
   return [...new Set(kinds.flatMap((one) => [apiVersionOf(one), `${apiVersionOf(one)}/${one.kind}`]))].join()
 }
 
-/** The output of `helm template`. Throws 'InvalidManifest', or 'FileUnusable' without helm. */
+/** The output of `helm template`. Throws 'InvalidManifest', or 'FileUnusable' without helm or for too much output. */
 export async function helmTemplate(release: HelmRelease): Promise<string> {
   const apis = release.installed
     .filter(({ kind, spec }) => kind === 'CustomResourceDefinition' && Array.isArray(spec?.versions))
@@ -89,6 +91,8 @@ export async function runHelm(
     if (isNotInstalled('helm', cause))
       throw cannotRender(release, `helm is not on the PATH. Install it, or pass ${wording.instead}`, 'FileUnusable')
     if (signal?.aborted) throw cannotRender(release, 'it was aborted', 'Aborted')
+    if (cause.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER')
+      throw cannotRender(release, `its output is larger than ${outputMiBMax} MiB`, 'FileUnusable')
     if (cause.killed) throw cannotRender(release, `helm did not finish within ${wording.timeout}`)
     if (typeof cause.code !== 'number') throw cannotRender(release, messageOf(cause))
     return { stdout: cause.stdout, error: cause.stderr.trim() || messageOf(cause) }

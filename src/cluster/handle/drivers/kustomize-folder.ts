@@ -11,8 +11,8 @@ import { locatedInSources } from './kustomize-sources.js'
 import { type KustomizeTree, treeOf } from './kustomize-tree.js'
 import { unusedIn } from './manifest-folder.js'
 
-/** Builds `folder`, which has the kustomization `file` or a copy of it. */
-type Build = (file: string, folder: string) => Promise<Manifest[]>
+/** Builds `folder`, which has the tree's kustomization or a copy of it. */
+type Build = (tree: KustomizeTree, folder: string, hasExclusions?: boolean) => Promise<Manifest[]>
 
 interface Built extends KustomizeTree {
   readonly manifests: Manifest[]
@@ -62,13 +62,13 @@ const hasCharts = ({ kustomizations }: KustomizeTree): boolean =>
 async function readTree(tree: KustomizeTree, build: Build, filter: FileFilter | undefined): Promise<Manifest[]> {
   const { file } = tree
   const folder = dirname(file)
-  if (!filter) return locatedInSources(file, await build(file, folder))
-  const manifests = locatedInSources(file, await withoutKsops(tree, filter, (copy) => build(file, copy)))
+  if (!filter) return locatedInSources(file, await build(tree, folder))
   // A base outside the folder stays, because the overlay would be empty without it.
   const excluded = [...tree.resources].filter((resource) => {
     const names = relative(folder, resource).split(sep)
     return names[0] !== '..' && names.some((_, i) => filter.excludes(join(folder, ...names.slice(0, i + 1))))
   })
+  const manifests = locatedInSources(file, await withoutKsops(tree, filter, (copy) => build(tree, copy, excluded.length > 0)))
   return excluded.length === 0 ? manifests : manifests.filter((one) => !excluded.includes(resolve(one.locate([]).file)))
 }
 

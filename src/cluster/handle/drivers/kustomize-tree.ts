@@ -41,6 +41,14 @@ export function treeOf(file: string): KustomizeTree {
   return { file, isComponent: kustomizations.get(root)?.['kind'] === 'Component', kustomizations, uses, resources }
 }
 
+/** The texts whose objects will all be in the output. There are none if a patch, an annotation or a transformer may drop an object. */
+export function keptResources({ file, uses, resources, kustomizations }: KustomizeTree, maxMiB: number): string[] {
+  const files = orNone(() => [file, ...uses].map((path) => ({ path, text: readTextFile(path, { maxMiB, regularOnly: true }) })))
+  const hasTransformers = [...kustomizations.values()].some((fields) => fields['transformers'])
+  const mayDrop = hasTransformers || files.some(({ text }) => text.includes('$patch') || text.includes('local-config'))
+  return mayDrop ? [] : files.filter(({ path }) => resources.has(path)).map(({ text }) => text)
+}
+
 export const kustomizationIn = (folder: string): string | undefined => kustomizationNames.map((name) => join(folder, name)).find(existsSync)
 
 /** The fields of a file's first document. */

@@ -24,9 +24,10 @@ export async function buildKustomization(file: string, maxMiB: number, signal?: 
     try {
       return (await promisify(execFile)(program, [verb, resolve(folder)], options)).stdout
     } catch (cause) {
-      const { killed, stderr = '' } = cause as { killed?: boolean; stderr?: string }
+      const { code, killed, stderr = '' } = cause as { code?: unknown; killed?: boolean; stderr?: string }
       if (isNotInstalled(program, cause)) continue
       if (signal?.aborted) throw failure('Aborted', 'it was aborted', cause)
+      if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') throw failure('InvalidManifest', `its output is larger than ${maxMiB} MiB`, cause)
       const output = stderr.replace(/^# Warning.*\n/gm, '').trim() || messageOf(cause)
       throw failure('InvalidManifest', `${program} ${killed ? `did not finish in ${timeoutMs / 1_000} s` : `failed: ${output}`}`, cause)
     }

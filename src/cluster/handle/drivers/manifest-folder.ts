@@ -22,15 +22,15 @@ export async function manifestFilesIn(folder: string, filter: FileFilter | undef
     filter.skip(folder, 'chart')
     return []
   }
-  const files: string[] = []
+  const files: string[][] = []
   for (const entry of entries) {
     const path = join(folder, entry.name)
     if (!(entry.isDirectory() || /\.(ya?ml|json)$/.test(entry.name)) || filter?.excludes(path)) continue
     if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
     if (filter && entry.name === 'node_modules') filter.skip(path, 'foreign')
-    else files.push(...(entry.isDirectory() ? await manifestFilesIn(path, filter) : [path]))
+    else files.push(entry.isDirectory() ? await manifestFilesIn(path, filter) : [path])
   }
-  return files.sort()
+  return files.flat().sort()
 }
 
 /** The YAML files in a kustomization's folder that are not `used`. A subfolder stands for its files if none is used. */

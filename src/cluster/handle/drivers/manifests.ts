@@ -5,12 +5,14 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../client/drivers/user-file.js'
 import { invalidManifest, manifestNestingMax, objectsOf } from '../../../client/manifest-objects.js'
+import type { ObjectCounter } from '../../../client/manifest-skim.js'
 import type { Manifest, TextOptions } from '../../../client/manifest-text.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
 import { isManifestPath, type ManifestSource, sourceText } from '../options.js'
 import type { FileFilter } from './file-filter.js'
 import { buildKustomization } from './kustomize.js'
+import type { KustomizeTree } from './kustomize-tree.js'
 import { isChartFile, isKustomization, manifestFilesIn } from './manifest-folder.js'
 
 export { type FileFilter, matchesPath, type SkipReason } from './file-filter.js'
@@ -22,14 +24,20 @@ export interface ReadOptions {
   readonly signal?: AbortSignal | undefined
   /** With a filter, what is not a manifest in a folder is skipped. Without one it is an error, as in kubectl. */
   readonly filter?: FileFilter | undefined
+  readonly counter?: ObjectCounter | undefined
 }
 
+/** An input that has been read and skimmed. Parsing is slow, so it starts only when no input has been found to be past a limit. */
+export type Unparsed = () => Manifest[]
+
+export const parseAll = (inputs: readonly Unparsed[]): Manifest[] => inputs.flatMap((parse) => parse())
+
 /** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
-export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
+export async function readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]> {
   const parts = partsOf(source)
-  const read: Manifest[][] = []
-  for (const part of parts) read.push(await readPart(part, { signal }))
-  const objects = read.flat().map(({ object }) => object)
+  const read: Unparsed[] = []
+  for (const part of parts) read.push(await readPart(part, { signal, counter }))
+  const objects = parseAll(read).map(({ object }) => object)
   const path = parts.map(pathOf).findLast((one) => one !== undefined)
   if (objects.length === 0 && path !== undefined)
     process.emitWarning(`"${path}" is empty, or contains no Kubernetes object`, 'TroupeWarning', 'TROUPE_EMPTY_MANIFEST')
@@ -45,75 +53,133 @@ export function pathOf(part: unknown): string | undefined {
   return text !== undefined && isManifestPath(text) ? text : undefined
 }
 
-/** The objects of one part of a source, with their locations. */
-export async function readPart(part: unknown, options: ReadOptions): Promise<Manifest[]> {
+/** Reads one text, path or object of a source. */
+export async function readPart(part: unknown, options: ReadOptions): Promise<Unparsed> {
   const text = sourceText(part)
-  if (text === undefined)
-    return objectsOf(part, 'the manifest').map(({ object }) => ({ object: withApiNames(object), locate: () => ({ file: '<object>' }) }))
-  return isManifestPath(text) ? readPath(text, options) : readText(dedent(text), '<text>', { origin: 'the manifest text' })
+  if (text !== undefined)
+    return isManifestPath(text)
+      ? readPath(text, options)
+      : readText(dedent(text), '<text>', { origin: 'the manifest text' }, options.counter)
+  const objects = objectsOf(part, 'the manifest').map(({ object }) => withApiNames(object))
+  options.counter?.add(objects, true)
+  return () => objects.map((object) => ({ object, locate: () => ({ file: '<object>' }) }))
 }
 
-export async function readPath(given: string, options: ReadOptions): Promise<Manifest[]> {
-  const { filter } = options
+export async function readPath(given: string, options: ReadOptions): Promise<Unparsed> {
+  const { filter, counter } = options
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
     const isFolder = (await stat(path)).isDirectory()
-    if (filter?.excludes(path)) return []
+    if (filter?.excludes(path)) return () => []
     filter?.use(path)
     if (!isFolder) return await readFiles(path, [path], readFile, options)
     const files = await manifestFilesIn(path, filter)
     if (files.length === 0 && !filter?.hasSkippedIn(path)) throw new Error('the folder has no .yaml, .yml or .json manifest')
     if (!filter) return await readFiles(path, files, readFile, options)
-    return await readFiles(path, files, (file) => readOrSkip(file, filter), options).catch((error: unknown) => {
-      if (error instanceof CodedError && files.length > 1) error.message += `\n${filter.hint}`
-      throw error
-    })
+    const reading = readFiles(path, files, (file) => readOrSkip(file, filter, counter), options)
+    return await (files.length > 1 ? withHint(reading, filter.hint) : reading)
   } catch (error) {
     throw error instanceof CodedError ? error : unreadable(given, error)
   }
 }
 
-async function readFiles(path: string, files: readonly string[], read: typeof readFile, options: ReadOptions): Promise<Manifest[]> {
-  const built = await buildAll(path, files.filter(isKustomization), options)
-  const parts: Manifest[][] = []
-  for (const file of files) parts.push(built.get(resolve(file)) ?? (await read(file)))
-  return parts.flat()
-}
-
-async function readFile(file: string): Promise<Manifest[]> {
-  if (isChartFile(file)) throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
-  return readText(readTextFile(file, fileOptions), file, { isSaved: true })
-}
-
-async function readOrSkip(file: string, filter: FileFilter): Promise<Manifest[]> {
-  const { isForeignFile, isToolConfiguration } = await import('../../../client/foreign-files.js')
-  const text = readTextFile(file, fileOptions)
-  try {
-    const manifests = await readText(text, file, { isSaved: true })
-    if (manifests.length === 0 || !manifests.every(({ object }) => isToolConfiguration(object))) return manifests
-  } catch (error) {
-    if (!isForeignFile(basename(file), text)) throw error
+/** Adds a line to the errors of reading and of parsing. */
+async function withHint(reading: Promise<Unparsed>, hint: string): Promise<Unparsed> {
+  const rethrow = (error: unknown): never => {
+    if (error instanceof CodedError) error.message += `\n${hint}`
+    throw error
   }
-  filter.skip(file, 'foreign')
-  return []
+  const parse = await reading.catch(rethrow)
+  return () => {
+    try {
+      return parse()
+    } catch (error) {
+      return rethrow(error)
+    }
+  }
 }
 
-async function buildAll(path: string, files: readonly string[], { signal, filter }: ReadOptions): Promise<Map<string, Manifest[]>> {
+async function readFiles(path: string, files: readonly string[], read: typeof readFile, options: ReadOptions): Promise<Unparsed> {
+  const built = await buildAll(path, files.filter(isKustomization), options)
+  const parts: Unparsed[] = []
+  for (const file of files) {
+    const manifests = built.get(resolve(file))
+    parts.push(manifests ? () => manifests : await read(file, options.counter))
+  }
+  return () => parseAll(parts)
+}
+
+async function readFile(file: string, counter: ObjectCounter | undefined): Promise<Unparsed> {
+  if (isChartFile(file)) throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
+  return readText(readTextFile(file, fileOptions), file, { isSaved: true }, counter)
+}
+
+async function readOrSkip(file: string, filter: FileFilter, counter: ObjectCounter | undefined): Promise<Unparsed> {
+  const { isForeignFile, isForeignText, isToolConfiguration } = await parsers()
+  const text = readTextFile(file, fileOptions)
+  const skip = (): Manifest[] => {
+    filter.skip(file, 'foreign')
+    return []
+  }
+  const parse = await readText(text, file, { isSaved: true }, counter).catch((error: unknown) => {
+    if (!isForeignText(basename(file), text)) throw error
+    return skip
+  })
+  return () => {
+    try {
+      const manifests = parse()
+      if (manifests.length === 0 || !manifests.every(({ object }) => isToolConfiguration(object))) return manifests
+    } catch (error) {
+      if (!isForeignFile(basename(file), text)) throw error
+    }
+    return skip()
+  }
+}
+
+async function buildAll(
+  path: string,
+  files: readonly string[],
+  { signal, filter, counter }: ReadOptions,
+): Promise<Map<string, Manifest[]>> {
   if (files.length === 0) return new Map()
   const { readKustomizations } = await import('./kustomize-folder.js')
-  const build = async (file: string, folder: string): Promise<Manifest[]> =>
-    readText(await buildKustomization(file, manifestMiBMax, signal, folder), file, { origin: `the output of "${file}"`, isSaved: true })
+  const { keptResources } = await import('./kustomize-tree.js')
+  const { checkRoomForTexts } = await import('../../../client/manifest-skim.js')
+  const build = async (tree: KustomizeTree, folder: string, hasExclusions = false): Promise<Manifest[]> => {
+    const { file } = tree
+    // kustomize is slow on thousands of objects, so they are also counted before it runs.
+    if (counter && !hasExclusions) checkRoomForTexts(keptResources(tree, manifestMiBMax), counter)
+    const output = await buildKustomization(file, manifestMiBMax, signal, folder)
+    // Only the parsed objects show which of them are excluded.
+    if (hasExclusions) counter?.add([], false)
+    const parse = await readText(output, file, { origin: `the output of "${file}"`, isSaved: true }, hasExclusions ? undefined : counter)
+    return parse()
+  }
   return readKustomizations(path, files, build, filter)
 }
 
-export async function readText(text: string, file: string, options: TextOptions): Promise<Manifest[]> {
-  const { parseManifestText } = await import('../../../client/manifest-text.js')
-  return parseManifestText(text, file, options).map((one) => ({ ...one, object: withApiNames(one.object) }))
+export async function readText(text: string, file: string, options: TextOptions, counter?: ObjectCounter): Promise<Unparsed> {
+  const { parseManifestText, skimManifests } = await parsers()
+  skimManifests(text, options.origin ?? `"${file}"`, counter)
+  return () => parseManifestText(text, file, options).map((one) => ({ ...one, object: withApiNames(one.object) }))
 }
+
+/** Many clusters read no YAML, so these load on demand. */
+async function loadParsers() {
+  const { parseManifestText } = await import('../../../client/manifest-text.js')
+  const { skimManifests } = await import('../../../client/manifest-skim.js')
+  const { isForeignFile, isForeignText, isToolConfiguration } = await import('../../../client/foreign-files.js')
+  return { parseManifestText, skimManifests, isForeignFile, isForeignText, isToolConfiguration }
+}
+
+/** An import() for each of many files would take longer than skimming them. */
+let loading: ReturnType<typeof loadParsers> | undefined
+const parsers = (): ReturnType<typeof loadParsers> => (loading ??= loadParsers())
 
 /** In an indented template literal, `---` would not separate documents. */
 function dedent(text: string): string {
+  if (/^\S/m.test(text)) return text
   const indent = (text.match(/^ *(?=\S)/gm) ?? ['']).reduce((least, one) => (one.length < least.length ? one : least))
   return indent === '' ? text : text.replace(new RegExp(`^ {1,${indent.length}}`, 'gm'), '')
 }

@@ -1,23 +1,9 @@
-/** Builds the spec of a rehearsal from the user's manifests. */
+/** Turns the user's manifests into the spec of a rehearsal, which is one simulated run: its nodes, its releases and its steps. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { CodedError } from '../../../base/errors.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
-import {
-  annotationOf,
-  containersIn,
-  isBatch,
-  isKind,
-  isManifestOf,
-  isWorkload,
-  itemsOf,
-  numberAt,
-  podMetadataOf,
-  podSpecOf,
-  replicasOf,
-  scales,
-  valueAt,
-} from '../objects.js'
-import { type RehearsalSpec, type Sighting, sizeLimits } from '../rehearsal-spec.js'
+import { annotationOf, containersIn, isKind, isManifestOf, isWorkload, itemsOf, numberAt, podMetadataOf, podSpecOf } from '../objects.js'
+import type { RehearsalSpec, Sighting } from '../rehearsal-spec.js'
 import { allSteps } from '../steps.js'
 import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
@@ -26,15 +12,19 @@ import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
 import type { CheckInput } from './gitops.js'
 import { ownNode } from './own-nodes.js'
 import { objectsOf } from './plan.js'
-import { completeReleases, planReleases } from './releases.js'
+import { completeReleases, type Plans, planReleases } from './releases.js'
+import { checkSize, podCounter, podsIn } from './size.js'
 
 export interface Prepared {
-  /** With every step. */
+  /** The spec of a run that has every step. */
   readonly spec: RehearsalSpec
   /** What exists after the upgrade, or else after the installation, with the hooks that ran. */
   readonly after: readonly Entry[]
+  /** Finds the file and line of what a run reported. */
   readonly locate: (sighting: Sighting) => SourceLocation
+  /** The number of pods in the larger of the two releases. */
   readonly pods: number
+  /** The report's `Assumed` lines. */
   readonly assumed: readonly string[]
 }
 
@@ -58,19 +48,15 @@ export function prepare({ manifests, upgradeTo, recording }: CheckInput, options
   const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
   const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))
   const podsOf = podCounter(everything, own.length || 3)
-  const pods = Math.max(
-    ...[before, after].map((all) =>
-      objectsOf(all)
-        .filter(isWorkload)
-        .reduce((sum, one) => sum + podsOf(one), 0),
-    ),
-  )
+  const pods = Math.max(podsIn(objectsOf(before), podsOf), podsIn(objectsOf(after), podsOf))
   checkSize('pods', pods)
   const nodes = own.length > 0 ? own : assumedNodes(everything, podsOf, pods, assumed)
   checkSize('nodes', nodes.length)
   if (own.length > 0) assumed.add('No node is added, and the nodes run no pods but those of the input')
   const exported = after.filter(({ manifest }) => isWorkload(manifest.object) && isExported(manifest.object))
-  const served = after.some(({ manifest }) => isKind(manifest.object, 'Service') && isExported(manifest.object)) ? [] : exported
+  // An export without any Service has probably left them out, as `kubectl get deploy -o yaml` does.
+  const exportsServices = after.some(({ manifest }) => isKind(manifest.object, 'Service') && isExported(manifest.object))
+  const served = exportsServices ? [] : exported
   if (served.length > 0) assumed.add('Each exported workload is behind a Service')
   if (everything.some(({ kind }) => kind === 'HorizontalPodAutoscaler')) assumed.add('Pods are idle, so autoscalers tend to their minimum')
   const spec: RehearsalSpec = {
@@ -85,40 +71,23 @@ export function prepare({ manifests, upgradeTo, recording }: CheckInput, options
     longestWaitMs: 1_000 * Math.max(0, ...everything.map(waitSecondsOf)),
     steps: allSteps(objectsOf(after), nodes, next !== undefined),
   }
-  const locate: Prepared['locate'] = ({ object: { kind, ...metadata }, field, isOld }) => {
-    const ofChart = [!isOld && recording?.upgrade, recording?.install].flatMap((one) => (one ? one.rendered : []))
-    const isIt = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
-    const manifest = ofChart.find(isIt) ?? (isOld ? before : [...after, ...before]).find(isIt)?.manifest
-    return manifest?.locate(field) ?? { file: 'the cluster' }
-  }
-  return { spec, after, locate, pods, assumed: assumed.lines() }
+  return { spec, after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.lines() }
+}
+
+/** Looks in the upgrade first, unless the sighting is about the first release. */
+function locate({ object: { kind, ...metadata }, field, isOld }: Sighting, { recording, before, after, namespace }: Plans): SourceLocation {
+  const recordings = isOld ? [recording?.install] : [recording?.upgrade, recording?.install]
+  const entries = isOld ? before : [...after, ...before]
+  const matches = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
+  const manifest = recordings.flatMap((one) => one?.rendered ?? []).find(matches) ?? entries.find(matches)?.manifest
+  return manifest?.locate(field) ?? { file: 'the cluster' }
 }
 
 function refuse(problem: string): never {
   throw new CodedError('InvalidManifest', `Cannot check the manifests: ${problem}`)
 }
 
-function checkSize(what: keyof typeof sizeLimits, size: number): void {
-  if (size > sizeLimits[what]) refuse(`they have ${size} ${what}, and the limit is ${sizeLimits[what]}. Check a part of them at a time`)
-}
-
-function podCounter(objects: readonly KubeObject[], nodes: number): (workload: KubeObject) => number {
-  const autoscalers = objects.filter(({ kind }) => kind === 'HorizontalPodAutoscaler')
-  return (workload) => {
-    if (isKind(workload, 'apps/DaemonSet')) return nodes
-    const job = valueAt(workload, 'spec', 'jobTemplate') ?? workload
-    if (isBatch(workload)) return numberAt(job, 'spec', 'completions') ?? numberAt(job, 'spec', 'parallelism') ?? 1
-    return Math.max(
-      replicasOf(workload),
-      numberAt(
-        autoscalers.find((one) => scales(one, workload)),
-        'spec',
-        'minReplicas',
-      ) ?? 0,
-    )
-  }
-}
-
+/** Whether the user's last `kubectl apply` set `replicas`. An export always has the field, even if an autoscaler set it. */
 function appliesReplicas(exported: KubeObject): boolean {
   try {
     const applied: unknown = JSON.parse(annotationOf(exported, 'kubectl.kubernetes.io/last-applied-configuration'))
@@ -128,7 +97,7 @@ function appliesReplicas(exported: KubeObject): boolean {
   }
 }
 
-/** An upper bound of the time for which the object can show no change, and still be on its way. */
+/** The longest time for which a healthy workload or autoscaler can show no progress: the sum of its probe delays, sleeps and windows. */
 function waitSecondsOf(object: KubeObject): number {
   if (!isWorkload(object)) return numberAt(object, 'spec', 'behavior', 'scaleDown', 'stabilizationWindowSeconds') ?? 0
   const spec = podSpecOf(object)

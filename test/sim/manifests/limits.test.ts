@@ -1,0 +1,106 @@
+/** Inputs past a limit on a count. Each also has an error that parsing or building would find, so a refusal for its size came first. */
+import { join } from 'node:path'
+import t from 'tap'
+import { toYaml } from '../../../src/api/codec/yaml-text.js'
+import { parsePlanText } from '../../../src/chaos/plan/parse-plan.js'
+import { readConfig } from '../../../src/cli/config.js'
+import { readDocument } from '../../../src/client/drivers/user-file.js'
+import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
+import { checkManifests } from '../../../src/entry/sim.js'
+import { readSample } from '../../../src/hunt/explore/sample.js'
+import { readWorkload } from '../../../src/hunt/workload.js'
+import { readInput } from './read-input.js'
+import { needs } from './samples.js'
+
+const broken = `# \x00${' '.repeat(70_000)}\n`
+const reachedParser = { message: /control characters/ }
+const many = (count: number, make) => Array.from({ length: count }, (_, i) => make(`n${i}`))
+const objects = (count: number, kind = 'ConfigMap', metadata = {}) =>
+  many(count, (name) => ({ apiVersion: 'v1', kind, metadata: { name, ...metadata } }))
+const documents = (all: object[]) => all.map((one) => `---\n${toYaml(one)}`).join('')
+const list = (items: object[]) => ({ apiVersion: 'v1', items, kind: 'List' })
+const web = (replicas: number, metadata = {}) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web', ...metadata },
+  spec: { replicas },
+})
+const check = (source, options?) => checkManifests([`${broken}a: b\n`, source], options)
+
+t.test('5,000 objects reach the parser, and 5,001 do not', async (t) => {
+  for (const [shape, write] of Object.entries({
+    documents,
+    'a byte order mark, CRLF and empty documents': (all) =>
+      `\ufeff${documents(all).replaceAll('---', '---\n--- # a').replaceAll('\n', '\r\n')}`,
+    'a YAML List': (all) => toYaml(list(all)),
+    'nested JSON Lists': (all) => JSON.stringify(list([list(all)]), null, 2),
+    'JSON objects in a row': (all) => all.map((one) => JSON.stringify(one)).join('\n'),
+    'a typed list': (all) => toYaml({ ...list(all.map(({ metadata }) => ({ metadata }))), kind: 'ConfigMapList' }),
+    'a folder': (all) => t.testdir({ 'a.yaml': documents(all.slice(0, 9)), 'b.yaml': documents(all.slice(9)) }),
+    'text and objects': (all) => [documents(all.slice(0, 9)), all.slice(9)],
+  })) {
+    await t.rejects(check(write(objects(5_000))), reachedParser, shape)
+    await t.rejects(check(write(objects(5_001))), { code: 'InvalidManifest', message: /5001 objects, and the limit is 5000/ }, shape)
+  }
+  await t.rejects(check(objects(5_000), { upgradeTo: documents(objects(5_000)) }), reachedParser)
+  await t.rejects(check([], { upgradeTo: documents(objects(5_001)) }), /5001 objects/)
+})
+
+t.test('what only resembles an object is not counted', async (t) => {
+  const [all, [one]] = [objects(5_001), objects(1)]
+  for (const source of [
+    toYaml({ ...one, data: { a: documents(all), b: JSON.stringify(list(all)) } }),
+    toYaml({ ...one, kind: 'Bundle', items: all }),
+    t.testdir({
+      'catalog.yaml': documents(all.map((object) => ({ ...object, apiVersion: 'backstage.io/v1alpha1' }))),
+      'data.json': JSON.stringify({ items: all }),
+      'values.yaml': '['.repeat(300),
+    }),
+  ])
+    await t.rejects(check(source), reachedParser)
+})
+
+t.test('pods and nodes are counted as the check would run them', async (t) => {
+  await t.rejects(check(documents([web(500), ...objects(501, 'Pod')])), /1001 pods, and the limit is 1000/)
+  await t.rejects(check(documents(objects(101, 'Node'))), /101 nodes, and the limit is 100/)
+  const owned = { uid: 'a', labels: { 'pod-template-hash': 'x' }, ownerReferences: [{ kind: 'ReplicaSet', name: 'web-x' }] }
+  for (const [what, text] of Object.entries({
+    'owned pods': documents([...objects(1_000, 'Pod', owned), web(1_000)]),
+    'a later definition': documents([web(2_000), web(1, { namespace: 'default' })]),
+    'a merge key': `${documents([web(2_000)])}  <<: {replicas: 1}\n`,
+    'hooks that do not run': documents(objects(1_001, 'Pod', { annotations: { 'helm.sh/hook': 'test' } })),
+    'repeated nodes': documents([...objects(100, 'Node'), ...objects(100, 'Node')]),
+  }))
+    await t.rejects(check(text), reachedParser, what)
+})
+
+t.test('a kustomization is refused before it is built, unless it may drop objects', needs('kubectl'), async (t) => {
+  const files = { 'a.yaml': documents(objects(5_001)), 'drop.yaml': '$patch: delete' }
+  const folder = (more = '') => t.testdir({ ...files, 'kustomization.yaml': `resources: [missing.yaml, a.yaml]\n${more}` })
+  await t.rejects(check(folder()), /5001 objects/)
+  await t.rejects(check(folder('patches: [path: drop.yaml]')), /missing.yaml/)
+  await t.rejects(check(folder(), { exclude: ['a.yaml'] }), /missing.yaml/)
+})
+
+t.test('a chart is refused before Helm installs it', needs('helm'), async (t) => {
+  const chart = t.testdir({ 'Chart.yaml': 'apiVersion: v2\nname: a\nversion: 1.0.0', templates: { 'a.yaml': documents(objects(5_001)) } })
+  // readInput() has Helm install the chart, and does not count the parsed objects.
+  await t.rejects(readInput([], { chart }), /5001 objects/)
+})
+
+t.test('samples, workloads, plans and configuration files', async (t) => {
+  const file = (value: unknown) => join(t.testdir({ 'a.yaml': broken + toYaml(value) }), 'a.yaml')
+  const names = (count: number) => many(count, String)
+  const plan = async (value: unknown) => parsePlanText(broken + toYaml(value))
+  for (const [max, message, read] of [
+    [100, /1 to 100 objects/, (n) => readSample(file(objects(n)), { readManifests })],
+    [1_000, /1 to 1000 steps/, (n) => readWorkload(file(names(n)), { readDocument })],
+    [1_000, /1 to 1000 steps/, (n) => readWorkload(file({ steps: names(n) }), { readDocument })],
+    [8, /at most 8/, (n) => plan({ clients: names(n) })],
+    [1_000, /more than 1000 nodes/, (n) => plan({ spec: { entry: 'all', templates: [{ name: 'all', children: names(n - 1) }] } })],
+    [2_000, /more than 2000 nodes/, (n) => readConfig(file({ nodes: names(n) }), {})],
+  ]) {
+    await t.rejects(read(max), reachedParser)
+    await t.rejects(read(max + 1), { message })
+  }
+})
