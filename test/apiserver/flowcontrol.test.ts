@@ -57,7 +57,11 @@ t.test('requests match the expected FlowSchema and flow', async (t) => {
   const cases: [string, string[], string, string, string][] = [
     ['admin', ['system:masters'], 'GET', '/api/v1/nodes', 'exempt '],
     ['jane', [], 'GET', '/healthz', 'probes '],
-    ['jane', [], 'GET', '/healthz/ping', 'global-default jane'],
+    ['jane', [], 'GET', '/healthz/ping', 'probes '],
+    ['jane', [], 'GET', '/healthz%2Fping', 'probes '],
+    ['jane', [], 'GET', '/healthzx', 'global-default jane'],
+    ['system:serviceaccount:kube-system:x:y', [], 'GET', '/api/v1/pods', 'kube-system-service-accounts '],
+    ['system:serviceaccount:kube-systems:x', [], 'GET', '/api/v1/pods', 'global-default system:serviceaccount:kube-systems:x'],
     ['system:kube-scheduler', [], 'GET', lease, 'system-leader-election system:kube-scheduler'],
     ['system:kube-scheduler', [], 'GET', '/api/v1/namespaces/a/pods', 'kube-scheduler a'],
     ['system:serviceaccount:kube-system:x', kubeSystem, 'GET', lease, 'workload-leader-election system:serviceaccount:kube-system:x'],

@@ -1,6 +1,6 @@
 /** Matches requests to FlowSchemas (apiserver/pkg/util/flowcontrol/rule.go). */
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.js'
-import { splitServiceAccount } from '../authn/user.js'
+import { serviceAccountUserName } from '../authn/user.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 
@@ -37,9 +37,10 @@ function subjectMatches(subject: Subject, { name, groups }: User): boolean {
     case 'Group':
       return subject.group?.name === '*' || groups.includes(subject.group?.name ?? '')
     case 'ServiceAccount': {
-      const account = splitServiceAccount(name)
-      const wanted = subject.serviceAccount
-      return account !== undefined && wanted?.namespace === account.namespace && (wanted.name === '*' || wanted.name === account.name)
+      const account = subject.serviceAccount
+      if (!account) return false
+      if (account.name === '*') return name.startsWith(serviceAccountUserName(account.namespace, ''))
+      return name === serviceAccountUserName(account.namespace, account.name)
     }
     default:
       return false
@@ -59,6 +60,11 @@ function ruleMatches({ resourceRules = [], nonResourceRules = [] }: Rule, info: 
   })
 }
 
-function pathMatches(url: string, path: string): boolean {
-  return url === '*' || url === path || (url.endsWith('/*') && path.startsWith(url.slice(0, -1)))
+/** Unlike in RBAC, `/readyz` also covers `/readyz/ping`. `/readyz/*` covers only the subpaths. */
+function pathMatches(url: string, encodedPath: string): boolean {
+  // The router has refused invalid escapes after the first slash.
+  const path = encodedPath.startsWith('/') ? decodeURIComponent(encodedPath) : encodedPath
+  if (url === '*' || url === path) return true
+  const parent = url.endsWith('*') ? url.slice(0, -1) : url
+  return path.startsWith(parent.endsWith('/') ? parent : `${parent}/`)
 }
