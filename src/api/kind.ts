@@ -3,6 +3,7 @@
  * tables. The Strategy, written by hand under kinds/, adds the behaviour that a schema cannot express.
  */
 
+import type { VerifySignature } from '../pki/verify/signature.js'
 import type { CustomVersions } from './custom/versions.js'
 import type { Gates } from './gates/history.js'
 import type { KubeObject } from './meta/object.js'
@@ -88,12 +89,6 @@ export interface WriteAuthorizer {
     readonly name: string
   }) => string | undefined
 }
-
-/**
- * Verifies a signature. `publicKey` is a DER SubjectPublicKeyInfo and `algorithm` is an OID such as `1.2.840.10045.4.3.2`. Returns false
- * for an unknown algorithm or key type.
- */
-export type VerifySignature = (publicKey: Uint8Array, algorithm: string, data: Uint8Array, signature: Uint8Array) => boolean
 
 /**
  * The per-kind behaviour of create, update and delete, like upstream's RESTCreateStrategy and RESTUpdateStrategy. `T` is the kind's type.

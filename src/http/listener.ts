@@ -9,6 +9,8 @@ export interface ClientCertificate {
   readonly commonName: string
   /** Subject O, in order. */
   readonly organizations: readonly string[]
+  /** The subject's Kubernetes uid attributes. A valid user has at most one. */
+  readonly uids: readonly string[]
   /** The SHA-256 of the DER in lower-case hex, used as the credential ID. */
   readonly fingerprint: string
   /** Milliseconds since the epoch. */

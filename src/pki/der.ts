@@ -1,75 +1,30 @@
-/** Reads and writes the subset of DER (X.690) that certificates use. */
+/** Writes the subset of DER (X.690) that certificates use. parse/der-reader.ts reads it. */
 import { bytesOfBase64, joinBytes, toBase64 } from '../base/bytes.js'
 
-/** The position of an element: `start` is the offset of its tag, and its content runs from `from` up to `to`. */
-export interface DerElement {
-  readonly tag: number
-  readonly start: number
-  readonly from: number
-  readonly to: number
-}
+export const derTags = {
+  boolean: 0x01,
+  integer: 0x02,
+  bitString: 0x03,
+  octetString: 0x04,
+  oid: 0x06,
+  utf8String: 0x0c,
+  numericString: 0x12,
+  printableString: 0x13,
+  t61String: 0x14,
+  ia5String: 0x16,
+  utcTime: 0x17,
+  generalizedTime: 0x18,
+  bmpString: 0x1e,
+  sequence: 0x30,
+  set: 0x31,
+} as const
 
-export const derTags = { integer: 0x02, bitString: 0x03, octetString: 0x04, oid: 0x06, sequence: 0x30, set: 0x31 } as const
+/** The forms of GeneralName (RFC 5280 §4.2.1.6) that Go reads. */
+export const nameTags = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const
 
-/** Thrown for malformed DER. */
+/** Thrown for a malformed certificate, request or key. */
 export class DerError extends Error {
   override readonly name = 'DerError'
-}
-
-const malformed = (): DerError => new DerError('asn1: syntax error: data truncated')
-
-/** Parses the element at offset `at`, which must not extend past `end`. Throws DerError. */
-export function derElement(bytes: Uint8Array, at = 0, end = bytes.length): DerElement {
-  const [tag, first] = [bytes[at], bytes[at + 1]]
-  if (tag === undefined || first === undefined) throw malformed()
-  let from = at + 2
-  let length = first
-  if (first >= 0x80) {
-    const count = first & 0x7f
-    if (count === 0 || count > 4) throw malformed()
-    length = 0
-    for (const byte of bytes.subarray(from, from + count)) length = length * 256 + byte
-    from += count
-  }
-  if (from + length > end) throw malformed()
-  return { tag, start: at, from, to: from + length }
-}
-
-/** Parses the children of a constructed element. Throws DerError if `tag` is given and does not match. */
-export function derChildren(bytes: Uint8Array, parent: DerElement | undefined, tag?: number): DerElement[] {
-  if (!parent || (tag !== undefined && parent.tag !== tag)) throw malformed()
-  const children: DerElement[] = []
-  for (let at = parent.from; at < parent.to; ) {
-    const element = derElement(bytes, at, parent.to)
-    children.push(element)
-    at = element.to
-  }
-  return children
-}
-
-/** Returns an element's bytes, including its tag and length. */
-export function derWhole(bytes: Uint8Array, { start, to }: DerElement): Uint8Array {
-  return bytes.subarray(start, to)
-}
-
-export function derContent(bytes: Uint8Array, { from, to }: DerElement): Uint8Array {
-  return bytes.subarray(from, to)
-}
-
-/** Reads an object identifier in dotted form, such as `2.5.4.3`. Throws DerError for any other element. */
-export function readOid(bytes: Uint8Array, element: DerElement | undefined): string {
-  if (element?.tag !== derTags.oid) throw malformed()
-  const numbers: number[] = []
-  let value = 0
-  for (const byte of derContent(bytes, element)) {
-    value = value * 128 + (byte & 127)
-    if (byte & 128) continue
-    numbers.push(value)
-    value = 0
-  }
-  const [first = 0, ...rest] = numbers
-  const arc = Math.min(2, Math.floor(first / 40))
-  return [arc, first - 40 * arc, ...rest].join('.')
 }
 
 /** Encodes an element as tag, definite length and content. */
@@ -86,7 +41,7 @@ export function derValue(tag: number, ...parts: readonly Uint8Array[]): Uint8Arr
 
 export const derSequence = (...parts: readonly Uint8Array[]): Uint8Array => derValue(derTags.sequence, ...parts)
 export const derExplicit = (tag: number, value: Uint8Array): Uint8Array => derValue(0xa0 | tag, value)
-export const derBoolean = (value: boolean): Uint8Array => derValue(0x01, Uint8Array.of(value ? 255 : 0))
+export const derBoolean = (value: boolean): Uint8Array => derValue(derTags.boolean, Uint8Array.of(value ? 255 : 0))
 export const derOctets = (value: Uint8Array): Uint8Array => derValue(derTags.octetString, value)
 /** `unused` is the number of padding bits in the last byte. */
 export const derBits = (value: Uint8Array, unused = 0): Uint8Array => derValue(derTags.bitString, Uint8Array.of(unused), value)
@@ -113,15 +68,9 @@ export function derInteger(bytes: Uint8Array): Uint8Array {
 export function derTime(ms: number): Uint8Array {
   const text = new Date(ms).toISOString().replace(/[-:T]|\.\d+/g, '')
   const encode = (what: string) => new TextEncoder().encode(what)
-  return Number(text.slice(0, 4)) < 2050 ? derValue(0x17, encode(text.slice(2))) : derValue(0x18, encode(text))
-}
-
-/** Reads a UTCTime or GeneralizedTime as milliseconds since the epoch. Throws DerError for any other element. */
-export function readTime(bytes: Uint8Array, element: DerElement | undefined): number {
-  if (element?.tag !== 0x17 && element?.tag !== 0x18) throw malformed()
-  const text = new TextDecoder().decode(derContent(bytes, element))
-  const whole = element.tag === 0x18 ? text : `${Number(text.slice(0, 2)) < 50 ? '20' : '19'}${text}`
-  return Date.parse(whole.replace(/^(....)(..)(..)(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'))
+  return Number(text.slice(0, 4)) < 2050
+    ? derValue(derTags.utcTime, encode(text.slice(2)))
+    : derValue(derTags.generalizedTime, encode(text))
 }
 
 /** Returns the DER bytes of the first PEM block with this label, if there is one. */

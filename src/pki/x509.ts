@@ -3,7 +3,22 @@
  * CPU to load and use, a third of the cluster's startup budget, while this takes 5 ms. The tests check the output against that library and
  * openssl.
  */
-import { derBits, derBoolean, derExplicit, derInteger, derOctets, derOid, derSequence, derTime, derValue, pemOfDer } from './der.js'
+
+import { joinBytes } from '../base/bytes.js'
+import {
+  derBits,
+  derBoolean,
+  derExplicit,
+  derInteger,
+  derOctets,
+  derOid,
+  derSequence,
+  derTime,
+  derValue,
+  nameTags,
+  pemOfDer,
+} from './der.js'
+import type { GeneralNames } from './parse/general-names.js'
 
 /** The contents of a certificate. */
 export interface CertificateTemplate {
@@ -49,16 +64,28 @@ export function writeCertificate(template: CertificateTemplate, crypto: Certific
   return pemOfDer(derSequence(tbs, algorithm, derBits(crypto.sign(tbs))), 'CERTIFICATE')
 }
 
-/** The value of a subjectAltName extension with only these DNS names. */
-export const dnsAlternativeNames = (names: readonly string[]): Uint8Array =>
-  derSequence(...names.map((dns) => derValue(0x82, bytesOf(dns))))
+/** The value of a subjectAltName extension. */
+export function writeAlternativeNames({
+  dnsNames = [],
+  emailAddresses = [],
+  ipAddresses = [],
+  uris = [],
+}: Partial<GeneralNames>): Uint8Array {
+  const names = [
+    ...dnsNames.map((name) => derValue(nameTags.dns, bytesOf(name))),
+    ...emailAddresses.map((address) => derValue(nameTags.email, bytesOf(address))),
+    ...ipAddresses.map((ip) => derValue(nameTags.ip, ip)),
+    ...uris.map((uri) => derValue(nameTags.uri, bytesOf(uri))),
+  ]
+  return derSequence(joinBytes(names))
+}
 
 /** A PKCS #10 request (RFC 2986) in PEM. `sign` uses the subject's key. */
 export function writeCertificateRequest(
   { subject, publicKey, dnsNames = [] }: Pick<CertificateTemplate, 'subject' | 'publicKey' | 'dnsNames'>,
   sign: CertificateCrypto['sign'],
 ): string {
-  const wanted = derSequence(extension('2.5.29.17', false, dnsAlternativeNames(dnsNames)))
+  const wanted = derSequence(extension('2.5.29.17', false, writeAlternativeNames({ dnsNames })))
   const attributes = dnsNames.length > 0 ? [derSequence(derOid('1.2.840.113549.1.9.14'), derValue(0x31, wanted))] : [] // extensionRequest
   const info = derSequence(derInteger(Uint8Array.of(0)), name(subject), publicKey, derValue(0xa0, ...attributes))
   return pemOfDer(derSequence(info, ecdsaWithSha256(), derBits(sign(info))), 'CERTIFICATE REQUEST')
@@ -71,7 +98,7 @@ function extensions(
   const ca = usage === 'ca'
   // RFC 5280 §4.2.1.2, method (1): the SHA-1 of the public key bits, which are the last 65 bytes of the SubjectPublicKeyInfo.
   const keyId = (key: Uint8Array): Uint8Array => sha1(key.subarray(-65))
-  const names = [...dnsNames.map((dns) => derValue(0x82, bytesOf(dns))), ...ipAddresses.map((ip) => derValue(0x87, ipBytes(ip)))]
+  const names = writeAlternativeNames({ dnsNames, ipAddresses: ipAddresses.map(ipBytes) })
   return [
     extension('2.5.29.19', true, ca ? derSequence(derBoolean(true)) : derSequence()), // basicConstraints
     // keyUsage bits: digitalSignature(0), keyCertSign(5), cRLSign(6)
@@ -79,7 +106,7 @@ function extensions(
     extension('2.5.29.14', false, derOctets(keyId(publicKey))), // subjectKeyIdentifier
     ...(ca ? [] : [extension('2.5.29.35', false, derSequence(derValue(0x80, keyId(issuerPublicKey))))]), // authorityKeyIdentifier
     ...(ca ? [] : [extension('2.5.29.37', false, derSequence(derOid(usage === 'server' ? '1.3.6.1.5.5.7.3.1' : '1.3.6.1.5.5.7.3.2')))]), // extKeyUsage
-    ...(names.length ? [extension('2.5.29.17', false, derSequence(...names))] : []), // subjectAltName
+    ...(dnsNames.length + ipAddresses.length > 0 ? [extension('2.5.29.17', false, names)] : []), // subjectAltName
   ]
 }
 
@@ -96,10 +123,15 @@ function name({ commonName, organizations = [] }: Subject): Uint8Array {
 
 export function ipBytes(ip: string): Uint8Array {
   if (!ip.includes(':')) return Uint8Array.from(ip.split('.').map(Number))
-  const [head = '', tail] = ip.split('::')
-  const groups = (text: string) => (text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16)))
-  const left = groups(head)
-  const right = tail === undefined ? [] : groups(tail)
-  const all = [...left, ...new Array(8 - left.length - right.length).fill(0), ...right]
-  return Uint8Array.from(all.flatMap((group) => [group >> 8, group & 255]))
+  const [head = '', tail = ''] = ip.split('::')
+  const bytesOfGroups = (text: string): number[] => text.split(':').filter(Boolean).flatMap(bytesOfGroup)
+  const [left, right] = [bytesOfGroups(head), bytesOfGroups(tail)]
+  return Uint8Array.of(...left, ...new Uint8Array(16 - left.length - right.length), ...right)
+}
+
+/** The last group of an IPv6 address may be an IPv4 address. */
+function bytesOfGroup(group: string): number[] {
+  if (/^[\d.]+\.\d+$/.test(group)) return [...ipBytes(group)]
+  const value = Number.parseInt(group, 16)
+  return [value >> 8, value & 255]
 }

@@ -239,7 +239,7 @@ t.test('only an allowed front proxy can set the user by headers', async (t) => {
   const userFor = (certificate: Parameters<typeof userOfFrontProxy>[0]['certificate']) =>
     userOfFrontProxy({ certificate, headers: { 'x-remote-user': 'x' }, values: () => [] }, { ...settings, allowedNames: [] })
   t.match(
-    userFor({ commonName: 'any', organizations: [], fingerprint: '', expiresAt: 0, signedFor: 'both' }),
+    userFor({ commonName: 'any', organizations: [], uids: [], fingerprint: '', expiresAt: 0, signedFor: 'both' }),
     { name: 'x' },
     'an empty allowedNames allows any name',
   )

@@ -1,7 +1,8 @@
 /** NodeRestriction and the CSR subject restrictions, with upstream's messages. */
 import t from 'tap'
-import { CertificateRequestError, certificateSubjectOf } from '../../src/api/meta/certificate-request.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
+import { DerError } from '../../src/pki/der.js'
+import { certificateRequestOf } from '../../src/pki/parse/certificate-request.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createResourceHarness, type Loose, type ResourceHarness } from '../support/resource-harness.js'
 
@@ -183,13 +184,17 @@ t.test('CSR subjects are restricted', async (t) => {
 })
 
 t.test('the subject of a certificate request is parsed', async (t) => {
-  t.strictSame(certificateSubjectOf(await requestFor('CN=Zoë, O=a, O=b, OU=c')), { commonName: 'Zoë', organizations: ['a', 'b'] })
-  t.strictSame(certificateSubjectOf(await requestFor('OU=c')), { commonName: '', organizations: [] })
+  function subjectOf(request: string) {
+    const { commonName, organizations } = certificateRequestOf(request)
+    return { commonName, organizations }
+  }
+  t.strictSame(subjectOf(await requestFor('CN=Zoë, O=a, O=b, OU=c')), { commonName: 'Zoë', organizations: ['a', 'b'] })
+  t.strictSame(subjectOf(await requestFor('OU=c')), { commonName: '', organizations: [] })
   const good = await requestFor('CN=a')
   const pem = atob(good).split('\n')
   for (const cut of [1, 20]) {
     const broken = [pem[0], (pem[1] ?? '').slice(0, 4 * cut), pem.at(-1) || pem.at(-2)].join('\n')
-    t.throws(() => certificateSubjectOf(btoa(broken)), CertificateRequestError, `truncated after ${cut}`)
+    t.throws(() => certificateRequestOf(btoa(broken)), DerError, `truncated after ${cut}`)
   }
 })
 

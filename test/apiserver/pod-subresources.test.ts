@@ -1,6 +1,9 @@
 /** pods/ephemeralcontainers, pods/binding, pods/resize and certificatesigningrequests/approval: what each changes and rejects. */
 import t from 'tap'
 import { validateCertificateSigningRequestStatusUpdate } from '../../src/api/validation/certificates/certificate-signing-request.js'
+import { derOfPem, pemOfDer } from '../../src/pki/der.js'
+import { verifySignature } from '../../src/pki/drivers/signatures.js'
+import { createRequest } from '../support/certificate-request.js'
 import { createResourceHarness, type Loose, patchHeaders, type ResourceHarness } from '../support/resource-harness.js'
 
 const pods = '/api/v1/namespaces/default/pods'
@@ -130,7 +133,7 @@ t.test('resize changes only resources, within the validation rules', async (t) =
 t.test('an approval cannot be removed or combined with a denial', async (t) => {
   const harness = await createResourceHarness()
   const csrs = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
-  const request = btoa('-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n')
+  const { request } = await createRequest('CN=a')
   await harness.must(201, 'POST', csrs, {
     metadata: { name: 'c' },
     spec: { request, signerName: 'example.com/a', usages: ['client auth'] },
@@ -158,4 +161,18 @@ t.test('an approval cannot be removed or combined with a denial', async (t) => {
   )
   const kept = await harness.must(200, 'PUT', `${csrs}/c/status`, changed)
   t.equal(kept.status.conditions[0].reason, 'r', '/status cannot change the approval condition')
+})
+
+t.test('a signing request needs a valid signature, and its certificate must parse', async (t) => {
+  const harness = await createResourceHarness({ verify: verifySignature })
+  const csrs = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+  const der = derOfPem(atob((await createRequest('CN=a')).request), 'CERTIFICATE REQUEST')
+  function create(code: number, bytes: Uint8Array): Promise<Loose> {
+    const spec = { request: btoa(pemOfDer(bytes, 'CERTIFICATE REQUEST')), signerName: 'example.com/a', usages: ['client auth'] }
+    return harness.must(code, 'POST', csrs, { metadata: { name: 'c' }, spec })
+  }
+  t.match((await create(422, der.subarray(0, -1))).message, 'data truncated')
+  t.match((await create(422, der.with(-1, ~der.at(-1)))).message, 'ECDSA verification failure')
+  const signed = { ...(await create(201, der)), status: { certificate: btoa(pemOfDer(der, 'CERTIFICATE')) } }
+  t.match((await harness.must(422, 'PUT', `${csrs}/c/status`, signed)).message, /status\.certificate: .*x509/)
 })

@@ -10,7 +10,6 @@ import {
   SubjectAlternativeNameExtension,
 } from '@peculiar/x509'
 import t from 'tap'
-import { certificateRequestOf } from '../../src/api/meta/certificate-request.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { certificateApprovingController } from '../../src/controllers/certificatesigningrequest-approving/controller.js'
 import { certificateCleanerController } from '../../src/controllers/certificatesigningrequest-cleaner/controller.js'
@@ -18,6 +17,7 @@ import { authorityOf, issue } from '../../src/controllers/certificatesigningrequ
 import { certificateSigningController } from '../../src/controllers/certificatesigningrequest-signing/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { podCertificateCleanerController } from '../../src/controllers/podcertificaterequest-cleaner/controller.js'
+import { certificateRequestOf } from '../../src/pki/parse/certificate-request.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'

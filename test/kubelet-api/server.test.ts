@@ -59,6 +59,26 @@ await t.test('authentication', async (t) => {
   t.equal(await status('/pods', { cert: otherPki.adminCertificate, key: otherPki.adminKey }), 401)
 })
 
+await t.test('a certificate gives the same user as on the API server', async (t) => {
+  const reviewed = []
+  async function allow(_, { spec: { user, uid, groups } }) {
+    reviewed.push({ user, uid, groups })
+    return { status: { allowed: true } }
+  }
+  const check = createAccessCheck({ client: { create: allow }, clock, log: { warn() {} }, node: 'n' })
+  const ann = { commonName: 'ann', organizations: [], uids: [], fingerprint: '', expiresAt: Number.POSITIVE_INFINITY }
+  const as = (subject: object) => check({ method: 'GET', url: '/pods', headers: {}, certificate: { ...ann, ...subject } })
+  await as({ uids: ['1'] })
+  await as({ commonName: 'system:anonymous' })
+  await as({ organizations: ['system:unauthenticated'] })
+  await t.rejects(as({ uids: ['1', '2'] }), { status: { code: 401 } })
+  t.strictSame(reviewed, [
+    { user: 'ann', uid: '1', groups: ['system:authenticated'] },
+    { user: 'system:anonymous', uid: undefined, groups: [] },
+    { user: 'ann', uid: undefined, groups: ['system:unauthenticated'] },
+  ])
+})
+
 await t.test('each subresource allows only its paths', async (t) => {
   const allowed = {
     pods: ['/pods', '/runningpods/'],

@@ -1,4 +1,4 @@
-/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN, or with Helm. docs/contributing.md has the options. */
+/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN, Helm or Go. docs/contributing.md has the options. */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
 import { compareCharts } from './charts/part.js'
@@ -12,6 +12,7 @@ import { compareMutations } from './seeded/mutations.js'
 import { prepare, samplesOf } from './seeded/samples.js'
 import { compareSequences } from './seeded/sequences.js'
 import { noOracle, Servers } from './servers.js'
+import { compareX509 } from './x509/part.js'
 
 type Scores = Record<string, Score>
 
@@ -24,6 +25,8 @@ interface Result {
 const allParts = ['recorded', 'mutations', 'sequences', 'controllers', 'pods']
 /** These parts wait for running components, whose results can vary. */
 const liveParts = ['controllers', 'pods']
+/** These parts run alone, with their own options, and need no Kubernetes binaries. */
+const separateParts = new Map(Object.entries({ charts: compareCharts, x509: compareX509 }))
 
 function parseOptions() {
   const { values, positionals } = parseArgs({
@@ -38,7 +41,8 @@ function parseOptions() {
     },
   })
   const unknown = positionals.find((part) => !allParts.includes(part))
-  if (unknown) throw new Error(`"${unknown}" is not one of ${allParts.join(', ')}`)
+  if (separateParts.has(unknown)) throw new Error(`${unknown} must be the first argument, and the only part`)
+  if (unknown) throw new Error(`"${unknown}" is not one of ${[...allParts, ...separateParts.keys()].join(', ')}`)
   if (!/^[1-9]\d*$/.test(values.count ?? '1')) throw new Error(`--count must be a positive whole number, not "${values.count}"`)
   if (values.case && (values.seed || values.count)) throw new Error('--case cannot be combined with --seed or --count')
   if (String(positionals) === 'recorded' && (values.case || values.seed || values.count))
@@ -120,7 +124,7 @@ async function compareWithUpstream(): Promise<boolean> {
 
 try {
   const [part, ...args] = process.argv.slice(2)
-  const hasPassed = await (part === 'charts' ? compareCharts(args) : compareWithUpstream())
+  const hasPassed = await (separateParts.get(part) ?? compareWithUpstream)(args)
   process.exitCode = hasPassed ? 0 : 1
 } catch (error) {
   console.error(`Cannot compare: ${(error as Error).message}`)

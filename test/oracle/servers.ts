@@ -48,6 +48,13 @@ export class Servers {
   readonly #troubles: (() => string)[] = []
   readonly #cleanups: (() => unknown)[] = [() => rmSync(this.#directory, { recursive: true, force: true })]
 
+  readonly #otherTokens: string
+
+  /** `otherTokens` has further lines for the file of static tokens. */
+  constructor(otherTokens = '') {
+    this.#otherTokens = otherTokens
+  }
+
   /**
    * `more` has further flags for both API servers. With `controllerFlags`, both also get their controllers and their scheduler. Call stop()
    * even if it fails.
@@ -56,7 +63,7 @@ export class Servers {
     if (!bin) throw new Error(noBinary)
     const [, release, version] = /v((1\.\d+)\S*)/.exec(execFileSync(join(bin, 'kube-apiserver'), ['--version'], { encoding: 'utf8' }))
     const flags = {
-      'token-auth-file': this.file('tokens.csv', `${this.#token},bench-admin,1,system:masters\n`),
+      'token-auth-file': this.file('tokens.csv', `${this.#token},bench-admin,1,system:masters\n${this.#otherTokens}`),
       'service-cluster-ip-range': '10.96.0.0/16',
       'service-account-issuer': 'https://kubernetes.default.svc.cluster.local',
       'authorization-mode': 'Node,RBAC',

@@ -38,9 +38,9 @@ const algorithms = {
 }
 
 /** Self-signed without `by`. `days` is the validity period, relative to now. */
-function issue(name, by, extensions, more = {}) {
+export function issue(name, by, extensions, more = {}) {
   const { keys = generateKeyPairSync('ec', { namedCurve: 'P-256' }), days = [-1, 1], serial = 1, version = 3 } = more
-  const subject = name ? seq(derValue(0x31, seq(derOid('2.5.4.3'), derValue(0x0c, Buffer.from(name))))) : seq()
+  const subject = more.subject ?? (name ? seq(derValue(0x31, seq(derOid('2.5.4.3'), derValue(0x0c, Buffer.from(name))))) : seq())
   const key = (by?.keys ?? keys).privateKey
   const { id, digest, options } = more.algorithm ?? algorithms[key.asymmetricKeyType]
   const info = seq(
@@ -149,11 +149,20 @@ export const certificateCases = [
   ],
   ['email excluded', under(authority([excludes(email('a.test'))]), [names(dns('localhost'), email('x@a.test'))]), constrained],
   ['URI not permitted', under(authority([permits(uri('a.test'))]), [names(dns('localhost'), uri('spiffe://b.test/x'))]), constrained],
+  ['malformed name under a constraint', under(authority([excludes(dns('a.test'))]), [names(dns('localhost'), dns('a.test.'))]), 'cannot'],
+  ['malformed email under a constraint', under(authority([excludes(email('a.test'))]), [names(dns('localhost'), email('x'))]), 'cannot'],
   ['other policy', through([isCa(), policy('1.2.3'), explicitPolicy], { leaf: [local, policy('1.2.4')] }), 'invalid policies'],
   ['SHA-1', under(root, [local], { algorithm: algorithms.sha1 }), 'insecure algorithm ECDSA-SHA1'],
   ['RSA-PSS with a short salt', under(rsa, [local], { algorithm: pss(16) }), 'algorithm unimplemented'],
   ['short RSA key', under(rsaRoot(768)), '768-bit keys are insecure'],
   ['negative serial number', under(root, [local], { serial: 0x81 }), 'negative serial number'],
+  ['unparsable address', under(root, [names(dns('localhost'), ip(1, 2, 3))]), 'cannot parse IP address of length 3'],
+  ['unparsable name', under(root, [names(dns('localhost'), dns('zoë'))]), 'malformed'],
+  [
+    'unparsable subject',
+    under(root, [local], { subject: seq(derValue(0x31, seq(derOid('2.5.4.3'), derValue(0x1c, Buffer.from('\0\0\0a'))))) }),
+    'unsupported string type',
+  ],
   ['duplicate extension', under(root, [local, unknown(false), unknown(false)]), 'duplicate extension'],
 ]
 
@@ -163,7 +172,7 @@ const isAboutHost = (refusal) => /Common Name|not localhost|any names|IP SANs|no
 /** A name, what the client sends and the server trusts, and whether Go accepts it. The host's name and the usage differ from a server's. */
 export const clientCases = [
   ...certificateCases
-    .filter(([name]) => !/^(no bundle|bundle without|empty names|negative serial|duplicate extension)/.test(name))
+    .filter(([name]) => !/^(no bundle|bundle without|empty names|negative serial|unparsable|duplicate extension)/.test(name))
     .map(([name, one, refusal]) => [name, one, !refusal || isAboutHost(refusal) || name.endsWith('for clients')]),
   ['only keyEncipherment', under(root, [keyUsage(0x20)]), true],
   ['for servers', under(root, [serverOnly]), false],
@@ -210,7 +219,7 @@ export function shortLivedChain() {
 /** The options of a TLS client that sends these certificates, however weak they are. */
 export const clientOptions = (sent) => ({
   cert: pemOf(sent),
-  key: sent[0].keys.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  key: sent[0]?.keys.privateKey.export({ type: 'pkcs8', format: 'pem' }),
   ca: [],
   ciphers: 'DEFAULT:@SECLEVEL=0',
   rejectUnauthorized: false,
@@ -218,10 +227,16 @@ export const clientOptions = (sent) => ({
 
 /** The name under which an API server knows this client, or the status of its refusal. */
 export async function userAt(server, sent, headers = {}) {
+  const review = await reviewAt(server, sent, headers)
+  return review.username ?? review
+}
+
+/** The same with the whole user. */
+export async function reviewAt(server, sent, headers) {
   const options = { method: 'POST', agent: false, headers: { 'content-type': 'application/json', ...headers }, ...clientOptions(sent) }
   const call = request(`${server}/apis/authentication.k8s.io/v1/selfsubjectreviews`, options)
   const [response] = await once(call.end('{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}'), 'response')
-  return JSON.parse(await text(response)).status?.userInfo?.username ?? response.statusCode
+  return JSON.parse(await text(response)).status?.userInfo ?? response.statusCode
 }
 
 export const pemOf = (certificates) => certificates.map(({ pem }) => pem).join('')

@@ -11,6 +11,7 @@ import {
   serviceAccounts,
   subjectAccessReviews,
 } from '../../src/client/resources.js'
+import { selfSignedKeyPair } from '../../src/pki/drivers/self-signed.js'
 import { createRequest } from '../support/certificate-request.js'
 import type { Loose } from '../support/resource-harness.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
@@ -35,7 +36,7 @@ t.test('service accounts', async (t) => {
       await update(given, requests, 'csr', (one) => Object.assign(one, { status: { conditions: [condition('Approved')] } }), 'approval')
       t.match((await client.get(requests, 'csr', { subresource: 'approval' })).status?.conditions, [condition('Approved')])
       await client.patch(requests, 'csr', 'merge', { metadata: { annotations: { patched: 'approval' } } }, { subresource: 'approval' })
-      const certificate = btoa('-----BEGIN CERTIFICATE-----\nMIIBCzCBsgIBATAKBggqhkjOPQQDAjAQ\n-----END CERTIFICATE-----\n')
+      const certificate = btoa(selfSignedKeyPair('issued').certificate)
       await update(given, requests, 'csr', ({ status }) => Object.assign(status, { certificate }), 'status')
       t.equal((await get(requests, 'csr')).status.certificate, certificate)
       await client.patch(

@@ -2,9 +2,11 @@
  * Admission for CertificateSigningRequests. The server fills in the requester, and approving or signing requires permission for the signer
  * (plugin/pkg/admission/certificates; registry/certificates strategy PrepareForCreate).
  */
-import { CertificateRequestError, type CertificateSubject, certificateSubjectOf } from '../../api/meta/certificate-request.js'
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { cloneJson } from '../../base/records.js'
+import { DerError } from '../../pki/der.js'
+import { type CertificateRequest, certificateRequestOf } from '../../pki/parse/certificate-request.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy } from './forbidden-by.js'
@@ -76,11 +78,11 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
 const clientSigner = 'kubernetes.io/kube-apiserver-client'
 
 /** Parses the subject of a certificate request. Throws 403 if it is malformed. */
-export function subjectOf(attributes: Attributes, request: string, failure: string): CertificateSubject {
+export function subjectOf(attributes: Attributes, request: string, failure: string): CertificateRequest {
   try {
-    return certificateSubjectOf(request)
+    return certificateRequestOf(request)
   } catch (error) {
-    if (error instanceof CertificateRequestError) throw forbiddenBy(attributes, `${failure}: ${error.message}`)
+    if (error instanceof DerError) throw forbiddenBy(attributes, `${failure}: ${error.message}`)
     throw error
   }
 }

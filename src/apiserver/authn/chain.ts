@@ -4,6 +4,8 @@
  * and is never treated as anonymous.
  */
 
+import type { Gates } from '../../api/gates/history.js'
+import { authenticated } from '../../api/meta/authenticated-user.js'
 import { unauthorized } from '../../api/meta/status.js'
 import type { Clock } from '../../base/clock.js'
 import type { Metrics } from '../../base/metrics.js'
@@ -18,14 +20,14 @@ import type { TokenVerdict } from './jwt.js'
 import type { FrontProxySettings, StaticToken } from './protocol.js'
 import type { SecretTokens } from './secret-tokens.js'
 import { authenticateServiceAccount } from './service-account.js'
-import { anonymousUser, authenticated } from './user.js'
+import { anonymousUser } from './user.js'
 
 export type { StaticToken } from './protocol.js'
 
 /** Authenticates one type of token. Returns a string if the token is invalid, and undefined if it is of another type. */
 export type TokenAuthenticator = (token: string, audiences: readonly string[]) => Promise<TokenVerdict | string | undefined>
 
-export interface AuthenticatorOptions {
+export interface AuthenticatorOptions extends Gates {
   readonly metrics: Metrics
   readonly clock: Clock
   readonly crypto: Crypto
@@ -116,7 +118,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
       const { certificate, headers } = credentials
       const proxiedUser = frontProxy && userOfFrontProxy(credentials, frontProxy)
       if (proxiedUser) return authenticated(proxiedUser)
-      const user = certificate && certificate !== 'untrusted' ? userOfCertificate(certificate) : undefined
+      const user = certificate && certificate !== 'untrusted' ? userOfCertificate(certificate, options) : undefined
       if (user) {
         certificateSeconds.observe(((certificate as ClientCertificate).expiresAt - options.clock.now()) / 1000)
         return user
@@ -129,10 +131,11 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
   }
 }
 
-/** A client is not anonymous if the client CA or the front-proxy CA has refused its certificate. */
+/** For a certificate that gave no user. Its client is anonymous only if it has no name, and neither CA has refused it. */
 function isRefused(certificate: ClientCertificate | 'untrusted' | undefined, frontProxy: FrontProxySettings | undefined): boolean {
   if (typeof certificate !== 'object') return certificate === 'untrusted'
-  return certificate.signedFor === 'proxy' || (frontProxy !== undefined && !isFrontProxy(certificate, frontProxy))
+  if (certificate.commonName !== '' || certificate.signedFor === 'proxy') return true
+  return frontProxy !== undefined && !isFrontProxy(certificate, frontProxy)
 }
 
 function mayBeAnonymous(url: string, allowed: AuthenticatorOptions['anonymous']): boolean {

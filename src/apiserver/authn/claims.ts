@@ -5,12 +5,12 @@
 
 import { type AuthenticationExpression, authenticationExpression, evaluate, stringsOf } from '../../api/cel/authentication.js'
 import { CelError } from '../../api/cel/values.js'
+import { credentialIdKey } from '../../api/meta/authenticated-user.js'
 import { assert } from '../../base/assert.js'
 import { getOwn, put } from '../../base/records.js'
 import type { User } from '../pipeline/request.js'
 import type { Claims } from '../ports/crypto.js'
 import type { ClaimValidationRule, JwtAuthenticator, PrefixedClaimOrExpression } from './protocol.js'
-import { credentialIdKey } from './user.js'
 
 /** Returns the user or an error message. `now` is in seconds since the epoch. */
 export type UserOfClaims = (claims: Claims, now: number) => User | string

@@ -26,7 +26,7 @@ export function userOfFrontProxy(request: ProxiedRequest, settings: FrontProxySe
   const name = first(settings.usernameHeaders)
   if (name === '') return undefined
   const uid = first(settings.uidHeaders)
-  const groups = settings.groupHeaders.flatMap((header) => (headers[header] === undefined ? [] : values(header)))
+  const groups = settings.groupHeaders.flatMap((header) => (headers[header] === undefined ? [] : values(header))).filter(Boolean)
   const extra = extraOf(headers, values, settings.extraHeaderPrefixes)
   return { name, ...(uid === '' ? {} : { uid }), groups, ...(extra ? { extra } : {}) }
 }

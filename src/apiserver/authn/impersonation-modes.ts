@@ -2,13 +2,15 @@
  * The impersonation modes. A constrained mode (https://kep.k8s.io/5284) makes two authorization checks: may the requester perform this
  * action while impersonating, and may it impersonate this identity. The legacy mode makes only the second check, and so permits any action.
  */
+
+import { authenticated, unauthenticatedGroup } from '../../api/meta/authenticated-user.js'
 import { validateDomainPrefixedPath } from '../../api/validation/domain-path.js'
 import { field } from '../../api/validation/field-path.js'
 import { isDns1123Subdomain } from '../../api/validation/names.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import { forbiddenRequest } from '../authz/forbidden.js'
 import type { User } from '../pipeline/request.js'
-import { anonymousUser, authenticated, mastersGroup, serviceAccountGroups, splitServiceAccount, unauthenticatedGroup } from './user.js'
+import { anonymousUser, mastersGroup, serviceAccountGroups, splitServiceAccount } from './user.js'
 
 /** The result of a successful impersonation. */
 export interface Impersonated {

@@ -3,6 +3,7 @@
  * still exist with the same UID (pkg/serviceaccount/claims.go, KEP-1205).
  */
 
+import { credentialIdKey } from '../../api/meta/authenticated-user.js'
 import type { Clock } from '../../base/clock.js'
 import type { User } from '../pipeline/request.js'
 import type { Claims, Crypto } from '../ports/crypto.js'
@@ -10,7 +11,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import { isLive, issuerOf, type TokenVerdict } from './jwt.js'
 import { authenticateLegacyToken, legacyIssuer } from './legacy-token.js'
 import type { SecretTokens } from './secret-tokens.js'
-import { credentialIdKey, serviceAccountGroups, serviceAccountUserName } from './user.js'
+import { serviceAccountGroups, serviceAccountUserName } from './user.js'
 
 /** As upstream, for a clock that is behind the issuer's or has been set back. */
 const leewaySeconds = 60

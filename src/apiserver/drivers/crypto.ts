@@ -2,11 +2,10 @@
  * Implements the Crypto port with node:crypto and jose. RSA keys sign with RS256 and P-256 keys with ES256. As in upstream, a key ID is the
  * base64url SHA-256 of the key's DER.
  */
-import { constants, createHash, createPrivateKey, createPublicKey, type KeyObject, timingSafeEqual, verify } from 'node:crypto'
+import { createHash, createPrivateKey, createPublicKey, type KeyObject, timingSafeEqual } from 'node:crypto'
 import { CompactSign, compactVerify, createLocalJWKSet, exportJWK, type JWK } from 'jose'
-import type { VerifySignature } from '../../api/kind.js'
 import { CodedError } from '../../base/errors.js'
-import { signatureDigests } from '../../pki/signatures.js'
+import { verifySignature } from '../../pki/drivers/signatures.js'
 import type { Claims, CreateCrypto, JsonWebKey } from '../ports/crypto.js'
 
 interface VerifyingKey {
@@ -58,22 +57,6 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
       // Like Go's subtle.ConstantTimeCompare, it does not hide the length.
       return left.length === right.length && timingSafeEqual(left, right)
     },
-  }
-}
-
-/** The OID of RSASSA-PSS, which is always used with SHA-256 here. */
-const pss = '1.2.840.113549.1.1.10'
-
-/** Verifies the signature algorithms used in certificates, and RSASSA-PSS. */
-export const verifySignature: VerifySignature = (publicKey, algorithm, data, signature) => {
-  const digest = algorithm === pss ? 'sha256' : signatureDigests[algorithm]
-  if (digest === undefined) return false
-  try {
-    const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' })
-    return verify(digest, data, algorithm === pss ? { key, padding: constants.RSA_PKCS1_PSS_PADDING } : key, signature)
-  } catch {
-    // The key is malformed or does not suit the algorithm.
-    return false
   }
 }
 

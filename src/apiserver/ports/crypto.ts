@@ -3,7 +3,7 @@
  * seed, so the simulator has its own implementation.
  */
 
-import type { VerifySignature } from '../../api/kind.js'
+import type { VerifySignature } from '../../pki/verify/signature.js'
 
 /** The claims of a JWT (RFC 7519), as JSON. */
 export type Claims = Readonly<Record<string, unknown>>

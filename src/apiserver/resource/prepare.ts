@@ -6,7 +6,7 @@
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import { dropGatedFields } from '../../api/gates/drop.js'
 import type { Gates } from '../../api/gates/history.js'
-import type { Kind, Strategy, StrategyContext, VerifySignature } from '../../api/kind.js'
+import type { Kind, Strategy, StrategyContext } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { dedupOwners } from '../../api/meta/owner-references.js'
 import { badRequest } from '../../api/meta/status.js'
@@ -18,6 +18,7 @@ import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validati
 import { validateAs, warningAs } from '../../api/validation/older-releases.js'
 import { cloneJson } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
+import type { VerifySignature } from '../../pki/verify/signature.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { sameSpec } from './equal.js'
 

@@ -1,7 +1,8 @@
 /** The dependencies shared by the verb handlers, like upstream's RequestScope. resources.ts builds it once. */
-import type { VerifySignature } from '../../api/kind.js'
+
 import type { Registry } from '../../api/registry.js'
 import type { Context } from '../../kernel/context.js'
+import type { VerifySignature } from '../../pki/verify/signature.js'
 import type { AdmissionChain } from '../admission/chain.js'
 import type { Allocation } from '../allocation/allocation.js'
 import type { Authorizer } from '../authz/authorizer.js'

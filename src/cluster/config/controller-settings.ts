@@ -3,7 +3,7 @@
 import type { ReadFile } from '../../flags/document.js'
 import type { KubeControllerManagerValues } from '../../flags/kube-controller-manager.js'
 import { refuse } from '../../flags/parse.js'
-import { checkPem } from './credential-files.js'
+import { checkAuthorities, checkPem } from './credential-files.js'
 import type { ComponentSettings, SigningPair } from './options.js'
 
 const flagOf = (name: string) => `kube-controller-manager's --${name}`
@@ -89,7 +89,7 @@ function pairOf(
   if (certificate === undefined || key === undefined)
     return refuse(certificateFlag, `${flagOf(certificateFlag)} and --${keyFlag} must be given together`)
   return {
-    certificate: checkPem(flagOf(certificateFlag), certificate, read(flagOf(certificateFlag), certificate), 'CERTIFICATE'),
+    certificate: checkAuthorities(flagOf(certificateFlag), certificate, read(flagOf(certificateFlag), certificate)),
     key: checkPem(flagOf(keyFlag), key, read(flagOf(keyFlag), key), 'KEY'),
   }
 }

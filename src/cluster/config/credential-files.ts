@@ -3,7 +3,7 @@
 import type { StaticToken } from '../../apiserver/authn/protocol.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { fileError } from '../../flags/document.js'
-import { certificateOf } from '../../pki/certificate.js'
+import { certificateOf } from '../../pki/parse/certificate.js'
 import { pemBlocks } from '../../pki/pem.js'
 
 /** Each line is token,user,uid[,"group1,group2"] (apiserver/pkg/authentication/token/tokenfile). Throws 'FileUnusable'. */

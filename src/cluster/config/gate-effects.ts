@@ -30,7 +30,8 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     RestartAllContainersOnContainerExits SELinuxChangePolicy SELinuxMountReadWriteOncePod ServiceAccountNodeAudienceRestriction
     ServiceCIDRStatusFieldWiping StorageVersionHash StrictIPCIDRValidation TopologyAwareWorkloadScheduling
     TranslateStreamCloseWebsocketRequests UnauthenticatedHTTP2DOSMitigation VolumeAttributesClass WatchList WorkloadAwarePreemption
-    AllowUnsafeMalformedObjectDeletion ManifestBasedAdmissionControlConfig WatchListCompression WebhookRoundTripLoadBalancing`,
+    AllowUnsafeMalformedObjectDeletion ManifestBasedAdmissionControlConfig WatchListCompression WebhookRoundTripLoadBalancing
+    AllowParsingUserUIDFromCertAuth`,
   controllers: `ClusterTrustBundle DRAAdminAccess DRADeviceTaintRules DRADeviceTaints DRAPrioritizedList DRAWorkloadResourceClaims
     DeploymentReplicaSetTerminatingReplicas DynamicResourceAllocation GenericWorkload HPAConfigurableTolerance JobManagedBy
     MutableSchedulingDirectivesForSuspendedJobs PodCertificateRequest PodDeletionCost PreferSameTrafficDistribution StorageVersionMigrator
@@ -45,7 +46,7 @@ export const readBy: Readonly<Record<GateComponent, string>> = {
     EnvFiles ExecProbeTimeout HostnameOverride ImageVolume InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling
     InPlacePodVerticalScalingInitContainers KubeletCrashLoopBackOffMax KubeletFineGrainedAuthz NodeDeclaredFeatures PodLevelResources
     PodObservedGenerationTracking PodReadyToStartContainersCondition RestartAllContainersOnContainerExits SupplementalGroupsPolicy
-    KubeletInUserNamespace ResourceHealthStatus UserNamespacesSupport`,
+    KubeletInUserNamespace ResourceHealthStatus UserNamespacesSupport AllowParsingUserUIDFromCertAuth`,
   proxy: 'AllowServiceExternalIPs PreferSameTrafficDistribution',
 }
 
@@ -101,7 +102,6 @@ export const notImplemented: Readonly<Record<string, string>> = {
   'any pod may use an image that is already in the store': 'KubeletEnsureSecretPulledImages',
   'there are no credential provider plugins': 'KubeletServiceAccountTokenForCredentialProviders',
   'the health of DRA devices is not reported': 'ResourceHealthStatusMessage',
-  'client certificates do not carry a user uid': 'AllowParsingUserUIDFromCertAuth',
   "a TokenRequest's own uid is not checked": 'TokenRequestServiceAccountUIDValidation',
   'every request takes one seat': 'SizeBasedListCostEstimate',
   'the server itself does not set the fields': 'CRDObservedGenerationTracking',

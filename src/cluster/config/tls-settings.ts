@@ -5,8 +5,8 @@ import type { ReadFile } from '../../flags/document.js'
 import type { KubeApiServerValues } from '../../flags/kube-apiserver.js'
 import { refuse } from '../../flags/parse.js'
 import { cipherNames, tls13Ciphers } from '../../flags/tls-ciphers.js'
-import { certificateOf } from '../../pki/certificate.js'
 import { derOfPem } from '../../pki/der.js'
+import { certificateOf } from '../../pki/parse/certificate.js'
 import { checkPem } from './credential-files.js'
 
 /** HTTP/2 requires one of these (RFC 9113 §9.2.2). */

@@ -3,12 +3,12 @@
  * RBAC allows the requester.
  */
 
-import { type CertificateRequest, certificateRequestOf } from '../../api/meta/certificate-request.js'
 import { findCondition } from '../../api/meta/conditions.js'
 import { kubeletServerName } from '../../api/meta/joined-nodes.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
 import { certificateSigningRequests, subjectAccessReviews } from '../../client/resources.js'
-import { dnsAlternativeNames } from '../../pki/x509.js'
+import { type CertificateRequest, certificateRequestOf } from '../../pki/parse/certificate-request.js'
+import { countNames } from '../../pki/parse/general-names.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { validateKubeletClientCsr, validateKubeletServingCsr } from '../framework/kubelet-certificates.js'
 import { certificateApprovingDefinition } from './definition.js'
@@ -33,9 +33,10 @@ const clientRecognizers = [
 const servingRecognizers = [
   {
     subresource: 'selfnodeserver',
-    recognizes: ({ spec }: CertificateSigningRequest, { commonName, alternativeNames }: CertificateRequest) =>
-      spec.username === commonName &&
-      alternativeNames?.join() === dnsAlternativeNames([kubeletServerName(commonName.slice('system:node:'.length))]).join(),
+    recognizes: ({ spec }: CertificateSigningRequest, request: CertificateRequest) =>
+      spec.username === request.commonName &&
+      countNames(request) === 1 &&
+      request.dnsNames[0] === kubeletServerName(request.commonName.slice('system:node:'.length)),
     message: 'Auto approving self kubelet serving certificate after SubjectAccessReview.',
   },
 ] as const

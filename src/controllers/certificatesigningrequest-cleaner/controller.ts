@@ -4,7 +4,8 @@ import type { CertificateSigningRequest } from '../../api/types/certificates-v1.
 import { certificateSigningRequests } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { parseTime } from '../../client/time.js'
-import { derChildren, derElement, derOfPem, derTags, readTime } from '../../pki/der.js'
+import { derOfPem } from '../../pki/der.js'
+import { certificateOf } from '../../pki/parse/certificate.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { certificateCleanerDefinition } from './definition.js'
 
@@ -54,10 +55,7 @@ export function cleaningTime({ metadata, status }: CertificateSigningRequest): n
 /** Returns the notAfter time of a base64-encoded PEM certificate, or Infinity if it cannot be parsed. */
 function expiryOf(certificate: string): number {
   try {
-    const der = derOfPem(atob(certificate), 'CERTIFICATE') ?? new Uint8Array()
-    const [tbs] = derChildren(der, derElement(der), derTags.sequence)
-    const [, , , validity] = derChildren(der, tbs).filter(({ tag }) => tag !== 0xa0)
-    return readTime(der, derChildren(der, validity)[1])
+    return certificateOf(derOfPem(atob(certificate), 'CERTIFICATE') ?? new Uint8Array()).notAfter
   } catch {
     return Number.POSITIVE_INFINITY
   }

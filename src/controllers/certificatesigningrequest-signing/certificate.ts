@@ -2,15 +2,13 @@
  * Issues an X.509 certificate from a certificate request and a CA (pkg/controller/certificates/authority). The subject, public key and
  * alternative names come from the request. The signing policy sets the usages and validity.
  */
-import type { CertificateRequest } from '../../api/meta/certificate-request.js'
+
+import { joinBytes } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
 import { formatTime } from '../../client/time.js'
 import {
   derBits,
   derBoolean,
-  derChildren,
-  derContent,
-  derElement,
   derExplicit,
   derInteger,
   derOctets,
@@ -20,11 +18,13 @@ import {
   derTags,
   derTime,
   derValue,
-  derWhole,
   pemOfDer,
-  readOid,
-  readTime,
 } from '../../pki/der.js'
+import { certificateOf } from '../../pki/parse/certificate.js'
+import type { CertificateRequest } from '../../pki/parse/certificate-request.js'
+import { countNames } from '../../pki/parse/general-names.js'
+import { signatureProblem } from '../../pki/verify/signature.js'
+import { writeAlternativeNames } from '../../pki/x509.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
 
 export interface Authority {
@@ -74,29 +74,19 @@ const extendedUsages: Readonly<Record<string, string>> = {
   'microsoft sgc': '1.3.6.1.4.1.311.10.3.3',
   'netscape sgc': '2.16.840.1.113730.4.1',
 }
+/** CN, serialNumber, C, L, ST, street, O, OU and postalCode. */
+const standardAttributes = [3, 5, 6, 7, 8, 9, 10, 11, 17].map((arc) => `2.5.4.${arc}`)
 
 /** Parses a CA from its PEM certificate and key. Throws DerError if the certificate is malformed. */
 export function authorityOf(certificate: string, key: string, crypto: ControllerCrypto): Authority {
-  const der = derOfPem(certificate, 'CERTIFICATE') ?? new Uint8Array()
-  const [tbs] = derChildren(der, derElement(der), derTags.sequence)
-  // version [0], serialNumber, signature, issuer, validity, subject, subjectPublicKeyInfo, ..., extensions [3]
-  const fields = derChildren(der, tbs, derTags.sequence).filter(({ tag }) => tag !== 0xa0)
-  const [, , , validity, subject] = fields
-  const extensions = fields.find(({ tag }) => tag === 0xa3)
-  const parts = extensions ? derChildren(der, derChildren(der, extensions)[0]).map((one) => derChildren(der, one)) : []
-  const keyId = parts.find(([type]) => readOid(der, type) === '2.5.29.14')?.at(-1)
-  return {
-    subject: subject ? derWhole(der, subject) : derSequence(),
-    ...(keyId ? { keyId: derContent(der, derElement(der, keyId.from)) } : {}),
-    notAfter: readTime(der, derChildren(der, validity)[1]),
-    signer: crypto.signer(key),
-  }
+  const { subject, subjectKeyId, notAfter } = certificateOf(derOfPem(certificate, 'CERTIFICATE') ?? new Uint8Array())
+  return { subject, ...(subjectKeyId.length > 0 ? { keyId: subjectKeyId } : {}), notAfter, signer: crypto.signer(key) }
 }
 
 /** Returns the signed certificate as PEM. Throws 'InvalidRequest' for a bad signature, an unknown usage or an expired CA. */
 export function issue(request: CertificateRequest, authority: Authority, crypto: ControllerCrypto, options: IssueOptions): string {
-  if (!crypto.verify(request.publicKey, request.algorithm, request.signed, request.signature))
-    throw new CodedError('InvalidRequest', 'unable to verify certificate request signature: verification failure')
+  const problem = signatureProblem(request, request.key, crypto.verify)
+  if (problem) throw new CodedError('InvalidRequest', `unable to verify certificate request signature: ${problem}`)
   const { now, durationMs } = options
   if (now >= authority.notAfter)
     throw new CodedError('InvalidRequest', `the signer has expired: NotAfter=${formatTime(authority.notAfter)}`)
@@ -107,25 +97,31 @@ export function issue(request: CertificateRequest, authority: Authority, crypto:
     authority.signer.algorithm,
     authority.subject,
     derSequence(derTime(now - backdateMs), derTime(notAfter)),
-    request.subject,
+    derSequence(joinBytes(subjectParts(request))),
     request.publicKey,
     derExplicit(3, derSequence(...extensions(request, authority, options.usages))),
   )
   return pemOfDer(derSequence(tbs, authority.signer.algorithm, derBits(authority.signer.sign(tbs))), 'CERTIFICATE')
 }
 
-function extensions({ alternativeNames, subject }: CertificateRequest, { keyId }: Authority, usages: readonly string[]): Uint8Array[] {
+/** As upstream, it leaves out all but the standard attributes. So a requester cannot choose a uid. */
+function subjectParts({ subject }: CertificateRequest): Uint8Array[] {
+  const copied = subject.filter(({ type }) => standardAttributes.includes(type))
+  return copied.map(({ type, der }) => derValue(derTags.set, derSequence(derOid(type), der)))
+}
+
+function extensions(request: CertificateRequest, { keyId }: Authority, usages: readonly string[]): Uint8Array[] {
   const unknown = usages.filter((usage) => keyUsages[usage] === undefined && extendedUsages[usage] === undefined)
   if (unknown.length > 0) throw new CodedError('InvalidRequest', `unrecognized usage values: ${JSON.stringify(unknown)}`)
   const bits = usages.flatMap((usage) => keyUsages[usage] ?? [])
   const purposes = [...new Set(usages.flatMap((usage) => extendedUsages[usage] ?? []))]
-  const hasSubject = derElement(subject).to > derElement(subject).from
+  const hasSubject = subjectParts(request).length > 0
   return [
     ...(bits.length > 0 ? [extension('2.5.29.15', true, bitField(bits))] : []),
     ...(purposes.length > 0 ? [extension('2.5.29.37', false, derSequence(...purposes.map(derOid)))] : []),
     extension('2.5.29.19', true, derSequence()), // basicConstraints: not a CA
     ...(keyId ? [extension('2.5.29.35', false, derSequence(derValue(0x80, keyId)))] : []),
-    ...(alternativeNames ? [extension('2.5.29.17', !hasSubject, alternativeNames)] : []),
+    ...(countNames(request) > 0 ? [extension('2.5.29.17', !hasSubject, writeAlternativeNames(request))] : []),
   ]
 }
 

@@ -3,11 +3,11 @@
  * Without a CA key it does nothing, which leaves the requests to an external signer.
  */
 
-import { type CertificateRequest, certificateRequestOf } from '../../api/meta/certificate-request.js'
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
 import { certificateSigningRequests } from '../../client/resources.js'
 import { formatTime } from '../../client/time.js'
+import { type CertificateRequest, certificateRequestOf } from '../../pki/parse/certificate-request.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { validateKubeletClientCsr, validateKubeletServingCsr } from '../framework/kubelet-certificates.js'
 import type { SigningPair, SigningSettings } from '../framework/settings.js'

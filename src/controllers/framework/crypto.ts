@@ -1,8 +1,8 @@
 /** The cryptography port of the signing controllers. drivers/crypto.ts implements it with Node. */
+import type { VerifySignature } from '../../pki/verify/signature.js'
 
 export interface ControllerCrypto {
-  /** Verifies a signature over `data`. `publicKey` is a SubjectPublicKeyInfo, and `algorithm` is an OID. */
-  verify(publicKey: Uint8Array, algorithm: string, data: Uint8Array, signature: Uint8Array): boolean
+  readonly verify: VerifySignature
   /** Returns a SHA-256 signer for a PEM private key. Its `algorithm` is a DER-encoded AlgorithmIdentifier. */
   signer(key: string): { readonly algorithm: Uint8Array; sign(data: Uint8Array): Uint8Array }
   /** Returns the SHA-256 hash of the text. */

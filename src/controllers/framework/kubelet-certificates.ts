@@ -1,28 +1,28 @@
 /** Validates kubelet certificate requests, for the approving and signing controllers (pkg/apis/certificates/helpers.go). */
-import type { CertificateRequest } from '../../api/meta/certificate-request.js'
+import type { CertificateRequest } from '../../pki/parse/certificate-request.js'
 
 const nodesGroup = 'system:nodes'
 const nodeUserPrefix = 'system:node:'
 
 /** Validates a request for a kubelet client certificate. Returns an error message, or undefined if it is valid. */
 export function validateKubeletClientCsr(request: CertificateRequest, usages: readonly string[]): string | undefined {
-  const { organizations, names, commonName } = request
+  const { organizations, commonName } = request
   if (!isNodesGroup(organizations)) return 'subject organization is not system:nodes'
-  if (names.dns > 0) return 'DNS subjectAltNames are not allowed'
-  if (names.email > 0) return 'Email subjectAltNames are not allowed'
-  if (names.ip > 0) return 'IP subjectAltNames are not allowed'
-  if (names.uri > 0) return 'URI subjectAltNames are not allowed'
+  if (request.dnsNames.length > 0) return 'DNS subjectAltNames are not allowed'
+  if (request.emailAddresses.length > 0) return 'Email subjectAltNames are not allowed'
+  if (request.ipAddresses.length > 0) return 'IP subjectAltNames are not allowed'
+  if (request.uris.length > 0) return 'URI subjectAltNames are not allowed'
   if (!commonName.startsWith(nodeUserPrefix)) return 'subject common name does not begin with system:node:'
   return validateUsages(usages, 'client auth')
 }
 
 /** Validates a request for a kubelet serving certificate. Returns an error message, or undefined if it is valid. */
 export function validateKubeletServingCsr(request: CertificateRequest, usages: readonly string[]): string | undefined {
-  const { organizations, names, commonName } = request
+  const { organizations, commonName } = request
   if (!isNodesGroup(organizations)) return 'subject organization is not system:nodes'
-  if (names.dns === 0 && names.ip === 0) return 'DNS or IP subjectAltName is required'
-  if (names.email > 0) return 'Email subjectAltNames are not allowed'
-  if (names.uri > 0) return 'URI subjectAltNames are not allowed'
+  if (request.dnsNames.length === 0 && request.ipAddresses.length === 0) return 'DNS or IP subjectAltName is required'
+  if (request.emailAddresses.length > 0) return 'Email subjectAltNames are not allowed'
+  if (request.uris.length > 0) return 'URI subjectAltNames are not allowed'
   const problem = validateUsages(usages, 'server auth')
   if (problem) return problem
   return commonName.startsWith(nodeUserPrefix) ? undefined : 'subject common name does not begin with system:node:'

@@ -1,8 +1,9 @@
 /** Verifies a client certificate against the client CA and the front-proxy CA, each on its own, as kube-apiserver does. */
+import { createHash } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import type { Certificate } from '../../pki/certificate.js'
-import { type SentChain, sentChain, verifyClient } from '../../pki/drivers/client-certificates.js'
-import { parseRoots } from '../../pki/drivers/verify.js'
+import { verifyClient } from '../../pki/drivers/client-certificates.js'
+import { parseRoots, type SentChain, sentChain } from '../../pki/drivers/verify.js'
+import type { Certificate } from '../../pki/parse/certificate.js'
 import type { ClientCertificate, HttpRequest, ListenOptions } from '../listener.js'
 
 /** Called for each request, because a connection can outlive a certificate of its chain. */
@@ -36,9 +37,9 @@ export class ClientVerifier {
     return peer
   }
 
-  #follow(sent: SentChain | undefined): PeerCertificate {
-    if (!sent) return () => undefined
-    const id = sent.map(({ fingerprint256 }) => fingerprint256).join()
+  #follow(sent: SentChain): PeerCertificate {
+    if (sent.length === 0) return () => undefined
+    const id = sent.map(fingerprintOf).join()
     let verified = this.#chains.get(id)
     return () => {
       const now = this.#now()
@@ -55,19 +56,13 @@ export class ClientVerifier {
     const user = verifyClient(sent, this.#users, now)
     const proxy = this.#proxies && verifyClient(sent, this.#proxies, now)
     const holdsUntil = Math.min(user.holdsUntil, proxy?.holdsUntil ?? user.holdsUntil)
-    if (!proxy?.isTrusted) return { certificate: user.isTrusted ? identityOf(sent) : 'untrusted', holdsUntil }
-    return { certificate: { ...identityOf(sent), signedFor: user.isTrusted ? 'both' : 'proxy' }, holdsUntil }
+    if (!proxy?.trusted) return { certificate: user.trusted ? identityOf(user.trusted) : 'untrusted', holdsUntil }
+    return { certificate: { ...identityOf(proxy.trusted), signedFor: user.trusted ? 'both' : 'proxy' }, holdsUntil }
   }
 }
 
-function identityOf([certificate]: SentChain): ClientCertificate {
-  // The text form of the subject escapes commas, and joins the groups of a certificate made by Go with " + ".
-  const { subject } = certificate.toLegacyObject()
-  const values = (name: 'CN' | 'O'): string[] => [subject?.[name] ?? []].flat()
-  return {
-    commonName: values('CN').at(-1) ?? '',
-    organizations: values('O'),
-    fingerprint: certificate.fingerprint256.replaceAll(':', '').toLowerCase(),
-    expiresAt: Date.parse(certificate.validTo),
-  }
+const fingerprintOf = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex')
+
+function identityOf({ commonName, organizations, uids, der, notAfter }: Certificate): ClientCertificate {
+  return { commonName, organizations, uids, fingerprint: fingerprintOf(der), expiresAt: notAfter }
 }

@@ -1,5 +1,6 @@
 /** Authentication and authorization for the kubelet API: a client certificate or a TokenReview, then SubjectAccessReviews. */
-import type { Gates } from '../../api/gates/history.js'
+import { type Gates, isGateOn } from '../../api/gates/history.js'
+import { userOfSubject } from '../../api/meta/authenticated-user.js'
 import { ApiError, tooManyRequests, unauthorized } from '../../api/meta/status.js'
 import type { TokenReview, UserInfo } from '../../api/types/authentication-v1.js'
 import type { SubjectAccessReview } from '../../api/types/authorization-v1.js'
@@ -57,7 +58,7 @@ export function createAccessCheck(parts: AccessParts): (incoming: HttpRequest) =
   )
   return async (incoming) => {
     const token = bearerToken(incoming)
-    const user = certificateUser(incoming, clock.now()) ?? (token ? await reviewToken(token) : undefined)
+    const user = certificateUser(incoming, clock.now(), parts.gates) ?? (token ? await reviewToken(token) : undefined)
     if (!user?.username) throw unauthorized()
     const subject = { user: user.username, uid: user.uid, groups: user.groups, extra: user.extra }
     const { verb, subresources } = permissionFor(incoming, parts.gates)
@@ -74,14 +75,13 @@ export function createAccessCheck(parts: AccessParts): (incoming: HttpRequest) =
   }
 }
 
-function certificateUser({ certificate }: HttpRequest, now: number): UserInfo | undefined {
+function certificateUser({ certificate }: HttpRequest, now: number, gates: Gates = {}): UserInfo | undefined {
   // A connection can outlive its certificate.
-  if (typeof certificate !== 'object' || certificate.commonName === '' || certificate.expiresAt < now) return undefined
-  return {
-    username: certificate.commonName,
-    groups: [...certificate.organizations, 'system:authenticated'],
-    extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${certificate.fingerprint}`] },
-  }
+  if (typeof certificate !== 'object' || certificate.expiresAt < now) return undefined
+  const user = userOfSubject(certificate, isGateOn('AllowParsingUserUIDFromCertAuth', gates))
+  if (!user) return undefined
+  const { name, ...rest } = user
+  return { username: name, ...rest }
 }
 
 function bearerToken({ headers }: HttpRequest): string | undefined {

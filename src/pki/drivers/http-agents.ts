@@ -4,7 +4,7 @@ import { Agent, type ClientRequest, type ClientRequestArgs } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { isIP, type Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
-import type { Certificate } from '../certificate.js'
+import type { Certificate } from '../parse/certificate.js'
 
 /** Certificates and keys are in PEM. */
 export interface TlsClientOptions {

@@ -1,12 +1,74 @@
 /** The names that a CA may certify (RFC 5280 §4.2.1.10). */
-import { type Certificate, extensionFields, type Field, fieldsOf, groupNames } from '../certificate.js'
-import { ipText } from './host-name.js'
+import type { Certificate } from '../parse/certificate.js'
+import type { GeneralNames, NameConstraints } from '../parse/general-names.js'
+import { isDomain, isIp, type Mailbox, mailboxOf, uriHostOf } from '../parse/name-syntax.js'
+import { ipText, isMappedIpv4 } from './host-name.js'
 
-const subtreeTags = { permitted: 0xa0, excluded: 0xa1 } as const
+type DomainMatch = (domain: string, constraint: string) => boolean
 
-export function subtreesOf(authority: Certificate, which: keyof typeof subtreeTags): Field[] {
-  const list = extensionFields(authority, 'nameConstraints').find(({ tag }) => tag === subtreeTags[which])
-  return fieldsOf(list?.der).flatMap(({ der }) => fieldsOf(der).slice(0, 1))
+/** How one form of name is compared with its constraints. */
+interface Form<Name, Parsed> {
+  readonly label: string
+  select(names: GeneralNames): readonly Name[]
+  /** Undefined refuses the name, even if the CA constrains only other forms. */
+  parse(name: Name): Parsed | undefined
+  matches(name: Parsed, constraint: Name, matchesDomain: DomainMatch): boolean
+}
+
+const dnsForm: Form<string, string> = {
+  label: 'DNS name',
+  select: (names) => names.dnsNames,
+  parse: (name) => (isDomain(name) ? name : undefined),
+  matches: (domain, constraint, matchesDomain) => matchesDomain(domain, constraint),
+}
+const uriForm: Form<string, string> = { label: 'URI', select: (names) => names.uris, parse: uriDomainOf, matches: dnsForm.matches }
+const emailForm: Form<string, Mailbox> = {
+  label: 'email address',
+  select: (names) => names.emailAddresses,
+  parse: mailboxOf,
+  matches({ local, domain }, constraint, matchesDomain) {
+    const exact = mailboxOf(constraint)
+    return exact ? local === exact.local && domain === exact.domain : matchesDomain(domain, constraint)
+  },
+}
+const ipForm: Form<Uint8Array, Uint8Array> = {
+  label: 'IP address',
+  select: (names) => names.ipAddresses,
+  parse: (ip) => ip,
+  matches: inRange,
+}
+
+/** Describes the first alternative name that a CA above it may not certify. `chain` leads from the leaf to the root. */
+export function nameConstraintProblem(chain: readonly Certificate[]): string | undefined {
+  for (const [i, { nameConstraints }] of chain.entries()) {
+    if (!nameConstraints) continue
+    for (const issued of chain.slice(0, i)) {
+      const problem =
+        formProblem(ipForm, issued, nameConstraints) ??
+        formProblem(dnsForm, issued, nameConstraints) ??
+        formProblem(uriForm, issued, nameConstraints) ??
+        formProblem(emailForm, issued, nameConstraints)
+      if (problem) return problem
+    }
+  }
+  return undefined
+}
+
+function formProblem<Name extends string | Uint8Array, Parsed>(
+  form: Form<Name, Parsed>,
+  issued: GeneralNames,
+  constraints: NameConstraints,
+): string | undefined {
+  const [permitted, excluded] = [form.select(constraints.permitted), form.select(constraints.excluded)]
+  for (const name of form.select(issued)) {
+    const shown = `${form.label} ${JSON.stringify(typeof name === 'string' ? name : ipText(name))}`
+    const parsed = form.parse(name)
+    if (parsed === undefined) return `${shown} cannot be matched against constraints`
+    const isPermitted = permitted.length === 0 || permitted.some((constraint) => form.matches(parsed, constraint, inDomain))
+    if (!isPermitted) return `${shown} is not permitted by any constraint`
+    if (excluded.some((constraint) => form.matches(parsed, constraint, overlapsDomain))) return `${shown} is excluded by constraint`
+  }
+  return undefined
 }
 
 /** A constraint that starts with a dot covers only subdomains. */
@@ -16,44 +78,23 @@ function inDomain(given: string, constraint: string): boolean {
 }
 
 /** A wildcard is excluded if any name that it stands for is. */
-const overlapsDomain = (name: string, constraint: string): boolean =>
-  inDomain(name, constraint) || name.toLowerCase() === constraint.toLowerCase().replace(/^[^.]+\./, '*.')
-
-function inMailDomain(address: string, constraint: string): boolean {
-  const canonical = (mailbox: string): string => mailbox.replace(/@[^@]*$/, (domain) => domain.toLowerCase())
-  return constraint.includes('@') ? canonical(address) === canonical(constraint) : inDomain(address.replace(/^.*@/, ''), constraint)
+function overlapsDomain(name: string, constraint: string): boolean {
+  const parentOf = (domain: string): string => domain.toLowerCase().replace(/^[^.]*/, '')
+  const isWildcard = name.startsWith('*') && name.includes('.')
+  return inDomain(name, constraint) || (isWildcard && parentOf(name) === parentOf(constraint))
 }
 
-const uriHost = (uri: string): string => (URL.canParse(uri) ? new URL(uri).hostname : '')
+/** Undefined if the URI has no host, several, or an IP address. */
+function uriDomainOf(uri: string): string | undefined {
+  const host = uriHostOf(uri)
+  if (!host) return undefined
+  const domain = host.replace(/^([^\]]*):\d*$/, '$1')
+  return domain.includes(':') || isIp(domain) || !isDomain(domain) ? undefined : domain
+}
 
-/** A range is an address followed by its mask. */
-const inRange = (ip: Uint8Array, range: Uint8Array): boolean =>
-  range.length === 2 * ip.length && ip.every((byte, i) => ((byte ^ (range[i] ?? 0)) & (range[ip.length + i] ?? 0)) === 0)
-
-/** Names the first alternative name of `issued` that `authority` may not certify. */
-export function nameConstraintProblem(authority: Certificate, issued: Certificate): string | undefined {
-  const permitted = groupNames(subtreesOf(authority, 'permitted'))
-  const excluded = groupNames(subtreesOf(authority, 'excluded'))
-  function check<Name extends string | Uint8Array>(
-    label: string,
-    namesOf: (names: typeof permitted) => readonly Name[],
-    permits: (name: Name, constraint: Name) => boolean,
-    excludes = permits,
-  ): string | undefined {
-    for (const name of namesOf(issued)) {
-      const shown = `${label} ${JSON.stringify(typeof name === 'string' ? name : ipText(name))}`
-      if (namesOf(excluded).some((constraint) => excludes(name, constraint))) return `${shown} is excluded by constraint`
-      if (namesOf(permitted).length > 0 && !namesOf(permitted).some((constraint) => permits(name, constraint)))
-        return `${shown} is not permitted by any constraint`
-    }
-    return undefined
-  }
-  const inUriDomain = (uri: string, domain: string): boolean => inDomain(uriHost(uri), domain)
-  const overlapsUriDomain = (uri: string, domain: string): boolean => /^[\d.]*$|:/.test(uriHost(uri)) || inUriDomain(uri, domain)
-  return (
-    check('DNS name', (names) => names.dnsNames, inDomain, overlapsDomain) ??
-    check('IP address', (names) => names.ipAddresses, inRange) ??
-    check('email address', (names) => names.emailAddresses, inMailDomain) ??
-    check('URI', (names) => names.uris, inUriDomain, overlapsUriDomain)
-  )
+/** A range is an address followed by its mask. IPv4, IPv6 and IPv4 mapped into IPv6 never match each other. */
+function inRange(ip: Uint8Array, range: Uint8Array): boolean {
+  const [network, mask] = [range.subarray(0, range.length / 2), range.subarray(range.length / 2)]
+  const isSameFamily = ip.length === network.length && isMappedIpv4(ip) === isMappedIpv4(network)
+  return isSameFamily && ip.every((byte, i) => ((byte ^ (network[i] ?? 0)) & (mask[i] ?? 0)) === 0)
 }

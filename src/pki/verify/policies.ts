@@ -3,35 +3,48 @@
  * when a CA requires that. The RFC's policy tree then reduces to the set of policies that the next certificate may assert.
  */
 import { sameBytes } from '../../base/bytes.js'
-import { type Certificate, extensionContent, extensionFields, fieldsOf, limitOf, oidOf } from '../certificate.js'
+import type { Certificate } from '../parse/certificate.js'
+import type { PolicyId } from '../parse/extensions.js'
 
-const anyPolicy = '2.5.29.32.0'
-const constraintTags = { requireExplicitPolicy: 0x80, inhibitPolicyMapping: 0x81 } as const
+/** 2.5.29.32.0 */
+const anyPolicy: PolicyId = '85,29,32,0'
 
-const constraintOf = (certificate: Certificate, name: keyof typeof constraintTags): number =>
-  limitOf(extensionFields(certificate, 'policyConstraints').find(({ tag }) => tag === constraintTags[name])?.content)
+const allows = (policies: ReadonlySet<PolicyId>, policy: PolicyId): boolean => policies.has(policy) || policies.has(anyPolicy)
 
 /** `chain` leads from the leaf to the root, whose own policies do not count. */
 export function hasValidPolicies(chain: readonly Certificate[]): boolean {
-  let expected = [anyPolicy]
+  let expected: ReadonlySet<PolicyId> = new Set([anyPolicy])
+  let allHavePolicies = true
   // Each counts the certificates that may follow before its restriction applies.
   let [untilExplicit, untilNoMapping, untilNoAny] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
   for (const certificate of chain.slice(0, -1).reverse()) {
     const isLeaf = certificate === chain[0]
-    const step = !isLeaf && sameBytes(certificate.subject, certificate.issuer) ? 0 : 1
-    const asserted = extensionFields(certificate, 'certificatePolicies').map(({ der }) => oidOf(fieldsOf(der)[0]))
-    const inherited = asserted.includes(anyPolicy) && (untilNoAny > 0 || step === 0) ? expected : []
-    const own = asserted.filter((policy) => policy !== anyPolicy && (expected.includes(policy) || expected.includes(anyPolicy)))
-    const mappings = isLeaf ? [] : extensionFields(certificate, 'policyMappings').map(({ der }) => fieldsOf(der).map(oidOf))
-    if (mappings.flat().includes(anyPolicy)) return false
-    expected = [...new Set([...own, ...inherited])].flatMap((policy) => {
-      const targets = mappings.filter(([from]) => from === policy).flatMap((pair) => pair.slice(1))
-      if (targets.length === 0) return [policy]
-      return untilNoMapping > 0 ? targets : []
-    })
-    untilExplicit = Math.min(untilExplicit - step, constraintOf(certificate, 'requireExplicitPolicy'))
-    untilNoMapping = Math.min(untilNoMapping - step, constraintOf(certificate, 'inhibitPolicyMapping'))
-    untilNoAny = Math.min(untilNoAny - step, limitOf(extensionContent(certificate, 'inhibitAnyPolicy')))
+    const isSelfIssuedCa = !isLeaf && sameBytes(certificate.subject, certificate.issuer)
+    expected = validPolicies(certificate, expected, untilNoAny > 0 || isSelfIssuedCa)
+    allHavePolicies &&= certificate.policies.length > 0
+    if (!isLeaf && allHavePolicies) {
+      const mayMap = untilNoMapping > 0
+      if (mayMap && certificate.policyMappings.some(({ from, to }) => from === anyPolicy || to === anyPolicy)) return false
+      expected = mappedPolicies(certificate, expected, mayMap)
+    }
+    const step = isSelfIssuedCa ? 0 : 1
+    untilExplicit = Math.min(untilExplicit - step, certificate.requireExplicitPolicy)
+    untilNoMapping = Math.min(untilNoMapping - step, certificate.inhibitPolicyMapping)
+    untilNoAny = Math.min(untilNoAny - step, certificate.inhibitAnyPolicy)
   }
-  return untilExplicit > 0 || expected.length > 0
+  return untilExplicit > 0 || expected.size > 0
+}
+
+/** The expected policies that the certificate asserts. anyPolicy asserts all of them. */
+function validPolicies({ policies }: Certificate, expected: ReadonlySet<PolicyId>, mayUseAny: boolean): Set<PolicyId> {
+  const own = policies.filter((policy) => policy !== anyPolicy && allows(expected, policy))
+  return new Set(mayUseAny && policies.includes(anyPolicy) ? [...own, ...expected] : own)
+}
+
+/** A mapped policy is replaced by its targets, or dropped if mapping is inhibited. */
+function mappedPolicies({ policyMappings }: Certificate, valid: ReadonlySet<PolicyId>, mayMap: boolean): Set<PolicyId> {
+  const mapped = new Set(valid)
+  for (const { from } of policyMappings) mapped.delete(from)
+  for (const { from, to } of policyMappings) if (mayMap && allows(valid, from)) mapped.add(to)
+  return mapped
 }

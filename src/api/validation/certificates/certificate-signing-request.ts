@@ -1,9 +1,12 @@
-/**
- * Validates CertificateSigningRequests (pkg/apis/certificates/validation). Only the PEM structure of spec.request is checked here. Its
- * signature is verified by the signing controller.
- */
+/** Validates CertificateSigningRequests (pkg/apis/certificates/validation). */
 
-import { pemBlocks } from '../../../pki/pem.js'
+import { DerError } from '../../../pki/der.js'
+import { certificateOf } from '../../../pki/parse/certificate.js'
+import { certificateRequestOf } from '../../../pki/parse/certificate-request.js'
+import { DerReader } from '../../../pki/parse/der-reader.js'
+import { type PemBlock, pemBlocks } from '../../../pki/pem.js'
+import { signatureProblem } from '../../../pki/verify/signature.js'
+import type { StrategyContext } from '../../kind.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../../types/certificates-v1.js'
 import { each, oneOf, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
@@ -42,8 +45,9 @@ const noExceptions: LegacyAllowances = { oldUsages: false, oldSigner: false, old
 
 const conditionsOf = (object: Csr): readonly CertificateSigningRequestCondition[] => object.status?.conditions ?? []
 
-export const validateCertificateSigningRequest = (object: Csr): FieldError[] => [
+export const validateCertificateSigningRequest = (object: Csr, context: StrategyContext): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
+  ...requestErrors(object.spec?.request, context),
   ...validateCsr(object, noExceptions, true),
 ]
 
@@ -58,15 +62,12 @@ export const validateCertificateSigningRequestApproval = (object: Csr, old: Csr)
 function validateCsr(object: Csr, allowances: LegacyAllowances, certificateToo: boolean): FieldError[] {
   const { spec, status } = object
   const {
-    request,
     usages: requestedUsages = [],
     signerName: signer = '',
     expirationSeconds,
   }: Partial<CertificateSigningRequest['spec']> = spec ?? {}
   const path = field('spec')
   const errors: FieldError[] = []
-  if (!hasBlock(request, 'CERTIFICATE REQUEST'))
-    errors.push(invalid(path.child('request'), request, 'PEM block type must be CERTIFICATE REQUEST'))
   if (requestedUsages.length === 0) errors.push(required(path.child('usages')))
   if (!allowances.oldUsages) {
     errors.push(...each(requestedUsages, path.child('usages'), (usage, at) => oneOf(usage, at, usages)))
@@ -86,18 +87,38 @@ function validateCsr(object: Csr, allowances: LegacyAllowances, certificateToo: 
   return certificateToo ? [...errors, ...certificateErrors(status?.certificate, field('status', 'certificate'))] : errors
 }
 
-/** Returns the block types of base64-encoded PEM. */
-const blocksOf = (base64: string | undefined): string[] => (base64 ? pemBlocks(atob(base64)).map(({ type }) => type) : [])
-
-const hasBlock = (base64: string | undefined, type: string): boolean => blocksOf(base64)[0] === type
+/** An update cannot change the request, so only a create checks it. */
+function requestErrors(base64: string | undefined, { verify }: StrategyContext): FieldError[] {
+  let problem: string | undefined
+  try {
+    const request = certificateRequestOf(base64 ?? '')
+    problem = verify && signatureProblem(request, request.key, verify)
+  } catch (error) {
+    if (!(error instanceof DerError)) throw error
+    problem = error.message
+  }
+  return problem ? [invalid(field('spec', 'request'), base64, problem)] : []
+}
 
 function certificateErrors(certificate: string | undefined, path: FieldPath): FieldError[] {
   if (!certificate) return []
-  const blocks = blocksOf(certificate)
-  const other = blocks.find((type) => type !== 'CERTIFICATE')
-  if (other !== undefined)
-    return [invalid(path, '<certificate data>', `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(other)}`)]
-  return blocks.length > 0 ? [] : [invalid(path, '<certificate data>', 'must contain at least one CERTIFICATE PEM block')]
+  const blocks = pemBlocks(atob(certificate))
+  const problem = blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : blocks.map(blockProblem).find(Boolean)
+  return problem ? [invalid(path, '<certificate data>', problem)] : []
+}
+
+function blockProblem({ type, hasHeaders, bytes }: PemBlock): string | undefined {
+  if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(type)}`
+  if (hasHeaders) return 'no PEM block headers are permitted'
+  if (bytes.length === 0) return 'found CERTIFICATE PEM block containing 0 certificates'
+  try {
+    const certificates = new DerReader(bytes, 'certificate')
+    while (!certificates.isEmpty) certificateOf(certificates.element().der)
+    return undefined
+  } catch (error) {
+    if (error instanceof DerError) return error.message
+    throw error
+  }
 }
 
 function conditionErrors(

@@ -1,7 +1,7 @@
 /** Validates ClusterTrustBundles, which must hold distinct CA certificates (pkg/apis/certificates/validation). */
 
-import { certificateOf } from '../../../pki/certificate.js'
-import { DerError } from '../../../pki/der.js'
+import { certificateOf } from '../../../pki/parse/certificate.js'
+import { unlessMalformed } from '../../../pki/parse/der-reader.js'
 import { pemBlocks } from '../../../pki/pem.js'
 import type { ClusterTrustBundle } from '../../types/certificates-v1beta1.js'
 import { immutable, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
@@ -62,11 +62,4 @@ function bundleErrors(bundle: string): FieldError[] {
 }
 
 /** Whether the certificate has the CA bit. Returns undefined if it cannot be parsed. */
-function isCaCertificate(bytes: Uint8Array): boolean | undefined {
-  try {
-    return certificateOf(bytes).isAuthority
-  } catch (error) {
-    if (error instanceof DerError) return undefined
-    throw error
-  }
-}
+const isCaCertificate = (bytes: Uint8Array): boolean | undefined => unlessMalformed(() => certificateOf(bytes).isAuthority)

@@ -3,10 +3,11 @@
  * (pkg/apis/certificates/validation). The status is validated in pod-certificate-status.ts.
  */
 import { bytesOfBase64 } from '../../../base/bytes.js'
-import { DerError } from '../../../pki/der.js'
+import { certificateRequestIn } from '../../../pki/parse/certificate-request.js'
+import { unlessMalformed } from '../../../pki/parse/der-reader.js'
+import { type PublicKey, publicKeyOf } from '../../../pki/parse/public-key.js'
+import { keyProblem, signatureProblem } from '../../../pki/verify/signature.js'
 import type { StrategyContext } from '../../kind.js'
-import { CertificateRequestError, certificateRequestIn } from '../../meta/certificate-request.js'
-import { type PublicKey, publicKeyOf } from '../../meta/public-key.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
 import { dnsSubdomain, entriesOf, same, validateKubeFinalizers } from '../checks.js'
 import { validateUserAnnotations } from '../domain-path.js'
@@ -85,20 +86,19 @@ function uidErrors(uid: string | undefined, at: FieldPath): FieldError[] {
 function requestErrors(bytes: Uint8Array, { verify }: StrategyContext): FieldError[] {
   const at = path.child('stubPKCS10Request')
   if (bytes.length > keyBytesMax) return [tooLong(at, keyBytesMax)]
-  try {
-    const { publicKey, algorithm, signed, signature } = certificateRequestIn(bytes)
-    const weak = strengthErrors(publicKeyOf(publicKey), at, 'P256, P384, or P521')
-    if (weak) return weak
-    return verify?.(publicKey, algorithm, signed, signature) === false ? [invalidWithoutValue(at, 'invalid signature')] : []
-  } catch (error) {
-    if (error instanceof CertificateRequestError || error instanceof DerError)
-      return [invalidWithoutValue(at, 'must be a valid PKCS#10 CSR')]
-    throw error
-  }
+  const request = unlessMalformed(() => certificateRequestIn(bytes))
+  if (!request) return [invalidWithoutValue(at, 'must be a valid PKCS#10 CSR')]
+  const weak = strengthErrors(request.key, at, 'P256, P384, or P521')
+  if (weak) return weak
+  return verify && signatureProblem(request, request.key, verify) ? [invalidWithoutValue(at, 'invalid signature')] : []
 }
 
-/** The OID of the signature algorithm with which each key type signs the Pod's UID. */
-const proofAlgorithms = { ecdsa: '1.2.840.10045.4.3.2', rsa: '1.2.840.113549.1.1.10', ed25519: '1.3.101.112' } as const
+/** The algorithm with which each key type signs the Pod's UID. */
+const proofAlgorithms = {
+  ecdsa: { keyType: 'ecdsa', digest: 'sha256' },
+  rsa: { keyType: 'rsa', digest: 'sha256', saltBytes: 'any' },
+  ed25519: { keyType: 'ed25519' },
+} as const
 
 /** Validates the older form of the proof: a public key and a signature of the Pod's UID. */
 function keyErrors({ pkixPublicKey = '', proofOfPossession = '', podUID }: Spec, { verify }: StrategyContext): FieldError[] {
@@ -106,17 +106,12 @@ function keyErrors({ pkixPublicKey = '', proofOfPossession = '', podUID }: Spec,
   const [bytes, proof] = [bytesOfBase64(pkixPublicKey), bytesOfBase64(proofOfPossession)]
   if (bytes.length > keyBytesMax) return [tooLong(at, keyBytesMax)]
   if (proof.length > keyBytesMax) return [tooLong(proofAt, keyBytesMax)]
-  let key: PublicKey
-  try {
-    key = publicKeyOf(bytes)
-  } catch (error) {
-    if (error instanceof DerError) return [invalid(at, pkixPublicKey, 'must be a valid PKIX-serialized public key')]
-    throw error
-  }
+  const key = unlessMalformed(() => publicKeyOf(bytes))
+  if (!key || (key.type === 'other' && !key.isKnown)) return [invalid(at, pkixPublicKey, 'must be a valid PKIX-serialized public key')]
   if (key.type === 'other') return [invalid(at, pkixPublicKey, unknownKey)]
   const weak = strengthErrors(key, at, 'P256 or P384')
   if (weak) return weak
-  const proven = verify?.(bytes, proofAlgorithms[key.type], new TextEncoder().encode(podUID), proof)
+  const proven = !keyProblem(key) && verify?.(key, proofAlgorithms[key.type], new TextEncoder().encode(podUID), proof)
   return proven === false ? [invalidWithoutValue(proofAt, 'could not verify proof-of-possession signature')] : []
 }
 
@@ -127,7 +122,7 @@ function strengthErrors(key: PublicKey, at: FieldPath, curves: string): FieldErr
   if (key.type === 'other') return [invalidWithoutValue(at, unknownKey)]
   if (key.type === 'ecdsa' && key.curve === 'P-224')
     return [invalid(at, `curve ${key.curve}`, `elliptic public keys must use curve ${curves}`)]
-  if (key.type === 'rsa' && !rsaBits.includes(key.bits))
-    return [invalid(at, `${key.bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')]
-  return undefined
+  if (key.type !== 'rsa') return undefined
+  const bits = 8 * key.modulus.length
+  return rsaBits.includes(bits) ? undefined : [invalid(at, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')]
 }

@@ -3,11 +3,11 @@
  * Failed. An issued certificate must match the requested key and the times in the status.
  */
 import { bytesOfBase64, sameBytes } from '../../../base/bytes.js'
-import { type Certificate, certificateOf } from '../../../pki/certificate.js'
-import { DerError } from '../../../pki/der.js'
+import { type Certificate, certificateOf } from '../../../pki/parse/certificate.js'
+import { certificateRequestIn } from '../../../pki/parse/certificate-request.js'
+import { unlessMalformed } from '../../../pki/parse/der-reader.js'
 import { type PemBlock, pemBlocks } from '../../../pki/pem.js'
 import type { StrategyContext } from '../../kind.js'
-import { certificateRequestIn } from '../../meta/certificate-request.js'
 import { parseTime } from '../../meta/time.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
 import { each, same, validateKubeFinalizers } from '../checks.js'
@@ -96,14 +96,7 @@ function validateIssued(status: Status, request: PodCertificateRequest, { now }:
   return []
 }
 
-function certificateIn({ bytes }: PemBlock): Certificate | undefined {
-  try {
-    return certificateOf(bytes)
-  } catch (error) {
-    if (error instanceof DerError) return undefined
-    throw error
-  }
-}
+const certificateIn = ({ bytes }: PemBlock): Certificate | undefined => unlessMalformed(() => certificateOf(bytes))
 
 /** Returns the public key in the request. */
 function keyOf(request: PodCertificateRequest): Uint8Array {

@@ -1,0 +1,43 @@
+/** Decides which signatures count, with Go's messages. The caller supplies the cryptography. */
+import type { SignatureAlgorithm } from '../parse/algorithms.js'
+import type { PublicKey } from '../parse/public-key.js'
+import type { Signed } from '../parse/signed.js'
+
+/** The algorithm must suit the key. Returns false for an unusable key. */
+export type VerifySignature = (key: PublicKey, algorithm: SignatureAlgorithm, data: Uint8Array, signature: Uint8Array) => boolean
+
+const rsaBitsMin = 1024
+const rsaExponentMax = 2 ** 31 - 1
+const failures = {
+  rsa: 'crypto/rsa: verification error',
+  ecdsa: 'x509: ECDSA verification failure',
+  ed25519: 'x509: Ed25519 verification failure',
+} as const
+
+/** Why the signature is not a valid one by this key, or undefined if it is. A request may use SHA-1. */
+export function signatureProblem({ algorithm, signed, signature }: Signed, key: PublicKey, verify: VerifySignature): string | undefined {
+  if (!algorithm || key.type === 'other') return 'x509: cannot verify signature: algorithm unimplemented'
+  if (algorithm.digest === 'md5') return insecure('MD5-RSA')
+  if (algorithm.keyType !== key.type)
+    return `x509: signature algorithm specifies an ${algorithm.keyType} public key, but have public key of type ${key.type}`
+  return keyProblem(key) ?? (verify(key, algorithm, signed, signature) ? undefined : failures[key.type])
+}
+
+/** The same for a certificate, which may not use SHA-1. */
+export function certificateSignatureProblem(certificate: Signed, key: PublicKey, verify: VerifySignature): string | undefined {
+  const { algorithm } = certificate
+  if (algorithm?.digest === 'sha1') return insecure(algorithm.keyType === 'rsa' ? 'SHA1-RSA' : 'ECDSA-SHA1')
+  return signatureProblem(certificate, key, verify)
+}
+
+const insecure = (name: string): string => `x509: cannot verify signature: insecure algorithm ${name}`
+
+/** Why no signature by this key counts, if none does. */
+export function keyProblem(key: PublicKey): string | undefined {
+  if (key.type === 'other') return 'x509: unsupported type of public key'
+  if (key.type !== 'rsa') return undefined
+  const { bits, modulus, exponent } = key
+  if (bits < rsaBitsMin) return `crypto/rsa: ${bits}-bit keys are insecure`
+  if ((modulus.at(-1) ?? 0) % 2 === 0) return 'crypto/rsa: public modulus is even'
+  return exponent < 3 || exponent > rsaExponentMax || exponent % 2 === 0 ? 'crypto/rsa: invalid public exponent' : undefined
+}
