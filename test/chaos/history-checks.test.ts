@@ -95,7 +95,8 @@ t.test('an anomaly is named, and only a write that the last read lacks is lost',
 
 t.test('a register with unique values has its anomaly named without the search', async (t) => {
   for (const [events, reason] of [
-    [[each('write', 1, 2), each('read', 1, 2)], /reordered/],
+    [[each('write', 1, 2, 3, 4, 5), each('read', 1, 5)], /the read in line 12 lacks 4 of/],
+    [[op('read', 1), op('write', 1)], /reordered/],
     [[op('write', 1), op('cas', [1, 2]), op('cas', [1, 3])], /line 6 replaced 1, which the cas in line 4 also replaced/],
     [[op('write', 1), op('cas', [1, 2], 'info'), op('cas', [1, 3]), op('read', 2)], /which the cas in line 3 also replaced/],
     [[op('write', 1), op('read', '1')], /found "1", which the register never held/],
@@ -114,6 +115,16 @@ t.test("the search's memory for a step does not grow with the history", async (t
     const translation = translate(read(model, events.flat()).operations)
     t.equal(checkLinearizable(translation.model, translation.operations, { bytesMax: operations * 500 }).verdict, 'ok', model)
   }
+})
+
+t.test('a cas without a response does not slow down the rest of the search', async (t) => {
+  const operations = 5_000
+  const retries = generate(workloads['increments by cas'], 1, { operations })
+  const unchanged = Array(operations / 2).fill([op('write', 1), op('cas', [1, 1], 'info')])
+  for (const events of [retries, [...unchanged.flat(2), ...op('read', 1)]])
+    t.equal((await check('register', events, { stepsMax: 3 * operations })).outcome, 'passed')
+  const twice = [op('write', 1), op('cas', [1, 2], 'info'), op('read', 2), op('cas', [1, 2])]
+  t.match((await check('register', twice.flat())).reasons, [/cas \[1,2\] in line 8; the register holds 2/])
 })
 
 t.test('a verdict states what the history cannot show', async (t) => {

@@ -54,6 +54,8 @@ const putOrAppend = (random) => (random.chance(0.3) ? 'put' : 'append')
 export const workloads = {
   register: { model: 'register', write: (n) => ['write', n] },
   'register with cas': { model: 'register', write: (n, random, state) => (random.chance(0.6) ? ['cas', [state, n]] : ['write', n]) },
+  'increments by cas': { model: 'register', write: (_n, _random, state) => ['cas', [state, (state ?? 0) + 1]] },
+  'cas with repeats': { model: 'register', write: (_, random, state) => ['cas', [state, random.below(3)]] },
   'register with repeats': { model: 'register', write: (n) => ['write', n % 3] },
   appends: { model: 'key-value', write: (n) => ['append', `,${n}`] },
   'repeated appends': { model: 'key-value', write: (_, random) => ['append', random.pick(['a', 'b', 'b', ''])] },

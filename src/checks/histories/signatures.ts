@@ -100,3 +100,11 @@ export function dequeued({ output = null }: Completed): unknown[] {
   if (output === null) return []
   return Array.isArray(output) ? output : [output]
 }
+
+export const isCas = ({ input }: Completed): boolean => input.f === 'cas'
+
+/** The value that a read or a cas found in a register. Undefined for a write. */
+export const valueBefore = (one: Completed): unknown => (isCas(one) ? (one.input.value as unknown[])[0] : one.output)
+
+/** The value that a write or a cas left in a register. */
+export const valueAfter = (one: Completed): unknown => (isCas(one) ? (one.input.value as unknown[])[1] : one.input.value)

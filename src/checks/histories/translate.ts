@@ -10,6 +10,7 @@ import { type CounterInput, counterModel } from '../invariants/models/counter.js
 import { type KeyValueInput, keyValueModel } from '../invariants/models/key-value.js'
 import { type RegisterInput, type RegisterOutput, registerModel, type Scalar } from '../invariants/models/register.js'
 import type { ClientOperation } from './history-reader.js'
+import { withoutRedundantCas } from './redundant-cas.js'
 
 export interface Translation {
   readonly model: Model<unknown, unknown, unknown>
@@ -21,7 +22,7 @@ export interface Translation {
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>
 
 export function asRegister(all: readonly ClientOperation[]): Translation {
-  const operations = all.map(toRegisterOperation)
+  const operations = withoutRedundantCas(all).map(toRegisterOperation)
   const seen = new Set<Scalar | null>()
   for (const { input, output } of operations) {
     if (input.type === 'cas') seen.add(input.from)
@@ -53,6 +54,7 @@ export function asKeyValue(all: readonly ClientOperation[]): Translation {
   let scannedCharacters = 0
   function matters({ input, outcome }: ClientOperation): boolean {
     if (outcome === 'ok') return true
+    if (input.f === 'append' && input.value === '') return false
     scannedCharacters += everythingRead.length
     return scannedCharacters > scannedCharactersMax || everythingRead.includes(String(input.value))
   }

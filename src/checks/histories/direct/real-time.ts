@@ -9,7 +9,7 @@ import type { ClientOperation } from '../history-reader.js'
 import { byReturn, precedes, returnOf } from './key-check.js'
 
 /** Two operations in the wrong order: `earlier` returned before `later` was called, but `later` took effect first. */
-interface Inversion {
+export interface Inversion {
   readonly earlier: ClientOperation
   readonly later: ClientOperation
 }

@@ -10,19 +10,14 @@ import { grouped } from '../../../base/lists.js'
 import { show } from '../../report/parts.js'
 import { type Anomaly, contextOf } from '../anomaly.js'
 import type { ClientOperation } from '../history-reader.js'
+import { isCas, valueAfter, valueBefore } from '../signatures.js'
 import { isOk } from '../streams.js'
 import { asRegister } from '../translate.js'
-import { type KeyCheck, lacks, nameOf, precedes, returnOf, written, wrongRead } from './key-check.js'
-import { findInversion, reordered, sortBlocks } from './real-time.js'
+import { byCall, byReturn, type KeyCheck, lacks, nameOf, precedes, returnOf, written, wrongRead } from './key-check.js'
+import { findInversion, type Inversion, reordered, sortBlocks } from './real-time.js'
 
 const isRead = ({ input }: ClientOperation): boolean => input.f === 'read'
 const isWrite = ({ input }: ClientOperation): boolean => input.f === 'write'
-const isCas = ({ input }: ClientOperation): boolean => input.f === 'cas'
-
-/** The value that a read or a cas found in the register. Undefined for a write. */
-const valueBefore = (one: ClientOperation): unknown => (isCas(one) ? (written(one) as unknown[])[0] : one.output)
-/** The value that a write or a cas left in the register. */
-const valueAfter = (one: ClientOperation): unknown => (isCas(one) ? (written(one) as unknown[])[1] : written(one))
 
 export function checkRegister(all: readonly ClientOperation[]): KeyCheck {
   // The search also runs after an anomaly, because its explanation shows what the register held.
@@ -80,12 +75,28 @@ function findDisorder(operations: readonly ClientOperation[]): Anomaly | undefin
       value = valueAfter(cas)
     }
   }
-  const blocks = operations.filter(isWrite).map((write) => [write, ...followersOf(written(write))])
-  const order = [followersOf(null), ...sortBlocks(blocks)].flat()
+  const writeBlocks = operations.filter(isWrite).map((write) => [write, ...followersOf(written(write))])
+  const blocks = [followersOf(null), ...sortBlocks(writeBlocks)]
+  const order = blocks.flat()
 
   const ordered = new Set(order)
   const stray = operations.find((one) => isOk(one) && !ordered.has(one))
   if (stray) return wrongRead(stray, `found ${show(valueBefore(stray))}, which the register never held`, contextOf(operations, stray))
   const inversion = findInversion(operations, (one) => one, order)
-  return inversion && reordered(inversion)
+  return inversion && explainInversion(operations, blocks, inversion)
+}
+
+/**
+ * Reports an inversion with its cause. One stale read moves its whole block, so the two inverted operations may both be correct. The cause
+ * is then among the operations that decided where their blocks go: the first to return and the last to be called.
+ */
+function explainInversion(operations: readonly ClientOperation[], blocks: readonly ClientOperation[][], inversion: Inversion): Anomaly {
+  const involved = blocks.filter((block) => block.includes(inversion.earlier) || block.includes(inversion.later))
+  const suspects = involved.flatMap((block) => [block.toSorted(byReturn)[0], block.toSorted(byCall).at(-1)] as ClientOperation[])
+  const updates = operations.filter((one) => !isRead(one))
+  for (const read of [inversion.later, ...suspects].filter(isRead)) {
+    const staleRead = findLoss(updates, read)?.anomaly
+    if (staleRead) return staleRead
+  }
+  return reordered(inversion, suspects)
 }
