@@ -67,7 +67,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'machine', 'nodejs', 'pki', 'kernel', 'api', 'flags', 'http', 'kubelet-api', 'store:protocol'],
     parts: { router: ['pipeline/router'], ports: ['ports/crypto', 'encryption/ciphers'] },
   },
-  client: { may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'], parts: { files: ['drivers/user-file'] } },
+  client: { may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'], parts: { files: ['drivers/user-file', 'manifest-skim'] } },
   controllers: {
     may: [...apiClient, 'machine', 'pki'],
     parts: { framework: ['framework/'], definitions: ['catalog', 'framework/definition'], loader: ['loader'] },
