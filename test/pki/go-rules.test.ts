@@ -73,6 +73,7 @@ t.test('another spelling does not escape a name constraint', async (t) => {
     ['dns', 'a.test.', 'a.test'],
     ['dns', '*x.a.test', 'x.a.test'],
     ['email', '"u"@a.test', 'u@a.test'],
+    ['email', 'u@A.Test', 'u@a.test'],
     ['email', 'no mailbox', 'a.test'],
     ['uri', 'https://a.test.:443', 'a.test'],
     ['uri', 'https://10.0.0.1', 'a.test'],
