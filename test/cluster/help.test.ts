@@ -83,6 +83,8 @@ t.test('two spellings with different values are refused, and study check says wh
     ['trace export --out a -o b', "'--out a' and '--output b'"],
     ['envtest --output a --out b', "'--output a' and '--out b'"],
     ['up --emulated-version 1.34 --kubernetes-version 1.35', 'Use one spelling'],
+    ['up --apiservers 2 --api-servers 3', 'Use one spelling'],
+    ['chaos run --apiservers 2 --api-servers 3', 'Use one spelling'],
     ['node add --label a=1 --labels a=2', 'Use one spelling'],
     ['node add --labels a', 'It must be KEY=VALUE'],
     ['study check a.mjs --strategy exhaustive', 'troupe sim --scenario-file FILE --strategy exhaustive'],

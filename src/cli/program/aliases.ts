@@ -16,12 +16,13 @@ const commandAliases: Readonly<Record<string, readonly string[]>> = {
 
 /** By command and flag. Hunt has no `--dir`, which could mean its `--project` too. */
 const flagAliases: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  'chaos run': { 'api-servers': ['apiservers'] },
   envtest: { 'kubernetes-version': ['emulated-version'], dir: ['out', 'output'] },
   'federation join': { labels: ['label'] },
   hunt: { out: ['output'] },
   'node add': { label: ['labels'] },
   'trace export': { output: ['out'] },
-  up: { 'kubernetes-version': ['emulated-version'] },
+  up: { 'kubernetes-version': ['emulated-version'], apiservers: ['api-servers'] },
 }
 
 /** A hidden flag that stores its value under the original's name, so that a command sees only one option. */
