@@ -8,7 +8,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { relative as nativeRelative, resolve } from 'node:path'
 import { build } from 'esbuild'
-import { httpWithoutUndici, lazyPackages, loadOnUse } from './libraries.mjs'
+import { lazyPackages, loadOnUse } from './libraries.mjs'
 import { namesByTarget, readGraph } from './module-graph.mjs'
 import { partition, startRoots, viewerRoot } from './partition.mjs'
 import { bundling, compact, dirname, forPackage, join, modifiedAt, newest, outputOf, sources, specifierOf, write } from './project.mjs'
@@ -55,7 +55,7 @@ function planChunks(graph, groups, roots) {
     const isInPlace = forPackage && exports.size === 1
     const outfile = isInPlace ? [...exports.keys()][0] : `${chunksDir}/${chunkName(modules)}-${i}.mjs`
     const aliasOf = (file, name) => (isInPlace ? name : `${name}$${modules.indexOf(file)}`)
-    const loadsOnUse = modules.some((file) => graph.get(file).imports.some(({ target }) => [...lazyPackages, 'node:http'].includes(target)))
+    const loadsOnUse = modules.some((file) => graph.get(file).imports.some(({ target }) => lazyPackages.includes(target)))
     return { modules, isForStart, loadsOnUse, outfile, aliasOf, exports, imports: namesByTarget(importsOf(modules)) }
   })
 }
@@ -114,7 +114,7 @@ async function bundleChunk(chunk, chunkOf) {
     write: false,
     banner: chunk.loadsOnUse ? { js: requireOnUse } : {},
     sourcemap: forPackage ? false : 'linked',
-    plugins: [loadOnUse(dir, lazyPackages), httpWithoutUndici, chunkPlugin(chunk, chunkOf)],
+    plugins: [loadOnUse(dir), chunkPlugin(chunk, chunkOf)],
   })
   return outputFiles
 }

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { parse } from 'acorn'
 import { simple } from 'acorn-walk'
 import { build } from 'esbuild'
-import { lazyBuiltins, lazyPackages, loadOnUse } from './libraries.mjs'
+import { loadOnUse } from './libraries.mjs'
 import {
   basename,
   bundling,
@@ -50,9 +50,6 @@ function withoutImport(code) {
   return insertAt(code, 'Module', offsets)
 }
 
-/** One non-ASCII character, which esbuild leaves in comments and regular expressions, doubles the memory that each thread needs for the source. */
-const asciiOnly = (code) => code.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
-
 /** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
 export async function bundleProgram(source) {
   const { writeCode } = await import('../../dist/src/kernel/thread/bundle.js')
@@ -77,14 +74,14 @@ export async function bundleProgram(source) {
     ...(source === existing('actors/kubelet.ts') ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
     // Runs with mutants do not use the bundle.
     ...(source === simulator ? { external: [...bundling.external, './patched.mjs'] } : {}),
-    plugins: runsInVm ? [loadOnUse(dirname(target), [...lazyPackages, ...lazyBuiltins])] : [],
+    plugins: runsInVm ? [loadOnUse(dirname(target))] : [],
     format: 'cjs',
     define: { 'import.meta.url': 'bundleUrl' },
     banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href, requireOnUse = require;" },
     sourcemap: forPackage ? false : 'linked',
   })
   if (!runsInVm) return
-  write(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
+  write(target, withoutImport(readFileSync(target, 'utf8')))
   // The simulator's code would make the package much larger, so its first run writes that.
   if (isActor) writeCode(resolve(target))
 }

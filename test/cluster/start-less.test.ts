@@ -1,6 +1,5 @@
 /** What a start leaves out: controllers without work, unused code, and the encoding of constant objects. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { builtinRegistry } from '../../src/api/registry.js'
 import { decodeAndDefault, encodeNew, fillTemplate, kindOf } from '../../src/apiserver/bootstrap/encode.js'
@@ -77,15 +76,13 @@ t.test(
     await import(${JSON.stringify(new URL('../../src/index.js', import.meta.url))})
     const session = new Session()
     session.connect()
-    session.on('Debugger.scriptParsed', ({ params }) => /^file:|undici/.test(params.url) && console.log(params.url))
+    session.on('Debugger.scriptParsed', ({ params }) => params.url.startsWith('file:') && console.log(params.url))
     session.post('Debugger.enable')`
     const files = execFileSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' }).trim().split('\n')
     t.ok(files.length > 1 && files.length < 60, `${files.length} files`)
     t.same(
-      files.filter((url) => /yaml|re2js|undici/.test(url)),
+      files.filter((url) => /yaml|re2js/.test(url)),
       [],
     )
-    const importers = files.filter((url) => url.endsWith('js') && /from\s*"node:http"/.test(readFileSync(new URL(url), 'utf8')))
-    t.same(importers, [], 'from Node 22 on, an import of node:http loads undici')
   },
 )

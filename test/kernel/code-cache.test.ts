@@ -44,6 +44,13 @@ t.test('the Node that made a cache uses it', async (t) => {
   t.ok(readCodeCache(codeFileOf(built), crc32(readFileSync(built))), 'as the build wrote it')
 })
 
+t.test('a bundle may contain any Unicode character', async (t) => {
+  const bundle = join(dir, 'unicode.cjs')
+  writeFileSync(bundle, 'globalThis.result = /µs|→/.source')
+  runBundle(bundle)
+  t.equal(globalThis.result, 'µs|→')
+})
+
 t.test('a bundle and its cache may be compressed', async (t) => {
   const bundle = cachedBundle('compressed')
   for (const file of [bundle, codeFileOf(bundle)]) {

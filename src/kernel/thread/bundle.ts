@@ -4,6 +4,7 @@
  * each bundle write one in the user's cache folder.
  */
 
+import { isAscii } from 'node:buffer'
 import { basename, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -22,8 +23,8 @@ export const isBundle = (entry: string): boolean => entry.endsWith('.cjs')
  */
 function wrapped(source: Buffer): string {
   const head = '(function (exports, require, module, __filename, __dirname, importModule) { '
-  // A bundle is ASCII, and Node keeps a large Latin-1 string outside the heap.
-  return Buffer.concat([Buffer.from(head), source, Buffer.from('\n})')]).toString('latin1')
+  // Node keeps a large Latin-1 string outside the heap.
+  return Buffer.concat([Buffer.from(head), source, Buffer.from('\n})')]).toString(isAscii(source) ? 'latin1' : 'utf8')
 }
 
 /** Later runs would add few functions, and every thread has to load all of them. */
