@@ -18,9 +18,12 @@ interface Findings {
   readonly modules: number
 }
 
+/** Without this, the tool first looks for each imported .js file under a dozen names, and only then for its source. */
+const resolving = { extensionAlias: { '.js': ['.ts', '.tsx', '.js'] } }
+
 async function violations(dir: string): Promise<Findings> {
   const options = { ...readingOptions, baseDir: dir, validate: true, ruleSet: { forbidden: [...imports] } }
-  const { output } = await cruise(['src', 'actors'], options as never, undefined, { tsConfig: extractTsConfig(join(dir, 'tsconfig.json')) })
+  const { output } = await cruise(['src', 'actors'], options as never, resolving, { tsConfig: extractTsConfig(join(dir, 'tsconfig.json')) })
   const { summary, modules } = output as ICruiseResult
   return {
     imported: summary.violations.map((one) => `${one.rule.name}: ${one.from} -> ${one.to}`),

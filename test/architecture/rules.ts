@@ -199,6 +199,7 @@ export const loads: readonly Separation[] = [
 
 export const readingOptions = {
   tsPreCompilationDeps: true,
+  skipAnalysisNotInRules: true,
   doNotFollow: { path: 'node_modules' },
   tsConfig: { fileName: 'tsconfig.json' },
   enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default', 'types'] },

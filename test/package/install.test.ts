@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { codeBlocks } from '../support/doc-examples.js'
-import { assertUsable, assertWithinLimits, createRepository, packAndInstall, root, run, tool } from './projects.js'
+import { assertUsable, assertWithinLimits, createRepository, packAndInstall, root, run } from './projects.js'
 import { compileExamples } from './typed-examples.js'
 
 const repository = await createRepository()
@@ -57,7 +57,7 @@ t.test('the declarations compile as CommonJS and as ES modules, without skipLibC
     '--module esnext --moduleResolution bundler use.ts',
     '--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 use.ts',
   ])
-    t.equal(await run(process.execPath, project, tool('tsc'), ...flags, ...args.split(' ')), '', args)
+    t.equal(await run(process.execPath, project, join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...args.split(' ')), '', args)
 })
 
 t.test("the manual's examples and the programs in programs/ compile with `strict`", { timeout: 1_200_000 }, async (t) => {
