@@ -7,7 +7,7 @@ import t from 'tap'
 
 export const root = resolve(import.meta.dirname, '../../..')
 export const scratch = mkdtempSync(join(tmpdir(), 'troupe-install-'))
-export const tool = (name) => join(root, 'node_modules/.bin', name)
+const tool = (name) => join(root, 'node_modules/.bin', name)
 t.setTimeout(1_200_000)
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
 
