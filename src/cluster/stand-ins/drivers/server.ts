@@ -7,7 +7,7 @@ import { readFailure, recordFailure } from '../../../stand-ins/drivers/record.js
 
 const pollMs = 50
 const startSecondsDefault = 120
-/** A command prefix that sends standard output to standard error, because many servers log their errors there. */
+/** A command prefix that sends standard output to standard error. Many servers log their errors to standard output. */
 const mergingOutput = ['/bin/sh', '-c', 'exec "$@" >&2', 'sh']
 
 export function isListening(port: number): Promise<boolean> {

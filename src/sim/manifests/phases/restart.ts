@@ -11,7 +11,7 @@ import { workloadStep } from '../steps.js'
 import { runPhase, targetsOf, workloadRef } from './phase.js'
 
 const restartedAt = 'kubectl.kubernetes.io/restartedAt'
-/** The number of rollouts of a workload that may end up skewed. Ties in the scheduler and the ReplicaSet decide whether one does. */
+/** How often a workload is rolled out if maySkew() holds. Ties in the scheduler and the ReplicaSet decide which rollout ends skewed. */
 const roundsForSkew = 5
 
 export async function restart(run: Rehearsal): Promise<void> {
