@@ -15,6 +15,12 @@ export interface ObjectCounter {
   checkRoomFor(count: number): void
 }
 
+/** A counter that needs no fields. `check` receives the number of objects found so far, and throws if they are too many. */
+export function countObjects(check: (found: number) => void): ObjectCounter {
+  let found = 0
+  return { fields: {}, add: ({ length }) => check((found += length)), checkRoomFor: (count) => check(found + count) }
+}
+
 /** Gives the text's objects to the counter. Throws 'InvalidManifest' if the text is past a limit of YAML or JSON. */
 export function skimManifests(text: string, origin: string, counter: ObjectCounter | undefined): void {
   try {

@@ -57,6 +57,12 @@ const cases = [
   ['an alias bomb after 5 MB', check, /aliasing/, () => `${documents(5_000)}---\n${aliases}`],
   ['accepted findings of 15 MB', `${check} --accepted in`, /tokens/, () => items(500_000, { id: 'NAME', reason: 'known' })],
   ['a plan with 100,000 clients', 'chaos run in', /at most 8/, () => `clients:\n${items(100_000, { name: 'NAME', model: 'set' })}`],
+  [
+    'a step that applies 5,000 objects',
+    'chaos run in',
+    /from 1 to 1000/,
+    () => ({ in: '{name: a, duration: 9s, steps: [{at: 1s, fault: {type: apply, manifests: all}}]}', all: documents(5_000) }),
+  ],
   ['a Workflow of 50,000 nodes', 'chaos run in', /1000 nodes/, () => workflow(50_000)],
   ['a workload of 10,000 steps', 'hunt --workload in -- true', /1000 steps/, () => items(10_000, { apply: object() })],
   ['a sample of 60,000 objects', 'hunt --sample in -- true', /100 objects/, () => documents(60_000)],

@@ -4,6 +4,12 @@ import { show } from '../../checks/report/parts.js'
 import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 
 const manifestsMax = 1_000
+
+/** Throws 'InvalidPlan' if a skim has found too many objects for the `apply` step with this index. */
+export function checkManifestCount(step: number, found: number): void {
+  if (found > manifestsMax)
+    refusePlan(`steps[${step}].fault.manifests`, `has ${found} or more objects, but needs from 1 to ${manifestsMax}`)
+}
 const shortNames = { deployment: 'deploy', statefulset: 'sts', daemonset: 'ds' }
 
 /** Accepts kubectl's spellings, and returns the form `deployment/web`. */

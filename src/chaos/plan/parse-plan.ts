@@ -10,6 +10,7 @@ import { show } from '../../checks/report/parts.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isOperation } from '../faults/operations.js'
 import { checkWorkflowSize, isChaosMesh, planOfChaosMesh, workflowFields } from '../mesh/chaos-mesh.js'
+import { checkManifestCount } from '../operations/parse.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
 import { parseFault, parseRequests } from './parse-fault.js'
 import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
@@ -23,8 +24,9 @@ const notOverADay = { min: 0, max: dayMs }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
 export function parsePlanText(text: string): Plan {
-  for (const sketch of sketchesOf(text, { clients: {}, ...workflowFields })) {
+  for (const sketch of sketchesOf(text, { clients: {}, steps: { fault: { manifests: {} } }, ...workflowFields })) {
     if (listAt(sketch, 'clients').length > clientsMax) refusePlan('clients', `has too many entries: at most ${clientsMax} are allowed`)
+    for (const [i, step] of listAt(sketch, 'steps').entries()) checkManifestCount(i, listAt(Object(step).fault, 'manifests').length)
     checkWorkflowSize(sketch)
   }
   let documents: unknown[]

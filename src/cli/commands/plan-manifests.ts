@@ -1,14 +1,17 @@
 /** Reads the manifests that a plan's `apply` steps name. The cluster and the simulator get only data, so a saved plan is complete. */
 import { resolve } from 'node:path'
+import { checkManifestCount } from '../../chaos/operations/parse.js'
 import { parseFault } from '../../chaos/plan/parse-fault.js'
 import type { Plan, Step } from '../../chaos/plan/plan.js'
+import { countObjects } from '../../client/manifest-skim.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 
 export async function withManifests(plan: Plan, folder: string): Promise<Plan> {
   const read = async (step: Step, i: number): Promise<Step> => {
     const { fault } = step
     if (fault.type !== 'apply' || typeof fault.manifests !== 'string') return step
-    const manifests = await readManifests(resolve(folder, fault.manifests))
+    const counter = countObjects((found) => checkManifestCount(i, found))
+    const manifests = await readManifests(resolve(folder, fault.manifests), undefined, counter)
     return { ...step, fault: parseFault({ ...fault, manifests }, `steps[${i}].fault`) }
   }
   return { ...plan, steps: await Promise.all(plan.steps.map(read)) }

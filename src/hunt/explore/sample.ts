@@ -1,6 +1,8 @@
 /** Reads the sample: the user's example of a custom resource, from which hunt generates its workload and the changes of --explore. */
+
 import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { countObjects } from '../../client/manifest-skim.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import type { Files } from '../ports.js'
@@ -16,15 +18,10 @@ const invalid = (problem: string): CodedError => new CodedError('InvalidWorkload
 
 /** Refuses too many objects before it parses them. */
 export function readSampleObjects(source: ManifestSource, files: Files): Promise<Unstructured[]> {
-  let found = 0
-  const checkRoomFor = (count: number): void => {
-    if (found + count > objectsMax) throw invalid(`expected 1 to ${objectsMax} objects, found ${found + count} or more`)
-  }
-  const add = ({ length }: readonly unknown[]): void => {
-    checkRoomFor(length)
-    found += length
-  }
-  return files.readManifests(source, undefined, { fields: {}, add, checkRoomFor })
+  const counter = countObjects((found) => {
+    if (found > objectsMax) throw invalid(`expected 1 to ${objectsMax} objects, found ${found} or more`)
+  })
+  return files.readManifests(source, undefined, counter)
 }
 
 export async function readSample(source: ManifestSource, files: Files): Promise<Sample> {

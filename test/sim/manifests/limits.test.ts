@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { toYaml } from '../../../src/api/codec/yaml-text.js'
 import { parsePlanText } from '../../../src/chaos/plan/parse-plan.js'
+import { withManifests } from '../../../src/cli/commands/plan-manifests.js'
 import { readConfig } from '../../../src/cli/config.js'
 import { readDocument } from '../../../src/client/drivers/user-file.js'
 import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
@@ -92,10 +93,13 @@ t.test('samples, workloads, plans and configuration files', async (t) => {
   const file = (value: unknown) => join(t.testdir({ 'a.yaml': broken + toYaml(value) }), 'a.yaml')
   const names = (count: number) => many(count, String)
   const plan = async (value: unknown) => parsePlanText(broken + toYaml(value))
+  const apply = (manifests: unknown) => ({ steps: [{ fault: { type: 'apply', manifests } }] })
   for (const [max, message, read] of [
     [100, /1 to 100 objects/, (n) => readSample(file(objects(n)), { readManifests })],
     [1_000, /1 to 1000 steps/, (n) => readWorkload(file(names(n)), { readDocument })],
     [1_000, /1 to 1000 steps/, (n) => readWorkload(file({ steps: names(n) }), { readDocument })],
+    [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => plan(apply(objects(n)))],
+    [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => withManifests(apply(file(objects(n))), '.')],
     [8, /at most 8/, (n) => plan({ clients: names(n) })],
     [1_000, /more than 1000 nodes/, (n) => plan({ spec: { entry: 'all', templates: [{ name: 'all', children: names(n - 1) }] } })],
     [2_000, /more than 2000 nodes/, (n) => readConfig(file({ nodes: names(n) }), {})],
