@@ -10,6 +10,7 @@ export function checkManifestCount(step: number, found: number): void {
   if (found > manifestsMax)
     refusePlan(`steps[${step}].fault.manifests`, `has ${found} or more objects, but needs from 1 to ${manifestsMax}`)
 }
+
 const shortNames = { deployment: 'deploy', statefulset: 'sts', daemonset: 'ds' }
 
 /** Accepts kubectl's spellings, and returns the form `deployment/web`. */

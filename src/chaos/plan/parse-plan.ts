@@ -22,13 +22,18 @@ const dayMs = 86_400_000
 const clientsMax = 8
 const notOverADay = { min: 0, max: dayMs }
 
-/** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
-export function parsePlanText(text: string): Plan {
+/** Skims the text of a plan without parsing it. Throws code 'InvalidPlan' if it has too many clients, objects or Workflow nodes. */
+export function checkPlanSize(text: string): void {
   for (const sketch of sketchesOf(text, { clients: {}, steps: { fault: { manifests: {} } }, ...workflowFields })) {
     if (listAt(sketch, 'clients').length > clientsMax) refusePlan('clients', `has too many entries: at most ${clientsMax} are allowed`)
     for (const [i, step] of listAt(sketch, 'steps').entries()) checkManifestCount(i, listAt(Object(step).fault, 'manifests').length)
     checkWorkflowSize(sketch)
   }
+}
+
+/** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
+export function parsePlanText(text: string): Plan {
+  checkPlanSize(text)
   let documents: unknown[]
   try {
     const parsed = parseYamlDocuments(text, 'specification')

@@ -1,7 +1,8 @@
 /** Plans as data: their ids, the workload that they run, and reading them from a file. */
+import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
-import { parsePlan } from '../../chaos/plan/parse-plan.js'
+import { checkPlanSize, parsePlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { digestOf } from '../digest.js'
@@ -22,6 +23,10 @@ export type FaultPlan = HuntPlan | Plan
 export type AnyPlan = FaultPlan | ExplorePlan
 export type Title = Required<Pick<PointResult, 'id' | 'fault' | 'description'>>
 
+const morePointsMax = 100
+const expectedMorePoints = `morePoints must be a list of at most ${morePointsMax} points`
+const invalid = (problem: string): CodedError => new CodedError('InvalidPlan', `Cannot read the plan: ${problem}`)
+
 export const isExplorePlan = (plan: AnyPlan): plan is ExplorePlan => 'point' in plan && plan.point.fault === 'explore'
 
 export function titleOf(plan: AnyPlan): Title {
@@ -41,7 +46,7 @@ export function withoutChanges(workload: Workload, omitted: readonly number[]): 
   if (omitted.length === 0) return workload
   const count = 'steps' in workload ? workload.steps.filter(({ names }) => names).length : 0
   if (!('steps' in workload) || omitted.some((change) => change > count))
-    throw new CodedError('InvalidPlan', `Cannot read the plan: omitChanges does not fit the workload, which has ${count} change steps`)
+    throw invalid(`omitChanges does not fit the workload, which has ${count} change steps`)
   let change = 0
   const steps = workload.steps.flatMap((step): Step[] => {
     if (step.names) change++
@@ -54,14 +59,20 @@ export function withoutChanges(workload: Workload, omitted: readonly number[]): 
 /** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */
 export async function readPlan(given: string | object, files: Files): Promise<AnyPlan> {
   if (typeof given !== 'string') return planOf(given)
-  const document = await files.readDocument(given)
+  const document = await files.readDocument(given, undefined, (text) => inPlanFile(given, () => checkSize(text)))
   return inPlanFile(given, () => planOf(document))
+}
+
+function checkSize(text: string): void {
+  checkPlanSize(text)
+  for (const sketch of sketchesOf(text, { morePoints: {} }))
+    if (listAt(sketch, 'morePoints').length > morePointsMax) throw invalid(expectedMorePoints)
 }
 
 function planOf(document: unknown): AnyPlan {
   if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parsePlan(document)
   const problem = planProblem(document)
-  if (problem) throw new CodedError('InvalidPlan', `Cannot read the plan: ${problem}`)
+  if (problem) throw invalid(problem)
   return { ...document, description: String(document['description'] ?? 'Replay') } as HuntPlan | ExplorePlan
 }
 
@@ -72,7 +83,7 @@ function planProblem({ kind: _, description: __, point, ...rest }: Record<string
   if (unknown !== undefined) return `unknown field "${unknown}"`
   if (isExplore) return explorePointProblem(point)
   if (!Array.isArray(omitChanges) || !omitChanges.every(isAtLeast(1))) return 'omitChanges must be a list of change numbers'
-  if (!Array.isArray(morePoints) || morePoints.length > 100) return 'morePoints must be a list of at most 100 points'
+  if (!Array.isArray(morePoints) || morePoints.length > morePointsMax) return expectedMorePoints
   return (
     sampleChangesProblem(sampleChanges) ??
     [point, ...morePoints].map((one, i) => pointProblem(one, i === 0 ? 'point' : `morePoints[${i - 1}]`)).find(Boolean)

@@ -9,6 +9,7 @@ import { readDocument } from '../../../src/client/drivers/user-file.js'
 import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
 import { checkManifests } from '../../../src/entry/sim.js'
 import { readSample } from '../../../src/hunt/explore/sample.js'
+import { readPlan } from '../../../src/hunt/search/plans.js'
 import { readWorkload } from '../../../src/hunt/workload.js'
 import { readInput } from './read-input.js'
 import { needs } from './samples.js'
@@ -101,6 +102,8 @@ t.test('samples, workloads, plans and configuration files', async (t) => {
     [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => plan(apply(objects(n)))],
     [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => withManifests(apply(file(objects(n))), '.')],
     [8, /at most 8/, (n) => plan({ clients: names(n) })],
+    [8, /a\.yaml.*at most 8/, (n) => readPlan(file({ clients: names(n) }), { readDocument })],
+    [100, /a\.yaml.*at most 100 points/, (n) => readPlan(file({ kind: 'HuntPlan', morePoints: names(n) }), { readDocument })],
     [1_000, /more than 1000 nodes/, (n) => plan({ spec: { entry: 'all', templates: [{ name: 'all', children: names(n - 1) }] } })],
     [2_000, /more than 2000 nodes/, (n) => readConfig(file({ nodes: names(n) }), {})],
   ]) {
