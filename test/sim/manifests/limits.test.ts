@@ -1,24 +1,10 @@
-/** Inputs past a limit on a count. Each also has an error that parsing or building would find, so a refusal for its size came first. */
-import { join } from 'node:path'
 import t from 'tap'
 import { toYaml } from '../../../src/api/codec/yaml-text.js'
-import { parsePlanText } from '../../../src/chaos/plan/parse-plan.js'
-import { withManifests } from '../../../src/cli/commands/plan-manifests.js'
-import { readConfig } from '../../../src/cli/config.js'
-import { readDocument } from '../../../src/client/drivers/user-file.js'
-import { readManifests } from '../../../src/cluster/handle/drivers/manifests.js'
 import { checkManifests } from '../../../src/entry/sim.js'
-import { readSample } from '../../../src/hunt/explore/sample.js'
-import { readPlan } from '../../../src/hunt/search/plans.js'
-import { readWorkload } from '../../../src/hunt/workload.js'
+import { broken, objects, reachedParser } from '../../support/oversized.js'
 import { readInput } from './read-input.js'
 import { needs } from './samples.js'
 
-const broken = `# \x00${' '.repeat(70_000)}\n`
-const reachedParser = { message: /control characters/ }
-const many = (count: number, make) => Array.from({ length: count }, (_, i) => make(`n${i}`))
-const objects = (count: number, kind = 'ConfigMap', metadata = {}) =>
-  many(count, (name) => ({ apiVersion: 'v1', kind, metadata: { name, ...metadata } }))
 const documents = (all: object[]) => all.map((one) => `---\n${toYaml(one)}`).join('')
 const list = (items: object[]) => ({ apiVersion: 'v1', items, kind: 'List' })
 const web = (replicas: number, metadata = {}) => ({
@@ -88,26 +74,4 @@ t.test('a chart is refused before Helm installs it', needs('helm'), async (t) =>
   const chart = t.testdir({ 'Chart.yaml': 'apiVersion: v2\nname: a\nversion: 1.0.0', templates: { 'a.yaml': documents(objects(5_001)) } })
   // readInput() has Helm install the chart, and does not count the parsed objects.
   await t.rejects(readInput([], { chart }), /5001 objects/)
-})
-
-t.test('samples, workloads, plans and configuration files', async (t) => {
-  const file = (value: unknown) => join(t.testdir({ 'a.yaml': broken + toYaml(value) }), 'a.yaml')
-  const names = (count: number) => many(count, String)
-  const plan = async (value: unknown) => parsePlanText(broken + toYaml(value))
-  const apply = (manifests: unknown) => ({ steps: [{ fault: { type: 'apply', manifests } }] })
-  for (const [max, message, read] of [
-    [100, /1 to 100 objects/, (n) => readSample(file(objects(n)), { readManifests })],
-    [1_000, /1 to 1000 steps/, (n) => readWorkload(file(names(n)), { readDocument })],
-    [1_000, /1 to 1000 steps/, (n) => readWorkload(file({ steps: names(n) }), { readDocument })],
-    [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => plan(apply(objects(n)))],
-    [1_000, /steps\[0\].fault.manifests has 1001 or more objects/, (n) => withManifests(apply(file(objects(n))), '.')],
-    [8, /at most 8/, (n) => plan({ clients: names(n) })],
-    [8, /a\.yaml.*at most 8/, (n) => readPlan(file({ clients: names(n) }), { readDocument })],
-    [100, /a\.yaml.*at most 100 points/, (n) => readPlan(file({ kind: 'HuntPlan', morePoints: names(n) }), { readDocument })],
-    [1_000, /more than 1000 nodes/, (n) => plan({ spec: { entry: 'all', templates: [{ name: 'all', children: names(n - 1) }] } })],
-    [2_000, /more than 2000 nodes/, (n) => readConfig(file({ nodes: names(n) }), {})],
-  ]) {
-    await t.rejects(read(max), reachedParser)
-    await t.rejects(read(max + 1), { message })
-  }
 })
