@@ -1,4 +1,4 @@
-/** Compiles the manual's examples, and the programs in programs/, with TypeScript's `strict`. */
+/** Compiles the manual's examples and the tests' typed programs against the installed declarations, with TypeScript's `strict`. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import ts from 'typescript'
@@ -30,7 +30,10 @@ const modulesIn = (folder) =>
   readdirSync(join(root, folder))
     .filter((file) => file.endsWith('.mjs'))
     .map((file) => ({ language: 'js', file, text: readFileSync(join(root, folder, file), 'utf8') }))
-const programs = join(root, 'test/package/programs')
+/** Those in released/ were each written against a release, and must keep compiling. */
+const programs = ['test/package/programs', 'test/released/programs'].flatMap((folder) =>
+  readdirSync(join(root, folder)).map((name) => join(root, folder, name)),
+)
 const jestGlobals = ['test', 'expect', 'beforeAll'].map((name) => `declare const ${name}: typeof import('@jest/globals').${name}`)
 /** For an example that continues an earlier one. */
 const givenCluster = "declare const cluster: import('troupe').Cluster"
@@ -38,7 +41,7 @@ const files = new Map([
   ...pages.filter((page) => page.endsWith('.md')).flatMap((page) => examplesOf(page)),
   ...examplesOf('docs/examples/operator', modulesIn('docs/examples/operator')),
   ...examplesOf('docs/guides/simulate.md', modulesIn('docs/examples/simulate')),
-  ...readdirSync(programs).map((name) => [join(programs, name), { source: readFileSync(join(programs, name), 'utf8'), isChecked: true }]),
+  ...programs.map((path) => [path, { source: readFileSync(path, 'utf8'), isChecked: true }]),
   [join(root, 'example-globals.d.ts'), { source: [...jestGlobals, givenCluster].join('\n') }],
 ])
 
