@@ -1,3 +1,4 @@
+/** Inputs past a limit on a count. Each also has an error that parsing or building would find, so a refusal for its size came first. */
 import t from 'tap'
 import { toYaml } from '../../../src/api/codec/yaml-text.js'
 import { checkManifests } from '../../../src/entry/sim.js'
