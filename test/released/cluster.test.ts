@@ -1,4 +1,4 @@
-/** The data directories, backups, trace and stand-ins of the released commits bb0764e and 511416de still open. See fixtures/README.md. */
+/** The data directories, backups, trace and stand-ins of the commits bb0764e, 511416de and acc79a6f still open. See fixtures/README.md. */
 import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -86,4 +86,29 @@ t.test('the data directory, backup and stand-ins of 0.3.0', async (t) => {
   for (const { command, result } of json('execs.json')) t.has(await client.exec(pod, command), result)
   const response = await fetch(`http://127.0.0.1:${(await client.portForward(pod, 80)).port}/status`)
   t.same([response.status, response.headers.get('x-role'), await response.json()], [202, 'leader', { role: 'leader' }])
+})
+
+t.test('the data directory and backup of 0.4.0, whose writes belong to sessions', async (t) => {
+  const { dir, json } = unpack('acc79a6f-cluster')
+  const [dataDir, restored] = [join(dir, 'data'), join(dir, 'restored')]
+  await stdoutOf('store', 'snapshot', 'restore', join(dir, 'backup.snapshot'), '--data-dir', restored)
+  await Promise.all([dataDir, restored].map((one) => checkKeys(t, one, json('keys.json'))))
+
+  const objects = json('objects.json')
+  const names = async ({ client }) => (await client.list('configmaps')).map(({ metadata }) => metadata.name).sort()
+  const oldNames = [...json('acknowledged.json'), 'changed', 'kube-root-ca.crt']
+  const added = Array.from({ length: 10 }, (_, i) => `new-${i}`)
+  for (const one of [dataDir, restored]) {
+    const cluster = await startCluster(t, { dataDir: one, port: 0, nodes: 1, runtime: 'sim' })
+    const { client } = cluster
+    for (const [ref, object] of Object.entries(objects)) t.same(lastingPart(await client.get(ref)), lastingPart(object), ref)
+    const updated = await client.update({ ...objects['configmap/changed'], data: { v: '4' } })
+    t.same(updated.data, { v: '4' }, 'an old resourceVersion is still current')
+    await Promise.all(added.map((name) => client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })))
+    t.strictSame(await names(cluster), [...oldNames, ...added].sort())
+    await cluster.stop()
+  }
+
+  const again = await startCluster(t, { dataDir, port: 0, nodes: 1, runtime: 'sim' })
+  t.strictSame(await names(again), [...oldNames, ...added].sort(), 'a log with old and new entries is replayed')
 })
