@@ -1,17 +1,16 @@
 /** Has the user's Helm install and upgrade a chart on a temporary cluster, and returns what it did. */
 import type { KubeObject } from '../../api/meta/object.js'
-import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import { defined } from '../../base/assert.js'
-import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { codeOf } from '../../base/errors.js'
 import { grouped } from '../../base/lists.js'
 import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { internals } from '../../cluster/cluster.js'
-import { openApiGateway } from '../../cluster/drivers/gateway.js'
-import { cannotRender, chartArguments, type HelmRelease, helmTemplate, runHelm } from '../../cluster/handle/drivers/helm.js'
+import { cannotRender, type HelmRelease, helmTemplate, runHelm } from '../../cluster/handle/drivers/helm.js'
 import type { Cluster } from '../../cluster/types.js'
 import { defines, groupOf, isManifestOf } from '../../sim/manifests/objects.js'
 import type { ChartRecording, Recording } from '../../sim/manifests/recording.js'
 import type { Manifest } from '../../sim/manifests/types.js'
+import { withEndpoint } from './endpoint.js'
 import { failuresOf, releaseObject, unknownKindsIn } from './failures.js'
 import { pinGeneratedValues } from './generated-values.js'
 import { Recorder } from './recorder.js'
@@ -102,15 +101,16 @@ async function ownNamesOf(releases: readonly HelmRelease[]): Promise<ChartRecord
 }
 
 /** `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read or rendered. */
-async function perform(cluster: Cluster, { release, template, read }: Operation, installation: Outcome | undefined): Promise<Outcome> {
+async function perform(cluster: Cluster, operation: Operation, installation: Outcome | undefined): Promise<Outcome> {
+  const { release, template } = operation
   if (installation?.failures.length) return { rendered: template ?? [], requests: [], failures: [], unknownKinds: [] }
   const { chart, namespace, installed } = release
   await applySurroundings(cluster, installed, namespace)
   if (installation) await ageRelease(cluster)
-  const { recorder, error } = await runRecorded(cluster, release)
+  const { recorder, error, stored } = await runRecorded(cluster, operation)
   const unknownKinds = unknownKindsIn(error ?? '')
   if (error !== undefined && !template && !recorder.hasRevision && unknownKinds.length === 0) throw cannotRender(release, error)
-  const objects = withStored(template ?? [], recorder.hasRevision ? await storedManifests(cluster, release, read) : [], namespace)
+  const objects = withStored(template ?? [], stored, namespace)
   if (error === undefined && objects.length === 0) throw emptyChart(chart)
   const file = templateFile(chart, /[\w./-]+\/templates\/[\w./-]+/.exec(error ?? '')?.[0] ?? chart)
   const rendered = [...objects, { object: releaseObject(release), locate: () => ({ file }) }]
@@ -119,37 +119,26 @@ async function perform(cluster: Cluster, { release, template, read }: Operation,
   return { rendered, requests: recorder.requests(), failures, unknownKinds }
 }
 
-/** Without --wait, because no pod runs here. The simulated runs add that wait. */
-async function runRecorded(
-  cluster: Cluster,
-  release: HelmRelease,
-): Promise<{ readonly recorder: Recorder; readonly error: string | undefined }> {
-  const system = defined(internals.get(cluster), 'the cluster has started')
-  const recorder = new Recorder(cluster, system.transport)
-  // A fault of the recorder breaks Helm's connection, which must not count against the chart.
-  const broken = new AbortController()
-  async function* serve(request: ApiRequest, closed: AbortSignal): AsyncGenerator<ApiFrame> {
-    try {
-      yield* recorder.serve(request, closed)
-    } catch (cause) {
-      if (!closed.aborted)
-        broken.abort(new CodedError('Internal', `Cannot serve Helm's ${request.method} ${request.path}: ${messageOf(cause)}`, { cause }))
-    }
-  }
-  const gateway = await openApiGateway(system, { name: 'helm', namespace: release.namespace, user: { name: 'helm', groups: [] }, serve })
-  const command = release.isUpgrade ? ['upgrade'] : ['install', '--create-namespace']
-  const signal = AbortSignal.any([broken.signal, release.signal ?? broken.signal])
-  const { error } = await runHelm({ ...release, signal }, [...command, ...chartArguments(release)], gateway.kubeconfigPath).finally(() => {
-    gateway.close()
-    broken.signal.throwIfAborted()
-  })
-  return { recorder, error }
+interface Run {
+  readonly recorder: Recorder
+  readonly error: string | undefined
+  /** The objects and hooks of the latest revision. There are none if the server refused to store it. */
+  readonly stored: readonly Manifest[]
 }
 
-/** The objects and hooks of the latest revision. There are none if the server refused to store it. */
-async function storedManifests({ kubeconfigPath }: Cluster, release: HelmRelease, read: Operation['read']): Promise<Manifest[]> {
-  const parts = await Promise.all(['manifest', 'hooks'].map((part) => runHelm(release, ['get', part, '--', release.name], kubeconfigPath)))
-  return (await Promise.all(parts.map(({ stdout }) => read(release.chart, stdout).catch(ignoreInvalid)))).flatMap((all) => all ?? [])
+/** Without --wait, because no pod runs here. The simulated runs add that wait. */
+async function runRecorded(cluster: Cluster, { release, template, read }: Operation): Promise<Run> {
+  const system = defined(internals.get(cluster), 'the cluster has started')
+  const recorder = new Recorder(cluster, system.transport)
+  const { error } = await withEndpoint(system, release, (endpoint) =>
+    endpoint.write((request, closed) => recorder.serve(request, closed), template !== undefined),
+  )
+  const readStored = async (part: 'manifest' | 'hooks'): Promise<Manifest[]> => {
+    const output = await withEndpoint(system, release, (endpoint) => endpoint.get(part))
+    return (await read(release.chart, output).catch(ignoreInvalid)) ?? []
+  }
+  const parts = recorder.hasRevision ? await Promise.all([readStored('manifest'), readStored('hooks')]) : []
+  return { recorder, error, stored: parts.flat() }
 }
 
 /** The stored revision has the real objects. `helm template` adds crds/, and has the line numbers that the user can look up. */

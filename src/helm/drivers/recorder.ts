@@ -135,8 +135,11 @@ export class Recorder {
   }
 }
 
-/** Helm keeps each revision in a Secret. It sends only that Secret in protobuf, and older versions send it in JSON. */
+/**
+ * Helm keeps each revision in a Secret, or in a ConfigMap if a launcher sets HELM_DRIVER so. It sends only that object in protobuf, and
+ * older versions send it in JSON.
+ */
 const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
-  /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/.test(path) &&
+  /^\/api\/v1\/namespaces\/[^/]+\/(secrets|configmaps)\b/.test(path) &&
   method !== 'DELETE' &&
-  (Boolean(headers?.['content-type']?.includes('protobuf')) || decode(body)['type'] === 'helm.sh/release.v1')
+  (Boolean(headers?.['content-type']?.includes('protobuf')) || Boolean(decode(body).metadata?.name?.startsWith('sh.helm.release.v1.')))

@@ -47,9 +47,8 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
     ...['template', '--include-crds', '--skip-tests', `--kube-version=${release.kubeVersion}`],
     ...[await builtInApis(release.kubeVersion), ...apis].map((api) => `--api-versions=${api}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
-    ...chartArguments(release),
   ]
-  const { stdout, error } = await runHelm(release, args)
+  const { stdout, error } = await runHelm(release, args, chartArguments(release))
   if (error !== undefined) throw cannotRender(release, error)
   return stdout
 }
@@ -62,6 +61,28 @@ export const chartArguments = ({ chart, name, values = [], set = [] }: HelmRelea
   ...values.map((file) => `--values=${file}`),
   ...set.map((pair) => `--set=${pair}`),
   ...['--', name, chart],
+]
+
+/** The only cluster that a command may use. */
+export interface HelmTarget {
+  readonly kubeconfig: string
+  readonly context: string
+  readonly server: string
+}
+
+export interface HelmOutput {
+  readonly stdout: string
+  /** What Helm printed if it exited with a failure. */
+  readonly error?: string
+}
+
+/** A launcher can set variables again and put flags first, but the last flag wins over both. An empty value clears the setting. */
+const flagsOf = ({ namespace }: HelmRelease, target: HelmTarget | undefined): string[] => [
+  `--kubeconfig=${target?.kubeconfig ?? devNull}`,
+  `--kube-context=${target?.context ?? ''}`,
+  `--kube-apiserver=${target?.server ?? ''}`,
+  ...['--kube-token=', '--kube-ca-file=', '--kube-as-user='],
+  `--namespace=${namespace}`,
 ]
 
 /** Helm keeps the user's repositories and registry logins, and loses every variable that can lead to their cluster or their releases. */
@@ -77,14 +98,16 @@ function environmentOf({ namespace }: HelmRelease, kubeconfig: string | undefine
   }
 }
 
-/** `error` is what Helm printed if it exited with a failure. Throws if Helm did not run to its end. */
+/** The flags that name the cluster go between `command` and `last`. Without a target, they name none. Throws if Helm did not run to its end. */
 export async function runHelm(
   release: HelmRelease,
-  args: readonly string[],
-  kubeconfig?: string,
-): Promise<{ readonly stdout: string; readonly error?: string }> {
+  command: readonly string[],
+  last: readonly string[] = [],
+  target?: HelmTarget,
+): Promise<HelmOutput> {
+  const args = [...command, ...flagsOf(release, target), ...last]
   const { timeoutMs: timeout, wording, signal } = release
-  const options = { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal, env: environmentOf(release, kubeconfig) }
+  const options = { maxBuffer: outputMiBMax * 2 ** 20, timeout, signal, env: environmentOf(release, target?.kubeconfig) }
   // Asynchronous, because Node throws some spawn errors at once.
   const run = async () => promisify(execFile)('helm', args, options)
   return run().catch((cause) => {
