@@ -101,7 +101,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   trace: { may: ['base', 'machine', 'kernel'] },
   checks: {
     may: ['base', 'api', 'client', 'store:protocol'],
-    parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'] },
+    parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'], masking: ['secrets', 'masking/'] },
   },
   chaos: { may: [...apiClient, 'checks', 'apiserver:protocol', 'store:protocol'] },
 
@@ -191,6 +191,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'api',
       'nodejs',
       'kernel:bundles',
+      'checks:masking',
       'sim:runs',
       'sim:scenarios',
       'user-actors:scenarios',
