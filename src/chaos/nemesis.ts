@@ -16,6 +16,7 @@ import { createRandom, type Random } from '../base/random.js'
 import type { LocalLogs } from '../checks/diagnostics/log-source.js'
 import { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
 import { hiddenLine } from '../checks/hidden.js'
+import type { SecretValues } from '../checks/secrets.js'
 import { applicationOf } from './application.js'
 import { faultCatalog } from './catalog.js'
 import { ClientRunner } from './clients/client-runner.js'
@@ -56,6 +57,8 @@ export interface RunOptions {
 export interface OwnRunOptions extends RunOptions {
   /** With it, a result that is no pass has `diagnostics`, which only an administrator may see. */
   readonly localLogs?: LocalLogs
+  /** The values that the cluster's Secrets had before the run, for `diagnostics`. */
+  readonly secrets?: SecretValues
 }
 
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
@@ -108,9 +111,9 @@ class Run {
     this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#log.emit(event) }))
     this.#clients = (plan.clients ?? []).map((client) => new ClientRunner(client, context))
     const { transport, clock } = cluster
-    const { localLogs } = options
+    const { localLogs, secrets } = options
     this.#recorder = localLogs
-      ? new DiagnosticsRecorder({ transport, clock, localLogs, followsThroughApi: mayFollowThroughApi(plan) })
+      ? new DiagnosticsRecorder({ transport, clock, localLogs, secrets, followsThroughApi: mayFollowThroughApi(plan) })
       : undefined
     this.#safety = safety
     this.#options = options

@@ -1,55 +1,161 @@
-/** Keeps the values of Secrets out of reports: in the Secrets themselves, and wherever a program copied or printed them. */
+/**
+ * The masking step for every report, diagnostic and error that quotes a cluster. It keeps the values of Secrets out of them, wherever a
+ * program copied or printed one. docs/reference/failure-reports.md lists the texts that pass through it.
+ */
 import type { KubeObject } from '../api/meta/object.js'
 import { textOfBase64 } from '../base/bytes.js'
-import { PublicNames } from './public-names.js'
+import { credentialsIn, inCredential, isCredentialKey, looksGenerated } from './masking/credentials.js'
+import { decodingsOf, type Span } from './masking/decodings.js'
+import { PublicNames } from './masking/public-names.js'
+import { maskFields, secretMark } from './masking/report-fields.js'
+import { ValueIndex } from './masking/value-index.js'
 
-/** Shorter values, such as "admin" or "5432", would garble unrelated text. They are masked only in the Secret. */
-const lengthMin = 6
-export const secretMark = '<secret>'
+/** One value of one version of a Secret. */
+export interface SecretEntry {
+  /** NAMESPACE/NAME. */
+  readonly secret: string
+  readonly key: string
+  readonly value: string
+  readonly isBase64: boolean
+}
+
+/** At either limit, values are forgotten until a quarter of it is free: first those that no Secret has any more, and then the largest. */
+const limits = { entries: 50_000, characters: 32 * 2 ** 20 }
+/** Larger values are masked as a whole and line by line, but are not searched for passwords. */
+const searchedLengthMax = 256 * 1024
+
 /** Other values are masked even inside a name. */
-const mayBeInName = (key: string, value: string): boolean =>
-  /^[A-Za-z][a-z]{0,15}$/.test(value) ||
-  (/^[\w.-]+$/.test(value) && !/(pass(word|wd|phrase)?|pwd?|token|key|secret|cookie|credentials?)$/i.test(key))
-/** The Service Binding specification has a Secret name its product, as in "type: postgresql". */
-const isProductName = (key: string, value: string): boolean => ['type', 'provider'].includes(key) && /^[a-z]{1,16}$/.test(value)
+const mayBeInName = (value: string, isCredential: boolean): boolean =>
+  /^[A-Za-z][a-z]{0,15}$/.test(value) || (!isCredential && /^[\w.-]+$/.test(value))
+/** A Service Binding names its product, as in "type: postgresql". A token's Secret has its namespace, or its public id. */
+const isPublic = (key: string, value: string): boolean =>
+  (['type', 'provider'].includes(key) && /^[a-z]{1,16}$/.test(value)) ||
+  (['namespace', 'token-id'].includes(key) && /^[a-z\d-]{1,63}$/.test(value))
+/** Such a line of a file, as in "metadata:" or "enabled: true", is in many other texts. */
+const isBareLine = (line: string): boolean => /^"?[\w.-]+"?(?::|: [[{|>]-?|\s*[:=]\s*(?:true|false|null),?)$/.test(line)
 
 export class SecretValues {
-  /** To whether names that contain the value stay readable. */
-  readonly #values = new Map<string, boolean>()
-  readonly #names = new PublicNames()
+  readonly names = new PublicNames()
+  /** Each with the number of the last version that had it. */
+  readonly #entries = new Map<string, SecretEntry & { readonly version: number }>()
+  /** The version of each Secret that exists. */
+  readonly #versions = new Map<string, number>()
+  #lastVersion = 0
+  #characters = 0
+  #index = new ValueIndex()
+  /** Most runs have no report, so values are indexed only when a text is masked. */
+  #unindexed: SecretEntry[] = []
 
-  learn(object: KubeObject): void {
-    const { apiVersion, kind, data } = object
-    this.#names.learn(object)
-    if (apiVersion !== 'v1' || kind !== 'Secret') return
-    for (const [key, encoded] of Object.entries<string>(Object(data))) {
-      const text = textOfBase64(encoded ?? '').trim()
-      if (isProductName(key, text)) continue
-      // Output is kept line by line, and a compared value is JSON text.
-      const forms = [text, ...text.split(/\r?\n/)].filter(({ length }) => length >= lengthMin)
-      for (const form of forms.flatMap((one) => [one, JSON.stringify(one).slice(1, -1)]))
-        this.#values.set(form, this.#values.get(form) !== false && mayBeInName(key, form))
-      if (text.length >= lengthMin) this.#values.set(encoded, false)
-    }
+  get isEmpty(): boolean {
+    return this.#entries.size === 0
   }
 
-  /** Whether this is the name of an object, a type or a namespace. */
-  isName(word: string): boolean {
-    return this.#names.has(word)
+  /** Takes a version of any object, even of an invalid one. The values of earlier versions are still masked. */
+  learn(object: KubeObject): void {
+    const { apiVersion, kind, metadata, data, stringData } = object
+    this.names.learn(object)
+    if (apiVersion !== 'v1' || kind !== 'Secret') return
+    const secret = `${metadata?.namespace}/${metadata?.name}`
+    this.#versions.set(secret, ++this.#lastVersion)
+    for (const values of [data, stringData])
+      for (const [key, value] of Object.entries(typeof values === 'object' ? (values ?? {}) : {}))
+        this.add({ secret, key, value: typeof value === 'object' ? JSON.stringify(value) : String(value), isBase64: values === data })
+  }
+
+  /** The Secret's values are still masked, but are the first to be forgotten at the limits. */
+  noteDeletion(secret: string): void {
+    this.#versions.delete(secret)
+  }
+
+  add(entry: SecretEntry): void {
+    const id = `${entry.secret} ${entry.key} ${entry.value}`
+    if (!this.#entries.delete(id)) {
+      this.#unindexed.push(entry)
+      this.#characters += entry.value.length
+    }
+    this.#entries.set(id, { ...entry, version: this.#versions.get(entry.secret) ?? 0 })
+    if (this.#entries.size > limits.entries || this.#characters > limits.characters) this.#forgetSome()
+  }
+
+  /** For another process that writes a report. */
+  entries(): SecretEntry[] {
+    return [...this.#entries.values()]
   }
 
   /** `isOnlyNames` says that the text holds nothing but names and keywords. */
   mask(text: string, isOnlyNames = false): string {
+    if (this.isEmpty) return text
+    for (const entry of this.#unindexed.splice(0)) addTo(this.#index, entry)
     // Values can overlap, so all are located before any is replaced.
-    const ranges: [number, number][] = []
-    for (const [value, sparesNames] of this.#values)
-      for (let at = text.indexOf(value); at >= 0; at = text.indexOf(value, at + 1))
-        if (!sparesNames || !(isOnlyNames || this.#names.covers(text, at, at + value.length))) ranges.push([at, at + value.length])
+    const spans = decodingsOf(text).flatMap((decoded) =>
+      this.#index.find(decoded.text).flatMap(({ start, end, isWhole, sparesNames }): Span[] => {
+        const isSpared = isOnlyNames ? sparesNames || !isWhole : (sparesNames || !isWhole) && this.names.covers(decoded.text, start, end)
+        return isSpared ? [] : [decoded.sourceOf({ start, end })]
+      }),
+    )
     let [masked, done] = ['', 0]
-    for (const [start, end] of ranges.sort(([a], [b]) => a - b)) {
+    for (const { start, end } of spans.sort((a, b) => a.start - b.start)) {
       if (start >= done) masked += text.slice(done, start) + secretMark
       done = Math.max(done, end)
     }
     return masked + text.slice(done)
+  }
+
+  /** Masks the texts in a result, which is plain data. Names, keywords, ids and plans are kept. */
+  maskData<T>(data: T): T {
+    return this.isEmpty ? data : (maskFields(data, (text, isOnlyNames) => this.mask(text, isOnlyNames)) as T)
+  }
+
+  /** Masks all that a test runner prints of an error and its causes. It changes the error, which so keeps its class and its code. */
+  maskError<T>(error: T): T {
+    const errors = new Set<unknown>([error])
+    for (const one of errors) {
+      if (typeof one !== 'object' || one === null) continue
+      for (const field of ['stack', 'message', 'details', 'status']) {
+        const value = Reflect.get(one, field)
+        const masked = typeof value === 'string' ? this.mask(value) : this.maskData(value)
+        if (!Object.is(masked, value)) Reflect.set(one, field, masked)
+      }
+      errors.add(Reflect.get(one, 'cause'))
+    }
+    return error
+  }
+
+  #forgetSome(): void {
+    const all = [...this.#entries]
+    const isCurrent = ([, { secret, version }]: (typeof all)[number]): boolean => this.#versions.get(secret) === version
+    const current = all.filter(isCurrent).sort(([, a], [, b]) => b.value.length - a.value.length)
+    for (const [id, { value }] of [...all.filter((one) => !isCurrent(one)), ...current]) {
+      if (this.#entries.size <= limits.entries * 0.75 && this.#characters <= limits.characters * 0.75) break
+      this.#entries.delete(id)
+      this.#characters -= value.length
+    }
+    this.#index = new ValueIndex()
+    this.#unindexed = this.entries()
+  }
+}
+
+function addTo(index: ValueIndex, { key, value, isBase64 }: SecretEntry): void {
+  const text = (isBase64 ? textOf(value) : value).trim()
+  if (isPublic(key, text)) return
+  const add = (one: string, isCredential: boolean): void => index.add(one, { isCredential, sparesNames: mayBeInName(one, isCredential) })
+  const isBinary = text.includes('\ufffd')
+  // Decoding a report finds the base64 of a longer text too, but not that of bytes or of a short value.
+  if (isBase64 && (isBinary || value.length <= 256)) index.add(value, { isCredential: false, sparesNames: false })
+  if (isBinary && text.length > searchedLengthMax) return
+  const isCredential = isCredentialKey(key) || looksGenerated(text)
+  add(text, isCredential)
+  // Output is often kept line by line.
+  for (const line of text.includes('\n') ? text.split('\n').map((one) => one.trim()) : []) if (!isBareLine(line)) add(line, isCredential)
+  if (text.length > searchedLengthMax) return
+  for (const credential of [...credentialsIn(text), ...inCredential(text).filter((one) => one !== text)]) add(credential, true)
+}
+
+/** A manifest can have a plain value where base64 belongs. */
+function textOf(base64: string): string {
+  try {
+    return textOfBase64(base64)
+  } catch {
+    return base64
   }
 }

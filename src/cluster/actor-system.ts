@@ -6,6 +6,7 @@ import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
 import { ActiveRuns } from '../chaos/active-runs.js'
 import type { Components } from '../chaos/why/components.js'
+import { SecretValues } from '../checks/secrets.js'
 import { createHttpTransport } from '../client/drivers/http.js'
 import type { Transport } from '../client/transport.js'
 import { createActorTransport } from '../client/transport-actor.js'
@@ -49,6 +50,8 @@ export interface ActorSystem {
   /** The words to put before each command that a chaos plan runs on the host. */
   readonly hostCommands: { prefix: readonly string[] }
   readonly journal: Journal
+  /** Masks every text that quotes the cluster. handle/masked-calls.ts keeps it up to date. */
+  readonly secrets: SecretValues
   readonly nodeControl: LiveNodes
   readonly control: ControlEndpoint
   close(): Promise<void>
@@ -79,6 +82,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const addons = options.addons || options.addonOptions ? await import('./topology/addons.js') : undefined
   const tree = withPlacement(addons?.withAddons(core, settings, environment, options) ?? core, settings, options)
   const journal = new Journal()
+  const secrets = new SecretValues()
   const host = createThreadHost({
     entryOf,
     seed,
@@ -88,12 +92,14 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     spares: sparesOf(tree, spares),
     spareThreads: config.spareThreads,
     actorMonitor: {
-      onEvent(event) {
+      onEvent(unmasked) {
+        const event = secrets.maskData(unmasked)
         journal.event(event)
         config.onHostEvent(event)
       },
     },
-    onLog(record) {
+    onLog(unmasked) {
+      const record = secrets.maskData(unmasked)
       journal.log(record)
       onLog?.(record)
     },
@@ -101,7 +107,8 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const traces = createTraceFeed(host, settings.name)
   const control = new ControlEndpoint(signal)
   const { context, leave } = await joinMainThread(host, control)
-  const onEvent = (event: SupervisionEvent): void => {
+  const onEvent = (unmasked: SupervisionEvent): void => {
+    const event = secrets.maskData(unmasked)
     journal.event(event)
     config.onSupervisionEvent(event)
     faultTarget.supervised(event)
@@ -116,6 +123,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const localLogs = new KubeletLogs(host, supervisor)
   const faultTarget = createThreadTarget({
     localLogs,
+    secrets,
     nodes: nodeControl,
     pods: createPodAccess(context, serviceRouteOf(config)),
     context,
@@ -163,6 +171,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     components: faultTarget.components,
     hostCommands,
     journal,
+    secrets,
     nodeControl,
     control,
     close,

@@ -105,8 +105,9 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
   // A hunt that ended before it had points may not have chosen the changes to its sample.
   const earlier = options.earlier?.points.length ? options.earlier : undefined
   const overdue = new AbortController()
-  const settings = { ...options.settings, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }
   const secrets = new SecretValues()
+  const reported = withMaskedReports(options.settings, secrets)
+  const settings = { ...reported, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }
   let manifests: ReturnType<typeof readManifests> | undefined
   const pool = new JobPool({
     settings,
@@ -119,19 +120,28 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
     },
     createJob: (testbed, baseline) => new Job(testbed, baseline, inputs.sample),
   })
-  const search = new Search(pool, options)
+  const search = new Search(pool, { ...options, settings: reported })
   try {
-    return await search.run()
+    return secrets.maskData(await search.run())
   } catch (error) {
-    if (!signal?.aborted) throw error
+    if (!signal?.aborted) throw secrets.maskError(error)
     throw new CodedError('Aborted', 'The hunt was aborted', {
       cause: signal.reason,
-      ...(search.hasPoints && { details: { result: search.result() } }),
+      ...(search.hasPoints && { details: { result: secrets.maskData(search.result()) } }),
     })
   } finally {
     // This also ends a cluster that is still starting.
     if (budget.deadline.aborted) overdue.abort()
     await pool.close()
+  }
+}
+
+function withMaskedReports(settings: Settings, secrets: SecretValues): Settings {
+  const { onProgress, onResult } = settings
+  return {
+    ...settings,
+    ...(onProgress && { onProgress: (progress) => onProgress(secrets.maskData(progress)) }),
+    ...(onResult && { onResult: (result) => onResult(secrets.maskData(result)) }),
   }
 }
 

@@ -1,13 +1,12 @@
 /** Masks the values of Secrets in each part of a finding. */
-import { type SecretValues, secretMark } from '../checks/secrets.js'
+import { secretMark } from '../checks/masking/report-fields.js'
+import type { SecretValues } from '../checks/secrets.js'
 import { actionPaths } from './skipped-actions.js'
 import type { Evidence } from './types.js'
 
 const isSecretField = (object: string, path: string): boolean =>
   object.startsWith('Secret ') && /^(data|metadata\.annotations)\./.test(path) && !path.endsWith(actionPaths.renewed)
 const namePath = /(\.(name|namespace|kind|instance)|Name)$/
-/** The other fields of an Explanation hold names and keywords. */
-const causeTexts = ['message', 'reason', 'value']
 
 export function maskEvidence(secrets: SecretValues, { differences, failures, causes, timeline, output, diagnostics }: Evidence): Evidence {
   return {
@@ -17,16 +16,12 @@ export function maskEvidence(secrets: SecretValues, { differences, failures, cau
         const mask = (value: string): string =>
           isSecretField(difference.object, path)
             ? `"${secretMark}"`
-            : secrets.mask(value, namePath.test(path) && secrets.isName(value.slice(1, -1)))
+            : secrets.mask(value, namePath.test(path) && secrets.names.has(value.slice(1, -1)))
         return { path, ...(expected && { expected: mask(expected) }), ...(actual && { actual: mask(actual) }) }
       }),
     })),
     failures: failures.map((failure) => ({ ...failure, message: secrets.mask(failure.message) })),
-    ...(causes && {
-      causes: JSON.parse(JSON.stringify(causes), (key, value) =>
-        typeof value === 'string' ? secrets.mask(value, !causeTexts.includes(key)) : value,
-      ),
-    }),
+    ...(causes && { causes: secrets.maskData(causes) }),
     timeline: timeline.map((entry) => ({
       ...entry,
       ...(entry.subject && { subject: secrets.mask(entry.subject, true) }),

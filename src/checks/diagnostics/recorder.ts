@@ -22,7 +22,7 @@ export interface RecorderOptions {
   readonly localLogs: LocalLogs
   /** Whether the logs of other nodes are followed too. Without it, no API request is made until collect(). */
   readonly followsThroughApi: boolean
-  readonly secrets?: SecretValues
+  readonly secrets?: SecretValues | undefined
 }
 
 /** One run of a container. Only the latest run and the one before it can be read. */

@@ -3,9 +3,11 @@
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { troupeVersion } from '../../base/version.js'
+import { type SecretEntry, SecretValues } from '../../checks/secrets.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { detachedLogOf } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
@@ -68,7 +70,7 @@ export async function exportLogs(options: ControlOptions, directory: string): Pr
     if (out.files.length > 0) process.stderr.write(`Saved only the log of the cluster's last start: ${join(out.directory, 'up.log')}\n`)
     throw error
   })
-  await Promise.all([saveActors(out, socket), saveObjects(out, options)])
+  await Promise.all([saveActors(out, socket), saveObjects(out, options, socket)])
   await out.save(['version.txt'], async () => `Exported by Troupe ${troupeVersion}\n`)
   const { errors } = out
   await out.save(['errors.txt'], async () => (errors.length > 0 ? `${errors.join('\n')}\n` : undefined))
@@ -99,31 +101,51 @@ async function saveActors(out: Export, socket: string): Promise<void> {
     )
 }
 
-async function saveObjects(out: Export, options: ControlOptions): Promise<void> {
+/** The current Secrets, and the earlier values that the cluster remembers. */
+async function readSecrets(options: ControlOptions, socket: string): Promise<SecretValues> {
+  const secrets = new SecretValues()
+  for (const one of await control(options, 'client.list', { type: 'secrets', allNamespaces: true })) secrets.learn(one as KubeObject)
+  const { status, text } = await send(socket, 'GET /secret-values', { timeoutMs: statusTimeoutMs }).withStatus()
+  // A cluster that an earlier release started lacks the route.
+  if (status !== 200 && status !== 404) throw new CodedError('RequestFailed', `Cannot read the earlier values of the Secrets: ${text}`)
+  for (const entry of status === 200 ? (JSON.parse(text) as SecretEntry[]) : []) secrets.add(entry)
+  return secrets
+}
+
+async function saveObjects(out: Export, options: ControlOptions, socket: string): Promise<void> {
   await out.save(['summary.txt'], async () => `${await control(options, 'diagnostics')}\n`)
   const list = (type: string): Promise<unknown[]> => control(options, 'client.list', { type, allNamespaces: true })
   const pods = await out.attempt('resources and pods', () => list('pods'))
   // Without the API, each further request would wait for its timeout.
   if (pods === undefined) return
-  await forEach(pods as Pod[], (pod) => savePodLogs(out, options, pod))
+  const secrets = await out.attempt('resources and pods, which could quote a Secret', () => readSecrets(options, socket))
+  if (!secrets) return
+  const masked = (objects: readonly unknown[]): readonly unknown[] => {
+    for (const object of objects) secrets.names.learn(object as KubeObject)
+    return secrets.maskData(objects)
+  }
+  await forEach(pods as Pod[], (pod) => savePodLogs(out, options, pod, secrets))
   const resources = (await out.attempt('resources', () => control(options, 'client.apiResources'))) ?? []
   const names = resources
     .filter(({ verbs }) => verbs.includes('list'))
     .map(({ name, apiVersion }) => [name, ...apiVersion.split('/').slice(0, -1)].join('.'))
   const wanted = [...new Set(names)].filter((name) => name !== 'secrets' && name !== 'events.events.k8s.io')
-  await forEach(wanted, (resource) => out.save(['resources', `${resource}.json`], async () => listText(await list(resource)) || undefined))
+  await forEach(wanted, (resource) =>
+    out.save(['resources', `${resource}.json`], async () => listText(masked(await list(resource))) || undefined),
+  )
 }
 
-async function savePodLogs(out: Export, options: ControlOptions, { metadata, status = {} }: Pod): Promise<void> {
+async function savePodLogs(out: Export, options: ControlOptions, { metadata, status = {} }: Pod, secrets: SecretValues): Promise<void> {
   const { name = '', namespace = '' } = metadata
   const containers = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses].flatMap(
     (list) => list ?? [],
   )
   for (const { name: container, state, lastState } of containers) {
     const save = (file: string, previous: boolean) =>
-      out.save(['pods', namespace, name, file], () =>
-        control(options, 'client.logs', { ref: `pod/${name}`, namespace, container, previous, timestamps: true }),
-      )
+      out.save(['pods', namespace, name, file], async () => {
+        const log = await control(options, 'client.logs', { ref: `pod/${name}`, namespace, container, previous, timestamps: true })
+        return log.replace(/.+/g, (line) => secrets.mask(line))
+      })
     if (state?.running || state?.terminated) await save(`${container}.log`, false)
     if (lastState?.terminated) await save(`${container}.previous.log`, true)
   }

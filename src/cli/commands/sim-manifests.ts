@@ -6,6 +6,7 @@ import { addAbortSignal } from 'node:stream'
 import { printable } from '../../api/causes/format.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { SecretValues } from '../../checks/secrets.js'
 import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
 import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
@@ -36,14 +37,17 @@ export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['l
   const stopped = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort(128 + os.signals[name]))
   const { signal } = stopped
+  const secrets = new SecretValues()
   try {
     const checking = checkManifestSource(
       flags.manifests ?? [],
       { ...flags, signal, onProgress: showProgress },
       { read, nameOf: flagOf, loadRecorder },
+      secrets,
     )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
-    await writeResult(flags, result)
+    // The reports have a command that repeats the flags.
+    await writeResult({ ...flags, set: flags.set?.map((pair) => secrets.mask(pair)) }, result)
     return simExitCodes[result.outcome]
   } catch (error) {
     // An error can quote a manifest or a chart.

@@ -62,6 +62,7 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
       if (!/^\d+$/.test(ms)) throw new CodedError('InvalidOption', 'Cannot record a trace: ms must be a whole number')
       return streamTrace(cluster, Number(ms), response)
     },
+    'GET /secret-values': async () => (await import('../../cluster/drivers/diagnostics.js')).secretEntriesOf(cluster),
     'GET /store/snapshot': ({ response }) => streamSnapshot(cluster.store, response),
   }
 }

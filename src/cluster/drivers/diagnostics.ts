@@ -1,13 +1,23 @@
-/** Records a local cluster's pods, Events and logs outside a chaos run. */
+/** What the commands need of a local cluster to report a failure. */
 import { assert } from '../../base/assert.js'
 import { DiagnosticsRecorder } from '../../checks/diagnostics/recorder.js'
+import type { SecretEntry } from '../../checks/secrets.js'
 import { createSystemClock } from '../../nodejs/system-clock.js'
 import { internals } from '../cluster.js'
+import type { Started } from '../lifecycle.js'
 import type { Cluster } from '../types.js'
 
-export function recordDiagnostics(cluster: Cluster): DiagnosticsRecorder {
+function partsOf(cluster: Cluster): Started {
   const system = internals.get(cluster)
   assert(system !== undefined, 'the cluster runs in this process')
-  const { transport, localLogs } = system
-  return new DiagnosticsRecorder({ transport, localLogs, clock: createSystemClock(), followsThroughApi: true })
+  return system
+}
+
+/** The values that the cluster's Secrets have had since it started. */
+export const secretEntriesOf = (cluster: Cluster): SecretEntry[] => partsOf(cluster).secrets.entries()
+
+/** Records the pods, Events and logs outside a chaos run. */
+export function recordDiagnostics(cluster: Cluster): DiagnosticsRecorder {
+  const { transport, localLogs, secrets } = partsOf(cluster)
+  return new DiagnosticsRecorder({ transport, localLogs, secrets, clock: createSystemClock(), followsThroughApi: true })
 }

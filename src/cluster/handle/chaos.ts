@@ -27,6 +27,7 @@ import type { SearchScope } from '../../chaos/search/search-plans.js'
 import type { TargetActor } from '../../chaos/vocabulary.js'
 import { type Components, createComponents } from '../../chaos/why/components.js'
 import type { LocalLogs } from '../../checks/diagnostics/log-source.js'
+import type { SecretValues } from '../../checks/secrets.js'
 import { laggingActors } from '../../client/barrier.js'
 import type { Transport } from '../../client/transport.js'
 import { createActorTransport } from '../../client/transport-actor.js'
@@ -93,6 +94,7 @@ export interface ThreadTargetOptions {
   readonly nodes: NodeControl
   readonly pods: PodAccess
   readonly localLogs: LocalLogs
+  readonly secrets: SecretValues
   readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
@@ -107,6 +109,7 @@ export interface ThreadTarget extends FaultTarget {
   readonly components: Components
   readonly store: StoreReader
   readonly localLogs: LocalLogs
+  readonly secrets: SecretValues
   readonly monitor: NonNullable<FaultTarget['monitor']>
   /** Receives each supervision event. */
   supervised(event: SupervisionEvent): void
@@ -125,6 +128,7 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     nodes: options.nodes,
     pods: options.pods,
     localLogs: options.localLogs,
+    secrets: options.secrets,
     store,
     slowdown,
     crashes: options.crashes,
@@ -220,7 +224,8 @@ export function createClusterChaos(
         options.onEvent?.(event)
       }
       const cluster = running()
-      const result = runs.run(cluster, plan, { ...options, onEvent, localLogs: cluster.localLogs }).finally(() => events.close())
+      const { localLogs, secrets } = cluster
+      const result = runs.run(cluster, plan, { ...options, onEvent, localLogs, secrets }).finally(() => events.close())
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },

@@ -1,13 +1,16 @@
 /** Runs a check of manifests on the job pool. The caller's thread loads none of the simulator's components. */
 import { availableParallelism } from 'node:os'
+import type { KubeObject } from '../../api/meta/object.js'
 import { acceptedReason, readAcceptedList } from '../../base/accepted.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { object, required, string, where } from '../../base/schema.js'
+import { credentialsIn } from '../../checks/masking/credentials.js'
+import { SecretValues } from '../../checks/secrets.js'
 import { readDocument } from '../../client/drivers/user-file.js'
 import type { ManifestSource } from '../../cluster/handle/options.js'
 import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../nodejs/job-pool.js'
-import { checkFailOn, runManifestCheck } from '../../sim/manifests/check.js'
+import { type CheckInput, checkFailOn, runManifestCheck } from '../../sim/manifests/check.js'
 import { isFindingId } from '../../sim/manifests/finding-id.js'
 import type { AcceptedManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
@@ -26,7 +29,13 @@ const acceptedEntry = object({
 /** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
 const idleMs = 60_000
 
-export async function checkManifestSource(source: ManifestSource, options: CheckManifestsOptions, caller: Caller): Promise<ManifestResult> {
+/** The result and the errors are masked. `secrets` learns the input's Secrets, for what the caller prints beside them. */
+export async function checkManifestSource(
+  source: ManifestSource,
+  options: CheckManifestsOptions,
+  caller: Caller,
+  secrets = new SecretValues(),
+): Promise<ManifestResult> {
   const { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress, signal } = options
   const concurrency = availableParallelism()
   const pool = createJobPool({ entry: jobsEntry, threadsMax: concurrency, idleMs })
@@ -40,12 +49,25 @@ export async function checkManifestSource(source: ManifestSource, options: Check
     signal?.throwIfAborted()
     checkFailOn(failOn ?? [], caller.nameOf('failOn'))
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
+    learnChartValues(secrets, options.set ?? [])
     const input = await readInput(source, options, caller)
+    for (const object of objectsOf(input)) secrets.learn(object)
     const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn }
-    return await runManifestCheck({ ...input, ...settings, accepted, execute, concurrency, onProgress })
+    return secrets.maskData(await runManifestCheck({ ...input, ...settings, accepted, execute, concurrency, onProgress }))
   } catch (error) {
-    throw signal?.aborted ? new CodedError('Aborted', 'The check was aborted', { cause: signal.reason }) : error
+    throw signal?.aborted ? new CodedError('Aborted', 'The check was aborted', { cause: signal.reason }) : secrets.maskError(error)
   } finally {
     await pool.close()
   }
+}
+
+/** A chart that fails to render has made no Secret yet, but its error can quote a password that was meant for one. */
+function learnChartValues(secrets: SecretValues, pairs: readonly string[]): void {
+  for (const value of pairs.flatMap((pair) => credentialsIn(pair))) secrets.add({ secret: '', key: 'password', value, isBase64: false })
+}
+
+/** Each run of Helm generates other passwords, so both what it rendered and what it wrote count. */
+function objectsOf({ manifests, upgradeTo = [], recording }: CheckInput): KubeObject[] {
+  const ofHelm = [recording?.install, recording?.upgrade].flatMap((one) => (one ? [...one.rendered, ...one.requests, ...one.failures] : []))
+  return [...manifests, ...upgradeTo, ...ofHelm].map(({ object }) => object)
 }

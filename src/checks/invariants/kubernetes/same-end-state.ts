@@ -10,6 +10,7 @@ import type { Node } from '../../../api/types/core-v1.js'
 import type { IPAddress } from '../../../api/types/networking-v1.js'
 import { isCustom } from '../../custom-resources.js'
 import { hasSystemLeases } from '../../requests.js'
+import { SecretValues } from '../../secrets.js'
 import { groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { maskGenerated, withoutGenerated } from './generated-values.js'
@@ -104,7 +105,7 @@ export interface Difference {
 /** Lists the objects whose count or content differs between two final states. */
 export function compareEndStates(reference: readonly KubeObject[], actual: readonly KubeObject[], mask: EndStateMask = {}): Difference[] {
   const [wanted, found] = [groupByName(reference, mask), groupByName(withoutClearedConditions(actual, reference), mask)]
-  return [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
+  const differences = [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
     const [want = [], have = []] = [wanted.get(object), found.get(object)]
     if (want.length !== have.length)
       return [{ object, message: `found ${have.length} at the end, but ${want.length} in the run without faults` }]
@@ -117,6 +118,10 @@ export function compareEndStates(reference: readonly KubeObject[], actual: reado
     const path = unmatched.length > 0 ? firstDifference(rest[0], unmatched[0], '') : undefined
     return path ? [{ object, message: `differs from the run without faults: ${path}` }] : []
   })
+  if (differences.length === 0) return differences
+  const secrets = new SecretValues()
+  for (const object of [...reference, ...actual]) secrets.learn(object)
+  return secrets.maskData(differences)
 }
 
 /** Returns the object without these paths, and with placeholders for uids, versions and times. */

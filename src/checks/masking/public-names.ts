@@ -1,7 +1,8 @@
 /** The names of a cluster's types and objects. They are not secret, even where a Secret holds a part of one, as in "type: postgres". */
-import type { KubeObject } from '../api/meta/object.js'
+import type { KubeObject } from '../../api/meta/object.js'
 
 const contextLength = 300
+const namesMax = 200_000
 const fieldPath = /(?<![\w./-])(spec|status|metadata|data)\.[\w./[\]-]*$/
 
 export class PublicNames {
@@ -9,15 +10,32 @@ export class PublicNames {
   readonly #scopes = new Set<string>()
   readonly #objects = new Set<string>()
 
-  learn({ apiVersion, kind, metadata: { name, namespace, generateName }, spec }: KubeObject): void {
-    if (kind === 'Event') return
+  learn({ apiVersion = '', kind, metadata, spec }: KubeObject): void {
+    if (typeof kind !== 'string' || kind === 'Event') return
+    const { name, namespace, generateName } = metadata ?? {}
     const singular = kind.toLowerCase()
     const plural = `${singular.replace(/s$/, 'se').replace(/y$/, 'ie')}s`
-    const [group] = apiVersion.split('/')
+    const [group] = String(apiVersion).split('/')
     const defined = kind === 'CustomResourceDefinition' ? [name, Object(spec).group, Object(spec).names?.plural] : []
-    for (const scope of [kind, singular, plural, group, `${plural}.${group}`, `${singular}.${group}`, namespace, ...defined])
-      if (scope) this.#scopes.add(scope)
-    for (const one of [name, generateName]) if (one) this.#objects.add(one)
+    const scopes = [kind, singular, plural, group, `${plural}.${group}`, `${singular}.${group}`, namespace, ...defined]
+    this.#add(scopes, [name, generateName])
+    // A log is labelled POD/CONTAINER.
+    const containers = kind === 'Pod' ? [Object(spec).initContainers, Object(spec).containers].flat() : []
+    for (const container of containers) if (container) this.#add([name], [container.name])
+  }
+
+  /** Takes a path that ends with an object's name, such as 'deployments/default/web' or 'deploy/web'. */
+  learnPath(path: string): void {
+    const segments = path.split('/')
+    const name = segments.pop()
+    this.#add([...segments, ...segments.map((one) => one.replace(/s$/, ''))], [name])
+  }
+
+  #add(scopes: readonly (string | undefined)[], objects: readonly (string | undefined)[]): void {
+    // A name that is forgotten can only be masked without need.
+    if (this.#scopes.size + this.#objects.size > namesMax) for (const names of [this.#scopes, this.#objects]) names.clear()
+    for (const scope of scopes) if (scope) this.#scopes.add(scope)
+    for (const name of objects) if (name) this.#objects.add(name)
   }
 
   has(word: string): boolean {
@@ -32,8 +50,11 @@ export class PublicNames {
     const [head, tail] = [/[\w.-]*$/.exec(before)?.[0] ?? '', /^[\w.-]*[\w-]/.exec(after)?.[0] ?? '']
     if (head || tail) return this.#isInLongerName(head, part, tail)
     const scope = /([\w.-]+)\/$/.exec(before) ?? /\b(?!Secret )([A-Z]\w+) $/.exec(before)
+    // The API server writes 'deployments.apps "NAME"', and 'Deployment.apps "NAME"'.
+    const resource = /\b([a-z]+s|[A-Z]\w+)(?:\.[\w.-]+)? "$/.exec(before)?.[1]?.toLowerCase()
+    if (after.startsWith('"') && [resource, resource?.replace(/s$/, '')].some((one) => this.#isReference(one, part))) return true
     const name = /^\/([\w.-]*[\w-])/.exec(after)
-    return this.#isReference(scope?.[1], part) || this.#isReference(part, name?.[1])
+    return this.#isReference(scope?.[1], part) || this.#isReference(scope?.[1]?.toLowerCase(), part) || this.#isReference(part, name?.[1])
   }
 
   /** The name can be a part of the word, as in a finalizer, a host name or a file name. */

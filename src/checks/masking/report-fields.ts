@@ -1,0 +1,48 @@
+/** Masks the strings in the data of a result or an error, and keeps its structure. */
+import { isRecord, put } from '../../base/records.js'
+
+export const secretMark = '<secret>'
+
+/** Programs compare these fields. They hold names and keywords, which stay readable where a Secret has the same word. */
+const nameFields = new Set(
+  (
+    'actor actors apiVersion cause change check code command container deployed event examples fault field fields filter group harm kind ' +
+    'level link name namespace node object outcome path phase pod probe question role rule source stage state status step steps subject ' +
+    'symptoms type user varying verb verdict within workload workloads writers zone'
+  ).split(' '),
+)
+/** These identify something, or hold the user's own input, from which a run is repeated. */
+const keptFields = new Set(
+  'id aliases partIds uid resourceVersion fingerprint seed seeds replay plan sampleChanges accepted location troupeVersion'.split(' '),
+)
+const depthMax = 200
+
+type Mask = (text: string, isOnlyNames: boolean) => string
+
+/** Copies only the arrays and objects in which something changes. */
+export function maskFields(value: unknown, mask: Mask, field = '', depth = 0, isInObject = false): unknown {
+  if (typeof value === 'string') return mask(value, nameFields.has(field) || (field === 'reason' && /^[A-Z]\w*$/.test(value)))
+  if (depth > depthMax || !(Array.isArray(value) || isPlainData(value))) return value
+  const source = withoutSecretData(value as Record<string, unknown>)
+  // The fields of a Kubernetes object mean what its kind says.
+  const isObject = isInObject || ('apiVersion' in source && 'metadata' in source)
+  let copy: object | undefined
+  for (const [key, inner] of Object.entries(source)) {
+    if (isObject ? key === 'uid' || key === 'resourceVersion' : keptFields.has(key)) continue
+    const masked = maskFields(inner, mask, Array.isArray(source) ? field : key, depth + 1, isObject)
+    if (Object.is(masked, inner)) continue
+    copy ??= Array.isArray(source) ? [...source] : { ...source }
+    put(copy as Record<string, unknown>, key, masked)
+  }
+  return copy ?? source
+}
+
+/** Also true for an object from another realm, such as Jest's sandbox. */
+const isPlainData = (value: unknown): boolean => isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+
+/** In a Secret itself, even the shortest value is masked. */
+function withoutSecretData(object: Record<string, unknown>): Record<string, unknown> {
+  const { apiVersion, kind, data } = object
+  if (apiVersion !== 'v1' || kind !== 'Secret' || !isRecord(data)) return object
+  return { ...object, data: Object.fromEntries(Object.keys(data).map((key) => [key, secretMark])) }
+}
