@@ -17,6 +17,13 @@ export function createIds(random: Random): Ids {
   return { uid: () => uuid(random.bytes(16)), suffix: (length = 5) => suffixOf(length) }
 }
 
+/** Returns a positive integer with 52 random bits, for formats that have no room for a UUID. */
+export function integerId(ids: Ids): number {
+  const uid = ids.uid()
+  // These digits avoid the UUID's fixed version and variant bits.
+  return 1 + Number.parseInt(uid.slice(0, 8) + uid.slice(-5), 16)
+}
+
 const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
 /** Formats 16 random bytes as a UUID, overwriting the version and variant bits. */

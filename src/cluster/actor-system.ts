@@ -86,6 +86,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const host = createThreadHost({
     entryOf,
     seed,
+    hasEarlierData: environment.hasEarlierData === true,
     watchdog: { hangMs },
     heapMiBDefault: limits.heapMiBDefault,
     heapMiBMax: limits.heapMiBMax,

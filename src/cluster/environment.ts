@@ -83,6 +83,7 @@ export async function prepare(
     published,
     loopObstacle: settings.runtime === 'oci' ? loopObstacle() : undefined,
     runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',
+    hasEarlierData: externalEtcd !== undefined || (await dataDir.hasStore()),
     ...(nameServer ? { nameServer } : {}),
     ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
     ...(etcd ? { etcd: etcd.listening } : {}),

@@ -14,7 +14,7 @@ export function createContext(parts: ActorParts): Context {
     clock: parts.clock,
     steadyClock,
     random: platform.random,
-    ids: createIds(platform.random.fork('ids')),
+    ids: createIds(platform.random.fork(`ids${platform.idSalt ?? ''}`)),
     log,
     metrics: parts.metrics,
     signal,

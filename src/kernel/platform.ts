@@ -16,6 +16,8 @@ import type { ReportedWait } from './wait-graph.js'
 export interface Platform {
   readonly clock: Clock
   readonly random: Random
+  /** Mixed into the seed of `context.ids`, so that a run with the same seed as an earlier one does not repeat its identifiers. */
+  readonly idSalt?: string
   /** Runs a callback asynchronously, after those already deferred. */
   defer(run: () => void): void
   /** Opens a link to an incarnation. Rejects if it is not running. */

@@ -5,8 +5,8 @@
  * batch = version:1 replica:uint life:uint number:uint command*
  * command = type:1 followed by its fields (see `commandType` and encodeCommand)
  *
- * (replica, life, number) identifies a batch permanently. `life` counts the replica's starts, so an entry from before a restart is never
- * mistaken for a batch that a client is waiting for now.
+ * (replica, life, number) identifies a batch permanently. `life` is a random number that the replica draws at each start, so an entry from
+ * before a restart is never mistaken for a batch that a client is waiting for now.
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'

@@ -25,40 +25,51 @@ export interface Forwarding {
   receive(from: number, message: PeerMessage & { type: 'forward' }): void
 }
 
-/** The batch numbers received from one replica in the current term. */
+/** The batch numbers received in the current term from one life of a replica, which lasts from one of its starts to the next. */
 interface Seen {
-  readonly life: number
   highest: number
+  /** Numbers up to this one are forgotten, and treated as duplicates. */
+  forgotten: number
   readonly numbers: Set<number>
   /** The numbers that Raft rejected. A resent batch is rejected again, because the first rejection may have been lost. */
   readonly refused: Set<number>
 }
 
-/** Numbers this far below the highest are forgotten, and treated as duplicates. */
+/** Numbers this far below the highest are forgotten. */
 const seenWindow = 4096
+
+const seenUpTo = (highest: number): Seen => ({ highest, forgotten: highest, numbers: new Set(), refused: new Set() })
 
 export function createForwarding(options: { id: number; life: number; node: RaftNode; peers: Peers; slabs: Slabs }): Forwarding {
   const { id, life, node, peers, slabs } = options
   let outbox: { readonly to: number; readonly term: number; readonly batches: ForwardedBatch[] } | undefined
   let refusal: { readonly by: number; readonly term: number } | undefined
   let seenTerm = 0
-  let seen = new Map<number, Seen>()
+  /** Keyed by the sender's ordinal, and then by its life. */
+  let seen = new Map<number, Map<number, Seen>>()
 
+  /**
+   * Lives are random numbers, so the leader cannot tell which is the sender's latest, and accepts batches from all of them. To save memory,
+   * it keeps only the highest number of the other lives when a new one appears.
+   */
   function seenOf(from: number, life: number): Seen {
-    const known = seen.get(from)
-    if (known && known.life >= life) return known
-    const fromSender: Seen = { life, highest: 0, numbers: new Set(), refused: new Set() }
-    seen.set(from, fromSender)
+    const lives = seen.get(from) ?? new Map<number, Seen>()
+    const known = lives.get(life)
+    if (known) return known
+    for (const [other, { highest }] of lives) lives.set(other, seenUpTo(highest))
+    const fromSender = seenUpTo(0)
+    seen.set(from, lives.set(life, fromSender))
     return fromSender
   }
 
   function isNew(fromSender: Seen, number: number): boolean {
-    if (number <= fromSender.highest - seenWindow || fromSender.numbers.has(number)) return false
+    if (number <= fromSender.forgotten || fromSender.numbers.has(number)) return false
     fromSender.numbers.add(number)
     fromSender.highest = Math.max(fromSender.highest, number)
+    fromSender.forgotten = Math.max(fromSender.forgotten, fromSender.highest - seenWindow)
     if (fromSender.numbers.size > 2 * seenWindow)
       for (const old of fromSender.numbers)
-        if (old <= fromSender.highest - seenWindow) {
+        if (old <= fromSender.forgotten) {
           fromSender.numbers.delete(old)
           fromSender.refused.delete(old)
         }
@@ -108,8 +119,6 @@ export function createForwarding(options: { id: number; life: number; node: Raft
       // commit. The sender learns its fate from the first entry of the next term (proposals.ts).
       if (status.role !== 'leader' || status.term !== term) return
       const fromSender = seenOf(from, fromLife)
-      // Ignore late messages from before the sender's restart.
-      if (fromSender.life !== fromLife) return
       for (const { number, data } of batches)
         if (isNew(fromSender, number) && node.propose(slabs.keep(data)) !== 'ok') fromSender.refused.add(number)
       const refused = batches.flatMap(({ number }) => (fromSender.refused.has(number) ? [number] : []))

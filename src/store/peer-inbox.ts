@@ -1,6 +1,7 @@
 /** Passes each message from another replica to the part of this one that handles it. */
 import type { Logger } from '../base/log.js'
 import type { RaftNode } from '../raft/node.js'
+import type { Message } from '../raft/types.js'
 import type { Applied } from './applied.js'
 import type { Forwarding } from './forwarding.js'
 import { keepEntries, type PeerMessage } from './peer-message.js'
@@ -8,6 +9,7 @@ import type { Peers } from './peers.js'
 import type { Proposals } from './proposals.js'
 import type { Admissions } from './repair/admissions.js'
 import { ordinalOf } from './repair/member-id.js'
+import type { RestartGuard } from './restart-guard.js'
 import type { SentSnapshots } from './sent-snapshots.js'
 import type { Slabs } from './slabs.js'
 import type { Snapshots } from './snapshots.js'
@@ -19,6 +21,7 @@ export type PeerInbox = (sender: number, message: PeerMessage) => void
 interface Recipients {
   readonly node: Pick<RaftNode, 'step' | 'status' | 'reportLogLost'>
   readonly ticker: Pick<Ticker, 'receive'>
+  readonly guard: Pick<RestartGuard, 'receive' | 'hasNoLog' | 'pass'>
   readonly forwarding: Pick<Forwarding, 'receive' | 'refused'>
   readonly proposals: Pick<Proposals, 'refused'>
   readonly admissions: Pick<Admissions, 'receive'>
@@ -37,7 +40,7 @@ interface LocalMember {
 
 export function createPeerInbox(
   { member, applied, peers, slabs, log }: LocalMember,
-  { node, ticker, forwarding, proposals, admissions, snapshots, snapshotsSent, takeSnapshot }: Recipients,
+  { node, ticker, guard, forwarding, proposals, admissions, snapshots, snapshotsSent, takeSnapshot }: Recipients,
 ): PeerInbox {
   /**
    * A heartbeat commits only entries that this replica has acknowledged. If they are missing, the disk has lost synced writes. Raft assumes
@@ -50,6 +53,12 @@ export function createPeerInbox(
     log.warn('The disk has lost acknowledged log entries; the leader will send them again', { lastIndex, commit })
     peers.send(leader, { type: 'logLost', member, lastIndex })
     return true
+  }
+
+  function step(sender: number, message: Message): void {
+    if (message.type === 'heartbeat' && reportLostEntries(sender, message.commit)) return
+    if (message.type === 'snapshot') snapshots.fetch(message)
+    else node.step(keepEntries(message, slabs))
   }
 
   return (sender, message) => {
@@ -70,7 +79,12 @@ export function createPeerInbox(
         return snapshotsSent.settle(sender, message.index, message.ok)
       case 'logLost':
         return node.reportLogLost(message.member, message.lastIndex)
+      case 'positionRequest':
+      case 'position':
+        return guard.receive(sender, message)
       case 'join':
+        guard.hasNoLog(sender)
+        return admissions.receive(sender, message)
       case 'census':
       case 'admitted':
       case 'stillMember':
@@ -78,8 +92,7 @@ export function createPeerInbox(
         return admissions.receive(sender, message)
       default:
         if (message.to !== member || ordinalOf(message.from) !== sender) return
-        if (message.type === 'heartbeat' && reportLostEntries(sender, message.commit)) return
-        return message.type === 'snapshot' ? snapshots.fetch(message) : node.step(keepEntries(message, slabs))
+        return guard.pass(message, () => step(sender, message))
     }
   }
 }

@@ -10,7 +10,7 @@ export interface ForwardedBatch {
 
 export type PeerMessage =
   | Message
-  /** Batches for the leader of exactly this term. Any other replica ignores them. `life` increases with the sender's starts. */
+  /** Batches for the leader of exactly this term. Any other replica ignores them. `life` identifies the sender's current start. */
   | { readonly type: 'forward'; readonly term: number; readonly life: number; readonly batches: readonly ForwardedBatch[] }
   /** These batch numbers were not proposed, and never will be. */
   | { readonly type: 'refused'; readonly life: number; readonly numbers: readonly number[] }
@@ -18,6 +18,10 @@ export type PeerMessage =
   | { readonly type: 'snapshotResult'; readonly index: number; readonly ok: boolean; readonly damaged?: boolean }
   /** The sender's log ends at `lastIndex`, although it acknowledged later entries. */
   | { readonly type: 'logLost'; readonly member: number; readonly lastIndex: number }
+  /** The sender has restarted, and asks for the receiver's term and the end of its log (restart-guard.ts). */
+  | { readonly type: 'positionRequest'; readonly life: number }
+  /** The response. `life` is that of the request. */
+  | { readonly type: 'position'; readonly life: number; readonly term: number; readonly lastTerm: number; readonly lastIndex: number }
   /** The leader's offer to quiesce at this last log index, and a follower's consent (ticker.ts). */
   | { readonly type: 'quiesce' | 'quiesced'; readonly term: number; readonly index: number }
   /** The sender is no longer quiescent. */

@@ -24,6 +24,7 @@ export interface Peers {
   /** Returns the ordinal of the named actor, or undefined if it is not a replica. */
   idOf(name: string): number | undefined
   ref(member: number): ActorRef<StoreProtocol> | undefined
+  isRunning(ordinal: number): boolean
   /** The number of running replicas, including this one. */
   readonly running: number
 }
@@ -71,6 +72,7 @@ export function createPeers(
     },
     idOf: (name) => ids.get(name),
     ref: (to) => refs.get(ordinalOf(to)),
+    isRunning: (ordinal) => context.running().some(({ name }) => ids.get(name) === ordinal),
     get running() {
       return up.size + 1
     },

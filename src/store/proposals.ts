@@ -65,7 +65,7 @@ interface Batch {
 
 export interface ProposalOptions {
   readonly replica: number
-  /** Increases with every start of this replica, which makes batch ids unique across restarts. */
+  /** Differs in every start of this replica, which makes batch ids unique across restarts. */
   readonly life: number
   readonly monotonic: () => number
   /** How long a batch may wait for a leader. */

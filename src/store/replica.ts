@@ -16,6 +16,7 @@
  * reads in progress.
  */
 import { CodedError } from '../base/errors.js'
+import { integerId } from '../base/ids.js'
 import type { Context } from '../kernel/context.js'
 import type { ConfigChange } from '../raft/membership.js'
 import { createRaftNode, type RaftNode, type RaftStatus } from '../raft/node.js'
@@ -53,9 +54,10 @@ import { RaftHistory } from './raft-history.js'
 import { createRaftReporter, type RaftProbe, type RaftReporter } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'
 import { type Admissions, createAdmissions } from './repair/admissions.js'
-import { lifeOf, memberAt } from './repair/member-id.js'
+import { memberAt } from './repair/member-id.js'
 import { retireMember } from './repair/restart.js'
 import { replicaStatus } from './replica-status.js'
+import { RestartGuard } from './restart-guard.js'
 import { createSentSnapshots, type SentSnapshots } from './sent-snapshots.js'
 import { Slabs } from './slabs.js'
 import { type SnapshotRange, Snapshots } from './snapshots.js'
@@ -97,6 +99,7 @@ export class Replica {
   readonly #leadership: Leadership
   readonly #ticker: Ticker
   readonly #stall: StallDetector
+  readonly #guard: RestartGuard
   #isTrimming = false
   #isRoundScheduled = false
   readonly #reporter: RaftReporter | undefined
@@ -108,7 +111,8 @@ export class Replica {
     const { id, electionTicks, tickMs, noLeaderMs, unknownMs } = settings
     const monotonic = (): number => context.clock.monotonic()
     const { member } = state.identity
-    const life = lifeOf(member, state.starts)
+    // Identifies this start in the ids of writes and reads. It is random, because a counter would repeat if the disk lost its last writes.
+    const life = integerId(context.ids)
     const slabs = new Slabs()
     this.member = member
     const members = state.snapshot?.members ?? confState(settings.peers.map((peer) => peer.id).sort((a, b) => a - b))
@@ -152,10 +156,14 @@ export class Replica {
       taken: (marker) => this.#keeper.taken(marker, this.#snapshots),
       fetched: (message) => this.#snapshotFetched(message),
     })
+    const others = settings.peers.map((peer) => peer.id).filter((ordinal) => ordinal !== id)
+    // At the first start of a log there is nothing that the disk could have lost.
+    const asked = state.starts === 1 ? [] : others
+    this.#guard = new RestartGuard({ life, node: this.#node, peers: this.#peers, asked, electionTicks, log: context.log })
     this.#admissions = createAdmissions({
       node: this.#node,
       peers: this.#peers,
-      others: settings.peers.map((peer) => peer.id).filter((ordinal) => ordinal !== id),
+      others,
       ticks: electionTicks,
       replaced: () => retireMember(context, disk, member),
     })
@@ -178,6 +186,7 @@ export class Replica {
       {
         ...shared,
         ticker: this.#ticker,
+        guard: this.#guard,
         forwarding: this.#forwarding,
         snapshots: this.#snapshots,
         snapshotsSent: this.#snapshotsSent,
@@ -244,6 +253,7 @@ export class Replica {
   /** Starts the replica's timers and its first round. */
   start(): void {
     this.#ticker.start()
+    this.#guard.ask()
     this.#context.clock.every(this.#settings.progressMs, () => {
       this.watches.progress()
       this.#instruments.state(this.status(), {
@@ -322,6 +332,7 @@ export class Replica {
   #tick(): void {
     this.#node.tick()
     this.#stall.tick()
+    this.#guard.tick()
     if (this.#stall.shouldStepDown) this.#stepDown()
     this.#forwarding.tick()
     this.#proposals.expire(this.#forwarding.repeat, this.isStalled)
@@ -356,6 +367,7 @@ export class Replica {
   // Peers.
 
   #peerStarted(): void {
+    this.#guard.ask()
     this.#campaignFirst()
     this.#wake()
   }
@@ -371,7 +383,8 @@ export class Replica {
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.type === 'snapshot') this.#snapshotsSent.sent(message.to, message.snapshot.index)
-      this.#peers.send(message.to, message)
+      if (message.type === 'vote' || message.type === 'preVote') this.#guard.pass(message, () => this.#peers.send(message.to, message))
+      else this.#peers.send(message.to, message)
     }
   }
 

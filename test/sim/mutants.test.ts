@@ -9,7 +9,7 @@
 
 import { setMaxListeners } from 'node:events'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import t from 'tap'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
@@ -133,7 +133,7 @@ t.test('every mutant is in the table, and every checker has one', async (t) => {
   t.same(
     found.filter(({ mutant, seed }) => seed === undefined && !scripts.has(mutant)).map(({ mutant }) => mutant),
     [],
-    'a Raft script detects each mutant that no seed finds',
+    'a script detects each mutant that no seed finds',
   )
 })
 
@@ -166,14 +166,20 @@ t.test('without the bugs the same runs pass', { timeout: 1_800_000 }, async (t) 
   }
 })
 
-/** Maps each Raft mutant to the scripts that guard against it. */
+/** Maps each mutant to the scripts that guard against it: Raft's scripts, and the store's tests that script a sequence of faults. */
 function scriptsOf(): ReadonlyMap<string, readonly string[]> {
   const scripts = new Map<string, string[]>()
   const directory = 'test/raft/scripts'
-  for (const file of readdirSync(directory).sort()) {
-    const guards = /^Guards against: (.*)$/m.exec(readFileSync(join(directory, file), 'utf8'))?.[1] ?? ''
+  const paths = [
+    ...readdirSync(directory)
+      .sort()
+      .map((file) => join(directory, file)),
+    'test/store/lying-disk.test.ts',
+  ]
+  for (const path of paths) {
+    const guards = /^(?: \* )?Guards against: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? ''
     for (const mutant of guards.split(/,\s*/).filter(Boolean))
-      scripts.set(mutant, [...(scripts.get(mutant) ?? []), file.replace(/\.md$/, '')])
+      scripts.set(mutant, [...(scripts.get(mutant) ?? []), basename(path).replace(/\..*/, '')])
   }
   return scripts
 }

@@ -83,3 +83,31 @@ t.test('a batch is resent only to the leader of its original term', (t) => {
   t.equal(sent.length, 1)
   t.end()
 })
+
+t.test('the leader proposes each batch once, in whatever order the lives of its sender arrive', (t) => {
+  const proposed: number[] = []
+  const propose = ([label]: Uint8Array) => proposed.push(label as number) && 'ok'
+  const forwarding = createForwarding({
+    id: 1,
+    life: 1,
+    node: { status: () => ({ role: 'leader', leader: 1, term: 3 }), propose } as unknown as RaftNode,
+    peers: {} as Peers,
+    slabs: new Slabs(),
+  })
+  // Each pair is a life and a batch number. Life 9 ends, life 4 follows, and life 7 is a late message from before both.
+  const arrivals = [
+    [9, 1],
+    [9, 2],
+    [4, 1],
+    [9, 2],
+    [7, 1],
+    [4, 1],
+    [4, 2],
+    [9, 1],
+    [7, 1],
+  ] as const
+  for (const [life, number] of arrivals)
+    forwarding.receive(2, { type: 'forward', term: 3, life, batches: [{ number, data: Uint8Array.of(10 * life + number) }] })
+  t.strictSame(proposed, [91, 92, 41, 71, 42])
+  t.end()
+})

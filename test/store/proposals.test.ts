@@ -181,8 +181,8 @@ t.test('a leader proposes each batch for its term once, and ignores other terms'
   t.same(sent, [], 'they are not rejected either, because a duplicate would then be written twice')
   forward({ numbers: [1], life: 6 })
   t.equal(proposed(), 5, "numbers start again in the sender's next life")
-  forward({ numbers: [9], life: 5 })
-  t.equal(proposed(), 5, 'messages from an earlier life are ignored')
+  forward({ numbers: [3, 4], life: 5 })
+  t.equal(proposed(), 5, 'a late duplicate from an earlier life is not proposed again')
 })
 
 t.test('reads share a round, but never one that started before them', async (t) => {

@@ -45,7 +45,11 @@ const kind = (about: string, hit: string, within: FaultSafety, parameters: Fault
 })
 
 export const diskFaults: Readonly<Record<DiskFault['type'], FaultKind>> = {
-  'disk-lost-fsync': kind('Makes fsync ineffective, so synced data is lost when the replica crashes.', 'append left unsynced', 'minority'),
+  'disk-lost-fsync': kind(
+    'Makes fsync ineffective, so synced data is lost when the replica crashes. Replicas that are down, paused or partitioned when it restarts count towards the minority too.',
+    'append left unsynced',
+    'minority',
+  ),
   'disk-torn-write': kind(
     'Fails an append after a partial write. The replica crashes and truncates the torn record on restart.',
     'append torn',

@@ -478,7 +478,10 @@ export const clusterOptions = {
     flag: '--raft-profile <profile>',
     help: 'Raft timing: default, or fast for shorter heartbeats and elections',
   }),
-  /** Seeds the actors' random number generators. Key generation and thread timing are not seeded. */
+  /**
+   * Seeds the actors' random number generators. Key generation and thread timing are not seeded. Uids and generated names follow the seed
+   * only in a new cluster without an external etcd, because they would otherwise repeat the stored ones.
+   */
   seed: option(typed<string>({ ...text, inCall: either(string, number) }), {
     flag: '--seed <seed>',
     help: "Seed for the actors' random number generators",

@@ -95,6 +95,7 @@ class StoreRun {
     const host = createThreadHost({
       entryOf,
       seed,
+      hasEarlierData: await dataDir.hasStore(),
       watchdog: { hangMs },
       heapMiBDefault: limits.heapMiBDefault,
       heapMiBMax: limits.heapMiBMax,

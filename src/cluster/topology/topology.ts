@@ -74,6 +74,8 @@ export interface ClusterEnvironment {
   }
   /** Whether this start creates the store, and its cluster ID. Default: a new store without an ID. */
   readonly store?: { readonly founding: boolean; readonly cluster: string }
+  /** Whether the store may hold what another start wrote. An external etcd always may. */
+  readonly hasEarlierData?: boolean
 }
 
 export function replicaNames(replicas: number): string[] {

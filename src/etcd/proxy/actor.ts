@@ -4,6 +4,7 @@
  */
 
 import { CodedError, codeOf } from '../../base/errors.js'
+import { integerId } from '../../base/ids.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { MemberStatus, OperationResult, ReplicaStatus, StoreProtocol, TxnParams } from '../../store/protocol.js'
@@ -125,12 +126,12 @@ type LeaseCalls = Pick<
   'leaseGrant' | 'leaseRevoke' | 'leaseKeepAlive' | 'leaseTimeToLive' | 'leases'
 >
 
-function leaseCalls({ random }: Context, callEtcd: CallEtcd, nameOf: (key: string) => string): LeaseCalls {
+function leaseCalls({ ids }: Context, callEtcd: CallEtcd, nameOf: (key: string) => string): LeaseCalls {
   const decoder = new TextDecoder()
   return {
     async leaseGrant({ id, ttl }) {
       // Choose the id here, because etcd's own ids are too large for a JavaScript number.
-      const chosen = id || 1 + random.below(2 ** 31) * 2 ** 21 + random.below(2 ** 21)
+      const chosen = id || integerId(ids)
       const { ID, TTL, header } = await callEtcd('write', 'etcdserverpb.Lease/LeaseGrant', { ID: chosen, TTL: ttl })
       return { id: ID, ttl: TTL, revision: header?.revision ?? 0 }
     },

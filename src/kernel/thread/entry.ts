@@ -118,10 +118,11 @@ class WorkerActor {
   }
 
   #platform(): Platform {
-    const { seed, heartbeat } = this.#start
+    const { seed, idSalt, heartbeat } = this.#start
     return {
       clock: createSystemClock(),
       random: createRandom(seed),
+      idSalt,
       defer,
       log: (record) => this.#post({ type: 'log', record }),
       failed: (error, culprit) => this.#fail(error, culprit),

@@ -2,6 +2,7 @@
  * Implements Host on worker_threads. This file wires the parts together: member-table.ts tracks and links the actors,
  * thread-incarnation.ts manages each one, and watchdog.ts detects hangs and memory leaks from outside.
  */
+import { randomUUID } from 'node:crypto'
 import type { LogRecord } from '../../base/log.js'
 import { createSystemClock } from '../../nodejs/system-clock.js'
 import { type ActorMonitorOptions, createActorMonitor } from '../actor-monitor.js'
@@ -27,6 +28,11 @@ export interface ThreadHostOptions {
   readonly entryOf: (entry: string) => URL
   /** Seeds the random number generators of all actors. */
   readonly seed: string
+  /**
+   * Set it if the actors will meet data from another run, which may have had the same seed. Their identifiers, such as the uids of objects,
+   * then do not follow the seed, so that they cannot repeat the stored ones.
+   */
+  readonly hasEarlierData?: boolean
   readonly watchdog: WatchdogOptions
   readonly heapMiBDefault: number
   /** The limit up to which an actor that filled its heap is restarted with a larger one. Default: limits never grow. */
@@ -108,6 +114,7 @@ function createServices(
   const members = new MemberTable()
   return {
     seed: options.seed,
+    idSalt: options.hasEarlierData ? randomUUID() : '',
     onLog: options.onLog,
     members,
     watchdog: createWatchdog(options.watchdog),

@@ -19,6 +19,7 @@ export interface ThreadStart {
   readonly address: Address
   readonly slot: number
   readonly seed: string
+  readonly idSalt: string
   readonly config: unknown
   readonly control: MessagePort
   readonly host: MessagePort

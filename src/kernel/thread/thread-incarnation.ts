@@ -31,6 +31,7 @@ import type { WorkerLauncher } from './worker-launcher.js'
 /** The parts of the host that an incarnation uses. */
 export interface HostServices {
   readonly seed: string
+  readonly idSalt: string
   readonly members: MemberTable
   readonly watchdog: Watchdog
   readonly loadLimiter: LoadLimiter
@@ -91,6 +92,7 @@ export class ThreadIncarnation implements Incarnation, Member {
       address,
       slot,
       seed: `${services.seed}/${address.name}/${address.incarnation}`,
+      idSalt: services.idSalt,
       config: spec.config,
       control: control.port2,
       host: host.port2,

@@ -145,6 +145,14 @@ export const storeMutants = {
       { file: 'src/store/replica-selector.ts', find: '$detector.abandonStreams()', replace: 'undefined' },
     ],
   },
+  'life-counted-on-disk': {
+    about: 'batch ids contain a count of starts, which repeats if the disk loses writes, so that old entries answer new requests',
+    patches: [{ file: 'src/store/replica.ts', find: 'integerId(context.ids)', replace: 'state.starts' }],
+  },
+  'restarted-replica-trusts-its-disk': {
+    about: 'a restarted replica votes without asking the others what its disk may have lost',
+    patches: [{ file: 'src/store/replica.ts', find: 'state.starts === 1', replace: 'true' }],
+  },
   'stalled-leader-stays': {
     about: 'a leader with a stuck disk or slow round trips does not step down',
     patches: [{ file: 'src/store/replica.ts', find: 'this.#stepDown()', replace: 'undefined' }],

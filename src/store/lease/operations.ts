@@ -1,6 +1,7 @@
 /** The store service's lease operations. Grants and revocations go through the log. Renewals and TTL queries go to the leader's lessor. */
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import { integerId } from '../../base/ids.js'
 import type { ActorRef, Context } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import { noNode } from '../../raft/types.js'
@@ -36,10 +37,7 @@ export function createLeaseOperations(context: Context, settings: ReplicaSetting
         throw new CodedError('InvalidRequest', 'a lease needs a non-negative id and a TTL in seconds')
       if (ttl > leaseTtlMax) throw new CodedError('InvalidRequest', 'etcdserver: too large lease TTL')
       await enforceQuota(replica, quotaBytes, 64)
-      const grant = {
-        id: wanted || 1 + context.random.below(2 ** 31) * 2 ** 21 + context.random.below(2 ** 21),
-        ttl: Math.max(ttl, leaseTtlMin),
-      }
+      const grant = { id: wanted || integerId(context.ids), ttl: Math.max(ttl, leaseTtlMin) }
       const { revision } = await submit(replica, 'done', { type: 'leaseGrant', ...grant })
       return { ...grant, revision }
     },

@@ -10,9 +10,6 @@ import type { ConfState } from '../../raft/types.js'
 /** The distance between ids with the same ordinal. */
 const ordinalsMax = 1024
 
-/** The number of starts of one member that get distinct lives. */
-const startsMax = 65_536
-
 /** Returns the id of the member admitted at log `index` for a replica. Index 0 gives the founding member. */
 export function memberId(ordinal: number, index: number): number {
   assert(Number.isInteger(ordinal) && ordinal >= 1 && ordinal < ordinalsMax, `${ordinal} is a valid replica ordinal`)
@@ -32,9 +29,4 @@ export function memberAt(members: ConfState, ordinal: number): number | undefine
 /** Whether a member belongs to the cluster's initial configuration. */
 export function isFounder(member: number): boolean {
   return member < ordinalsMax
-}
-
-/** Returns a number for a member's nth start that is greater than that of every earlier start of the same replica. */
-export function lifeOf(member: number, starts: number): number {
-  return Math.floor(member / ordinalsMax) * startsMax + Math.min(starts, startsMax - 1)
 }
