@@ -2,6 +2,7 @@
 
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import type { SecretValues } from '../../checks/secrets.js'
 import type { BusyActor } from '../../client/barrier.js'
 import { type Client, createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
@@ -25,6 +26,7 @@ export class Connection {
   readonly pki: Pki
   readonly client: Client
   readonly mapper: ResourceMapper
+  readonly secrets: SecretValues
   /** Aborted when the cluster begins to stop. */
   readonly stopping: AbortSignal
   /** What this thread does in reaction to the store, for the barrier. */
@@ -39,7 +41,9 @@ export class Connection {
     signal,
     server,
     environment,
+    secrets,
   }: {
+    readonly secrets: SecretValues
     readonly server: string
     readonly environment: { readonly pki: Pki }
     readonly transport: Transport
@@ -50,6 +54,7 @@ export class Connection {
     this.context = context
     this.server = server
     this.pki = environment.pki
+    this.secrets = secrets
     this.stopping = signal
     signal.addEventListener('abort', () => {
       for (const call of this.#calls) call.abort(signal.reason)
