@@ -1,11 +1,13 @@
 /**
  * The store's messages, which follow etcd's v3 key-value API. Keys are strings, ordered by their UTF-8 bytes, and values are bytes. Each
- * writing transaction creates one revision, shared by all the keys that it changes.
+ * writing transaction creates one revision, shared by all the keys that it changes, unless it sets `revisionPerKey`.
  *
  * Any replica accepts any call. A follower forwards writes to the leader and confirms linearizable reads with it, so a client only needs to
  * find one running replica.
  */
 import { isOutcomeUnknown, type Protocol } from '../kernel/protocol.js'
+
+export { gapAround, gapRevisionsMin, type RevisionGap } from './mvcc/revision-gaps.js'
 
 /** One key at one revision (etcd mvccpb.KeyValue). */
 export interface KeyValue {
@@ -99,6 +101,11 @@ export interface TxnParams {
   readonly compare: readonly Compare[]
   readonly success: readonly Operation[]
   readonly failure: readonly Operation[]
+  /**
+   * Gives each changed key its own revision, in the order of the operations. The result has the last one. No other write comes between
+   * them, and no linearizable read sees only some. An external etcd has no such option, and uses one revision.
+   */
+  readonly revisionPerKey?: boolean
 }
 
 /** A transaction that may contain others. All comparisons are evaluated before the first write, and all writes share one revision. */
@@ -106,6 +113,8 @@ export interface NestedTxn {
   readonly compare: readonly RangeCompare[]
   readonly success: readonly NestedOperation[]
   readonly failure: readonly NestedOperation[]
+  /** As in TxnParams. It is read only from the outermost transaction. */
+  readonly revisionPerKey?: boolean
 }
 
 export type NestedOperation = Operation | ({ readonly type: 'txn' } & NestedTxn)
@@ -161,7 +170,8 @@ export interface StoreEvent {
 /**
  * One message of a watch. As in etcd, events arrive in revision order, without gaps or duplicates, and a revision is never split across
  * items. `revision` is the watch's position, so an item without events is a progress notification. The first item is sent immediately, to
- * confirm that the watch is open. A watch from a compacted revision ends with code 'Compacted' and details {compactRevision}.
+ * confirm that the watch is open. A watch from a compacted revision ends with code 'Compacted' and details {compactRevision}. For a
+ * revision that a restore skipped, the details also have the `gap` (mvcc/revision-gaps.ts).
  */
 export interface WatchItem {
   readonly revision: number

@@ -7,7 +7,7 @@ import { openDataDir } from '../../cluster/drivers/data-dir.js'
 import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
 import { stateOfSnapshot } from '../../cluster/store/restored.js'
 import { mostUpToDate, type ReplicaCopy, readReplica, replay, type StateCopy, snapshotBytes } from '../../store/backup/replica-copy.js'
-import { stateAt } from '../../store/backup/rewind.js'
+import { skipLaterRevisions, stateAt } from '../../store/backup/rewind.js'
 import { defragment, writeReplica } from '../../store/backup/write-replica.js'
 import { openDisk } from '../../store/drivers/disk.js'
 import { createSnapshotReceiver } from '../../store/snapshot-file.js'
@@ -215,6 +215,7 @@ export async function restoreFile(file: string, { dataDir, replicas, revision, s
       if (startsNext && restored === id) return void process.stderr.write(`This snapshot is already restored to "${dir}"\n`)
       throw notEmpty
     }
+    skipLaterRevisions(copy.state, Date.now())
     await removeReplicas(dir)
     await opened.writeState({ ...state, restoring: true })
     await writeReplicas(dir, copy, replicas).catch(async (error: unknown) => {

@@ -1,5 +1,6 @@
 /**
- * The changes of every revision since the compact revision, which watches read. Revisions are consecutive, so a lookup is an array index.
+ * The changes of every revision since the compact revision, which watches read. Revisions are consecutive, apart from the gaps that
+ * restores leave, so a lookup is an array index.
  *
  * Recent revisions keep their events, which all watchers share. There may be a million older revisions that are seldom read. These keep
  * only references to the changed keys, and their events are rebuilt from the keys' versions.
@@ -8,6 +9,7 @@ import { assert } from '../../base/assert.js'
 import type { KeyValue, StoreEvent } from '../protocol.js'
 import { type Change, eventOf } from './change.js'
 import type { KeyVersions } from './key-versions.js'
+import { atOrAfter, gapAround, ordinalOfRevision, type RevisionGap } from './revision-gaps.js'
 
 /** A recent change. Its events are created on first use. */
 export class FreshChange implements Change {
@@ -52,20 +54,43 @@ const chunkLength = 1024
 export class History {
   #first: number
   #last: number
-  /** The revision at which the first chunk starts. */
+  /** The ordinal of the revision at which the first chunk starts. */
   #begin: number
+  #gaps: readonly RevisionGap[]
   readonly #chunks: StoredRevision[][] = []
 
   /** An empty history whose first revision will be `first`. */
-  constructor(first: number) {
+  constructor(first: number, gaps: readonly RevisionGap[] = []) {
+    this.#gaps = gaps
     this.#first = first
     this.#last = first - 1
-    this.#begin = first
+    this.#begin = ordinalOfRevision(gaps, this.next)
   }
 
-  /** The oldest retained revision, or `last` + 1 if the history is empty. */
+  /** In order. They are kept after a compaction. */
+  get gaps(): readonly RevisionGap[] {
+    return this.#gaps
+  }
+
+  /** The oldest retained revision, or `next` if the history is empty. */
   get first(): number {
-    return this.#first
+    return atOrAfter(this.#gaps, this.#first)
+  }
+
+  /** The revision of the next write. */
+  get next(): number {
+    return this.after(this.#last)
+  }
+
+  /** The revision that follows this one. */
+  after(revision: number): number {
+    return atOrAfter(this.#gaps, revision + 1)
+  }
+
+  /** Makes `next` the revision of the next write. It replaces the gaps that no write has passed. */
+  skipTo(next: number): void {
+    assert(next > this.#last, `revision ${next} is after ${this.#last}`)
+    this.#gaps = [...this.#gaps.filter((gap) => gap.next <= this.#last), { after: this.#last, next }]
   }
 
   /** The newest revision. */
@@ -74,10 +99,10 @@ export class History {
   }
 
   push(revision: number, changes: readonly FreshChange[]): void {
-    assert(revision === this.#last + 1, `revision ${revision} follows ${this.#last}`)
+    assert(revision === this.next, `revision ${revision} follows ${this.#last}`)
     this.#last = revision
     const stored = changes.length === 1 ? (changes[0] as FreshChange) : changes
-    const chunk = this.#chunks[Math.floor((revision - this.#begin) / chunkLength)]
+    const chunk = this.#chunks[Math.floor(this.#offsetOf(revision) / chunkLength)]
     if (chunk) {
       chunk.push(stored)
       return
@@ -87,10 +112,10 @@ export class History {
     this.#chunks.push([stored])
   }
 
-  /** Returns a revision's changes, or none outside [first, last]. Below the compact revision, only their keys are safe to read. */
+  /** Returns a revision's changes, or none if it is not retained. Below the compact revision, only their keys are safe to read. */
   at(revision: number): readonly Change[] {
-    if (revision < this.#first || revision > this.#last) return nothing
-    const offset = revision - this.#begin
+    if (revision < this.#first || revision > this.#last || gapAround(this.#gaps, revision)) return nothing
+    const offset = this.#offsetOf(revision)
     const stored = this.#chunks[Math.floor(offset / chunkLength)]?.[offset % chunkLength] ?? []
     // Fast path: every watcher reads the newest revisions.
     if (stored instanceof FreshChange) return [stored]
@@ -99,13 +124,17 @@ export class History {
 
   /** Drops the revisions below `revision`. */
   dropBefore(revision: number): void {
-    const first = Math.min(revision, this.#last + 1)
+    const first = atOrAfter(this.#gaps, Math.min(revision, this.#last + 1))
     if (first <= this.#first) return
-    const whole = Math.floor((first - this.#begin) / chunkLength)
+    const whole = Math.floor(this.#offsetOf(first) / chunkLength)
     this.#chunks.splice(0, whole)
     this.#begin += whole * chunkLength
-    this.#chunks[0]?.fill([], 0, first - this.#begin)
+    this.#chunks[0]?.fill([], 0, this.#offsetOf(first))
     this.#first = first
+  }
+
+  #offsetOf(revision: number): number {
+    return ordinalOfRevision(this.#gaps, revision) - this.#begin
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * The multi-version keyspace: every key with its versions since the compact revision, and the revision history that watches read. It
  * follows etcd's server/storage/mvcc. The empty store is at revision 1, each writing transaction takes the next revision, a deletion leaves
- * a tombstone, and a read can use any revision from the compact revision on.
+ * a tombstone, and a read can use any revision from the compact revision on. A restored store skips some revisions (revision-gaps.ts).
  *
  * A KeyValue is created by a write and then shared by versions, responses and events, so it must never be modified. Only its value may be
  * moved to other memory.
@@ -20,6 +20,7 @@ import { FreshChange, History } from './history.js'
 import { KeyIndex } from './key-index.js'
 import { keyOf, type OrderRange, orderOf, orderRange } from './key-order.js'
 import { KeyVersions } from './key-versions.js'
+import { atOrAfter, gapAround, type RevisionGap } from './revision-gaps.js'
 import { isSortedOrFiltered, selectRange } from './selection.js'
 import { ValueMemory } from './value-memory.js'
 import { VersionTable } from './version-table.js'
@@ -40,14 +41,15 @@ export class Keyspace {
   readonly #leased = new Map<number, Set<string>>()
   /** The changes of the current write, until commit(). */
   #pending: FreshChange[] = []
+  #commitsEachKey = false
   readonly #memory = new ValueMemory()
   /** The key from which value defragmentation continues after a compaction. Undefined when it is not running. */
   #defragmentFrom: string | undefined
 
   /** Creates an empty keyspace. Pass a revision other than 1 to restore into it. */
-  constructor(revision = 1) {
+  constructor(revision = 1, gaps: readonly RevisionGap[] = []) {
     this.#revision = revision
-    this.#history = new History(revision + 1)
+    this.#history = new History(revision + 1, gaps)
   }
 
   get revision(): number {
@@ -86,6 +88,8 @@ export class Keyspace {
   /** Returns the error that a read at `revision` would get, if any. Revision 0 means the newest. */
   readError(revision: number): CodedError | undefined {
     if (revision === 0) return undefined
+    const gap = gapAround(this.#history.gaps, revision)
+    if (gap) return skipped(gap)
     if (revision > this.#revision) return new CodedError('FutureRevision', 'mvcc: required revision is a future revision')
     if (revision < this.#compactRevision) return compacted(this.#compactRevision)
     return undefined
@@ -131,7 +135,7 @@ export class Keyspace {
     const order = orderOf(key)
     const last = this.#index.get(order)?.newest
     const previous = last && last.version > 0 ? last : undefined
-    const modRevision = this.#revision + 1
+    const modRevision = this.#history.next
     const item: KeyValue = {
       // Share one key string among all versions, which are retained until compaction.
       key: last?.key ?? key,
@@ -156,18 +160,28 @@ export class Keyspace {
       const versions = this.#index.get(orderOf(range.key))
       if (versions) collect(versions)
     } else this.#index.scan(orderRange(range), collect)
-    const modRevision = this.#revision + 1
     for (const previous of found) {
+      const modRevision = this.#history.next
       const item: KeyValue = { key: previous.key, value: nothing, createRevision: 0, modRevision, version: 0, lease: 0 }
       this.#write(orderOf(previous.key), item, previous)
     }
     return found
   }
 
+  /** Makes each change of the current write a revision of its own. Call it before the first change. */
+  commitEachKey(): void {
+    this.#commitsEachKey = true
+  }
+
   /** Finishes the current write. Its changes, if there are any, become one revision. Returns the resulting revision. */
   commit(): number {
+    this.#commitsEachKey = false
+    return this.#commitPending()
+  }
+
+  #commitPending(): number {
     if (this.#pending.length === 0) return this.#revision
-    this.#revision++
+    this.#revision = this.#history.next
     this.#history.push(this.#revision, this.#pending)
     this.#pending = []
     return this.#revision
@@ -180,7 +194,7 @@ export class Keyspace {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw compacted(this.#compactRevision)
     if (revision > this.#revision) throw new CodedError('FutureRevision', 'mvcc: required revision is a future revision')
-    this.#compactRevision = revision
+    this.#compactRevision = atOrAfter(this.#history.gaps, revision)
     this.trim()
   }
 
@@ -192,8 +206,8 @@ export class Keyspace {
     if (this.#pins > 0) return false
     const { first } = this.#history
     if (first >= this.#compactRevision) return this.#defragment()
-    const end = Math.min(this.#compactRevision, first + bounds.trimRevisionsMax)
-    for (let revision = first; revision < end; revision++)
+    const end = atOrAfter(this.#history.gaps, Math.min(this.#compactRevision, first + bounds.trimRevisionsMax))
+    for (let revision = first; revision < end; revision = this.#history.after(revision))
       for (const { order } of this.#history.at(revision)) {
         const versions = this.#index.get(order)
         for (const item of versions?.forgetBefore(this.#compactRevision) ?? []) {
@@ -336,7 +350,7 @@ export class Keyspace {
 
   /** The revision that a read reports. Inside a write that has changed something, this is the next revision. */
   #readRevision(): number {
-    return this.#pending.length > 0 ? this.#revision + 1 : this.#revision
+    return this.#pending.length > 0 ? this.#history.next : this.#revision
   }
 
   #begin(order: string, first: KeyValue): KeyVersions {
@@ -358,6 +372,7 @@ export class Keyspace {
     versions.hash = hash
     this.#live += (item.version === 0 ? 0 : 1) - (previous ? 1 : 0)
     this.#pending.push(new FreshChange(versions, item, previous))
+    if (this.#commitsEachKey) this.#commitPending()
   }
 }
 
@@ -368,6 +383,11 @@ function sizeOf({ key, value }: KeyValue): number {
 
 function compacted(compactRevision: number): CodedError {
   return new CodedError('Compacted', 'mvcc: required revision has been compacted', { details: { compactRevision } })
+}
+
+function skipped(gap: RevisionGap): CodedError {
+  const message = `mvcc: required revision has been compacted: the store was restored at revision ${gap.after}, and continues at ${gap.next}`
+  return new CodedError('Compacted', message, { details: { compactRevision: gap.next, gap } })
 }
 
 const scratch = new Uint8Array(40)

@@ -3,7 +3,7 @@
  * by every write since. Loading replays those writes, which restores versions, history and events exactly.
  *
  * The rest of the store's state (such as leases, users and sessions; see state.ts) is one extra block of JSON. A snapshot without that block
- * uses format 1, and one with it format 2.
+ * uses format 1, and one with it format 2. A restored store uses format 3, whose first block also lists the gaps in its revisions.
  *
  * Blocks are generated lazily, and writes may happen in between. The keyspace is pinned and versions are immutable, so all blocks show the
  * revision at which the snapshot was taken.
@@ -14,8 +14,9 @@ import { ByteReader, ByteWriter } from '../bytes.js'
 import type { KeyValue } from '../protocol.js'
 import { Slabs } from '../slabs.js'
 import { Keyspace } from './keyspace.js'
+import type { RevisionGap } from './revision-gaps.js'
 
-const formatVersions = [1, 2] as const
+const formatVersions = [1, 2, 3] as const
 
 const blockType = { start: 1, base: 2, writes: 3, end: 4, extras: 5 } as const
 
@@ -41,7 +42,9 @@ function* makeBlocks(
 ): Generator<Uint8Array, void, void> {
   const out = new ByteWriter(64 * 1024)
   out.byte(blockType.start)
-  for (const value of [formatVersions[extras === undefined ? 0 : 1], revision, compactRevision]) out.uint(value)
+  const { gaps } = keyspace.history
+  for (const value of [gaps.length > 0 ? 3 : extras === undefined ? 1 : 2, revision, compactRevision]) out.uint(value)
+  for (const { after, next } of gaps) for (const value of [after, next]) out.uint(value)
   yield out.finish()
   const firstWrite = Math.max(compactRevision, 2)
   yield* baseBlocks(keyspace, firstWrite, out)
@@ -76,7 +79,7 @@ function* baseBlocks(keyspace: Keyspace, firstWrite: number, out: ByteWriter): G
 }
 
 function* writeBlocks(keyspace: Keyspace, first: number, last: number, out: ByteWriter): Generator<Uint8Array, void, void> {
-  for (let revision = first; revision <= last; revision++) {
+  for (let revision = keyspace.history.after(first - 1); revision <= last; revision = keyspace.history.after(revision)) {
     const changes = keyspace.history.at(revision)
     if (out.size === 0) out.byte(blockType.writes)
     out.uint(changes.length)
@@ -111,9 +114,12 @@ export function createKeyspaceLoader(): KeyspaceLoader {
 
   function start(reader: ByteReader): void {
     const version = reader.uint()
-    if (version !== 1 && version !== 2) throw corrupt(`format version is ${version}; supported versions: ${formatVersions.join(' and ')}`)
+    if (!formatVersions.some((one) => one === version))
+      throw corrupt(`format version is ${version}; supported versions: ${formatVersions.join(', ')}`)
     target = { revision: reader.uint(), compactRevision: reader.uint() }
-    keyspace = new Keyspace(Math.max(target.compactRevision, 2) - 1)
+    const gaps: RevisionGap[] = []
+    while (version === 3 && !reader.done) gaps.push({ after: reader.uint(), next: reader.uint() })
+    keyspace = new Keyspace(Math.max(target.compactRevision, 2) - 1, gaps)
   }
 
   function end(filled: Keyspace, reader: ByteReader): void {

@@ -1,7 +1,7 @@
 /**
- * Applies compare/success/failure transactions to the keyspace, each as one revision (etcd's server/etcdserver/txn). check.ts validates a
- * request before it is proposed, so the log holds only well-formed ones. Conditions that depend on the state, such as a compacted revision
- * or a missing lease, are checked here before the first write.
+ * Applies compare/success/failure transactions to the keyspace, each as one revision (etcd's server/etcdserver/txn) unless it asks for one
+ * per key. check.ts validates a request before it is proposed, so the log holds only well-formed ones. Conditions that depend on the state,
+ * such as a compacted revision or a missing lease, are checked here before the first write.
  */
 import { unreachable } from '../../base/assert.js'
 import { CodedError } from '../../base/errors.js'
@@ -43,6 +43,7 @@ export function applyTxn(keyspace: Keyspace, txn: NestedTxn, rules: TxnRules = {
   // Check puts first, as etcd does. The order decides which of several errors is reported.
   checkPuts(keyspace, path, rules)
   checkRanges(keyspace, path)
+  if (txn.revisionPerKey) keyspace.commitEachKey()
   const results = execute(keyspace, path, rules.bytesMax ?? bounds.rangeBytesMax)
   return { succeeded: path.succeeded, revision: keyspace.commit(), results }
 }

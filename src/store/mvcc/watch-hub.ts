@@ -15,6 +15,7 @@ import type { StoreEvent, WatchItem, WatchParams } from '../protocol.js'
 import type { Change } from './change.js'
 import { inRange, type OrderRange, orderRange } from './key-order.js'
 import type { Keyspace } from './keyspace.js'
+import { gapAround } from './revision-gaps.js'
 
 interface Watcher {
   readonly owner: string
@@ -104,9 +105,14 @@ export function createWatchHub(keyspace: () => Keyspace): WatchHub {
 
 /** Advances an idle watcher past revisions that do not match. Returns false if it must wake, for a match or for a compaction error. */
 function skipUnmatched(keyspace: Keyspace, watcher: Watcher): boolean {
-  if (watcher.next < keyspace.history.first || watcher.next < keyspace.compactRevision) return watcher.next > keyspace.revision
-  for (; watcher.next <= keyspace.revision; watcher.next++)
-    for (const change of keyspace.history.at(watcher.next)) if (matches(change, watcher)) return false
+  const { history, revision } = keyspace
+  if (watcher.next > revision) return true
+  watcher.next = history.after(watcher.next - 1)
+  if (watcher.next < history.first || watcher.next < keyspace.compactRevision) return false
+  for (; watcher.next <= revision; watcher.next++) {
+    watcher.next = history.after(watcher.next - 1)
+    for (const change of history.at(watcher.next)) if (matches(change, watcher)) return false
+  }
   return true
 }
 
@@ -124,6 +130,7 @@ export function collect(keyspace: Keyspace, watcher: WatchCursor): WatchItem | u
     events.length < bounds.watchItemEventsMax &&
     bytes < bounds.watchItemBytesMax
   ) {
+    watcher.next = history.after(watcher.next - 1)
     for (const change of history.at(watcher.next)) {
       if (!matches(change, watcher)) continue
       const { event, full } = change
@@ -141,8 +148,8 @@ function matches({ order, event }: Change, { range, without }: WatchCursor): boo
   return inRange(order, range) && (without.length === 0 || !without.includes(event.type))
 }
 
-function throwIfCompacted({ compactRevision }: Keyspace, start: number): void {
-  if (start >= compactRevision) return
+function throwIfCompacted({ compactRevision, history }: Keyspace, start: number): void {
+  if (history.after(start - 1) >= compactRevision) return
   throw new CodedError('Compacted', 'mvcc: required revision has been compacted', { details: { compactRevision } })
 }
 
@@ -153,5 +160,8 @@ type WatchCursor = Pick<Watcher, 'range' | 'previous' | 'without' | 'next'>
 export function cursorOf(keyspace: Keyspace, params: WatchParams): WatchCursor {
   const next = params.startRevision || keyspace.revision + 1
   throwIfCompacted(keyspace, next)
+  // The watcher has seen revision `next` - 1. If a restore skipped that one, it saw changes that this store does not have.
+  const gap = gapAround(keyspace.history.gaps, next)
+  if (gap && gap.after !== next - 1) throw keyspace.readError(next)
   return { range: orderRange(params), previous: params.previous ?? false, without: params.without ?? [], next }
 }
