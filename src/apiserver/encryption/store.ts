@@ -76,7 +76,8 @@ function decrypt(transformer: Transformer, stored: KeyValue, marksFailures: bool
   }
 }
 
-function encryptTxn({ compare, success, failure }: TxnParams, transformerOf: (key: string) => Transformer | undefined): TxnParams {
+function encryptTxn(params: TxnParams, transformerOf: (key: string) => Transformer | undefined): TxnParams {
+  const { compare, success, failure } = params
   const encrypt = (operation: Operation): Operation => {
     const transformer = operation.type === 'put' ? transformerOf(operation.key) : undefined
     return operation.type === 'put' && transformer
@@ -86,7 +87,7 @@ function encryptTxn({ compare, success, failure }: TxnParams, transformerOf: (ke
   // Each encryption uses a fresh nonce, so a compare on the value could never succeed.
   const bad = compare.find(({ target, key }: Compare) => target === 'value' && transformerOf(key))
   if (bad) throw new InvariantError(`Cannot compare the value of "${bad.key}": it is encrypted`)
-  return { compare, success: success.map(encrypt), failure: failure.map(encrypt) }
+  return { ...params, success: success.map(encrypt), failure: failure.map(encrypt) }
 }
 
 function decryptResult(result: TxnResult, { success, failure }: TxnParams, item: (one: KeyValue) => KeyValue): TxnResult {

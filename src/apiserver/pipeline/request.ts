@@ -86,6 +86,16 @@ export interface ApiCall {
   readonly resetState?: ResetState | undefined
   /** Absent for an HTTPS request. */
   readonly sender?: Sender | undefined
+  /** Absent for the server's own calls. */
+  readonly attempt?: Attempt | undefined
+}
+
+/** What one attempt at a request has done so far. stale-refusals.ts decides from it whether to make another. */
+export interface Attempt {
+  /** The watch cache has caught up during the attempt, so a refusal since then was not stale. */
+  isCaughtUp: boolean
+  /** The attempt must not be repeated: it has sent a write to the store, or passed the request on. */
+  isFinal: boolean
 }
 
 /** An object ready to be sent to a client, including its resourceVersion. */

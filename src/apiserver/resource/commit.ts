@@ -68,6 +68,7 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
   return {
     async commit(write, caller) {
       if (write.expected === 0 && watchCache.size >= limits.objectsMax && !write.resourceCache.get(write.key)) throw tooManyObjects()
+      if (caller?.attempt) caller.attempt.isFinal = true
       for (let attempt = 1; ; attempt++) {
         try {
           const result = await store.txn(transactionOf(write), { resolvesOutcome: true })
@@ -84,7 +85,8 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
 function transactionOf({ key, expected, value, compare, operations }: Write): TxnParams {
   return {
     compare: [{ key, target: 'modRevision', is: '=', value: expected }, ...compare],
-    success: [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }, ...operations],
+    // The object comes last, so that the transaction's revision is its resourceVersion.
+    success: [...operations, value === undefined ? { type: 'delete', key } : { type: 'put', key, value }],
     failure: [key, ...compare.map((one) => one.key)].map((read) => ({ type: 'range', key: read })),
   }
 }

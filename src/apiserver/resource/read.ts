@@ -3,7 +3,7 @@
  *
  *   unset        Most recent: read the store's revision, wait for the watch cache to reach it, and serve from the cache.
  *   0            Any: serve whatever the watch cache has.
- *   N            Not older than N: wait up to 3 s for the watch cache.
+ *   N            Not older than N: wait for the watch cache. 504 if the store itself does not have N after 3 s.
  *   N, Exact     The state at N: from the watch cache if its history reaches back to N, or else from the store.
  *                This also applies to N with a limit and no resourceVersionMatch, and to the later pages of a list.
  */
@@ -14,12 +14,12 @@ import type { LeaseTerm } from '../../api/meta/lease-term.js'
 import { type ApiError, badRequest, expired, type GroupResource, notFound, timeout } from '../../api/meta/status.js'
 import { isPathSegmentName } from '../../api/validation/names.js'
 import type { Clock } from '../../base/clock.js'
-import { codeOf } from '../../base/errors.js'
+import { CodedError, codeOf } from '../../base/errors.js'
 import type { StoreClient } from '../../store/client.js'
 import { prefixEnd } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { Converter } from '../custom-resources/converter.js'
-import type { HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
+import type { Attempt, HandlerResult, ResourceTarget, Served } from '../pipeline/request.js'
 import { createPacer } from '../watch-cache/pacer.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import { findUnreadable, refuseList, refuseRead } from '../watch-cache/unreadable.js'
@@ -34,6 +34,8 @@ import { type Selection, selectionOf } from './selection.js'
 const freshnessTimeoutMs = 3_000
 /** The same wait for a request without a resourceVersion. It equals the default request timeout. */
 const catchUpTimeoutMs = 60_000
+/** Written only to raise the store's revision. It is outside the key prefix of every resource. */
+const fillerKey = '/troupe/filler'
 const storePageKeysMin = 100
 const storePageKeysMax = 10_000
 
@@ -42,6 +44,7 @@ export interface Caller {
   readonly signal: AbortSignal
   readonly pageBytesMax?: number | undefined
   readonly fence?: LeaseTerm | undefined
+  readonly attempt?: Attempt | undefined
 }
 
 export interface Selected {
@@ -114,11 +117,34 @@ export class Reader {
     if (resourceVersion !== '0') await this.#waitForRevision(parseResourceVersion(resourceVersion), caller)
   }
 
+  /** Waits until the watch cache has this revision, unless the store itself does not have it. */
+  async follow(revision: number, caller: Caller): Promise<void> {
+    if (!this.#watchCache.has(revision) && (await this.#watchCache.storeRevision()) >= revision) await this.#waitFor(revision, caller)
+  }
+
+  /**
+   * No watch can start at a revision that several objects share (watch.ts). If the latest revision is one, this adds another, so that a
+   * client can watch from the list that it is about to get. If the store cannot be written, the list is still served.
+   */
+  leaveSharedRevision(kind: Kind, caller: Caller | undefined): Promise<unknown> | undefined {
+    if (!this.#watchCache.resource(kind).mayBeShared(this.#watchCache.revision)) return undefined
+    const put = { type: 'put', key: fillerKey, value: new Uint8Array() } as const
+    return this.#store.txn({ compare: [], success: [put], failure: [] }, { timeoutMs: freshnessTimeoutMs }).then(
+      ({ revision }) => this.#watchCache.reached(revision, freshnessTimeoutMs, caller?.signal),
+      (error: unknown) => {
+        if (!(error instanceof CodedError)) throw error
+      },
+    )
+  }
+
   async get({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> {
     checkNameParameter({ name })
-    await this.fresh(query.get('resourceVersion') ?? '', caller)
+    const resourceVersion = query.get('resourceVersion') ?? ''
+    await this.fresh(resourceVersion, caller)
     const resourceCache = this.#watchCache.resource(kind)
     const key = keyOf(kind, namespace, name)
+    // A stale object is what the client asked for, but a 404 must be true.
+    if (resourceVersion !== '' && !resourceCache.get(key)) await this.#waitForLatest(caller)
     refuseRead(resourceCache.unreadable.get(key))
     const item = resourceCache.get(key)
     if (!item) throw notFound(resourceOf(kind), name)
@@ -159,16 +185,26 @@ export class Reader {
 
   async #waitForRevision(revision: number, caller: Caller | undefined): Promise<void> {
     if (this.#watchCache.has(revision)) return
-    if (!(await this.#watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, this.#watchCache.revision)
+    if (await this.#watchCache.reached(revision, freshnessTimeoutMs, caller?.signal)) return
+    // A client's version is too large only if the store lacks it too. The server's own callers retry instead.
+    if (caller) await this.follow(revision, caller)
+    if (!this.#watchCache.has(revision)) throw tooLarge(revision, this.#watchCache.revision)
   }
 
   /** Upstream serves these requests from etcd, so a slow watch cache must not fail them. */
   async #waitForLatest(caller: Caller | undefined): Promise<void> {
-    let wanted = Number.POSITIVE_INFINITY
+    const revision = await this.#watchCache.storeRevision()
+    if (!this.#watchCache.has(revision)) await this.#waitFor(revision, caller)
+    if (caller?.attempt) caller.attempt.isCaughtUp = true
+  }
+
+  /** Waits for a revision that the store is known to have. */
+  async #waitFor(revision: number, caller: Caller | undefined): Promise<void> {
+    let wanted = revision
     for (let waitedMs = 0; waitedMs < catchUpTimeoutMs; waitedMs += freshnessTimeoutMs) {
       // The store may have become unavailable, or have been rolled back, during the wait.
-      wanted = Math.min(wanted, await this.#watchCache.storeRevision())
-      if (this.#watchCache.has(wanted) || (await this.#watchCache.reached(wanted, freshnessTimeoutMs, caller?.signal))) return
+      if (waitedMs > 0) wanted = Math.min(wanted, await this.#watchCache.storeRevision())
+      if (await this.#watchCache.reached(wanted, freshnessTimeoutMs, caller?.signal)) return
     }
     throw timeout(`the watch cache did not catch up with the store: it is at revision ${this.#watchCache.revision} of ${wanted}`, 1)
   }
@@ -192,7 +228,11 @@ export class Reader {
       await this.fresh(options.resourceVersion, caller)
       if (options.resourceVersion === '0') limit = 0
     }
-    if (revision === 0) return this.#pageFromCache(request, from, this.#watchCache.revision, limit)
+    if (revision === 0) {
+      const leaving = target.verb === 'list' && this.leaveSharedRevision(target.kind, caller)
+      if (leaving) await leaving
+      return this.#pageFromCache(request, from, this.#watchCache.revision, limit)
+    }
     await this.#waitForRevision(revision, caller)
     const isReadable = revision === this.#watchCache.revision || !(await isCompacted(this.#store, revision))
     if (isReadable && revision >= Math.max(resourceCache.start, this.#watchCache.compacted))

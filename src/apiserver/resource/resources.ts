@@ -60,6 +60,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import { createWatchCache, type WatchCache } from '../watch-cache/watch-cache.js'
 import { createCommitter } from './commit.js'
 import { compactRegularly } from './compaction.js'
+import { withDistinctVersions } from './distinct-versions.js'
 import { expireEvents } from './expiry.js'
 import { withFencing } from './fencing.js'
 import { createHandler } from './handler.js'
@@ -188,7 +189,8 @@ const serviceCidrsOf = ({ serviceCidrs }: ResourceSettings): readonly string[] =
 const checksValues = ({ gates }: Registry): boolean => isGateOn('AllowUnsafeMalformedObjectDeletion', gates)
 
 function createRequestScope(options: ResourcesOptions, failures: RecentFailures): RequestScope {
-  const { context, store, registry, settings = {} } = options
+  const { context, registry, settings = {} } = options
+  const store = withDistinctVersions(options.store)
   const freeze = settings.freeze ?? false
   const watchCache = createWatchCache({ context, store, formOf: storageForms(registry, freeze) })
   // Breaks a cycle: the webhook client looks up Services through the reader, which needs the converter.

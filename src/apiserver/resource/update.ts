@@ -66,17 +66,21 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
   const resourceCache = scope.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
   let item = resourceCache.unreadable.has(key) ? undefined : resourceCache.get(key)
+  /** Whether `item` was read from the store or from a cache that had caught up. */
   let current = false
-  // If webhooks may be called, start from the latest state, so that a stale cache does not call them twice.
+  /** Whether the same is true of the other objects that admission and allocation read. */
+  let isCaughtUp = false
+  // If webhooks may be called, start from the latest state, so that a stale cache does not call them twice. A dry run does
+  // too, because no compare-and-swap would notice that its response is stale.
   const callsWebhooks = !request.isInternal && scope.admission.callsWebhooks(request.target.kind)
   const refresh = async (): Promise<void> => {
     await scope.reader.fresh('', request.call)
     refuseUpdate(resourceCache.unreadable.get(key))
     item = resourceCache.get(key)
-    current = true
+    current = isCaughtUp = true
   }
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    if ((!item || callsWebhooks) && !current) await refresh()
+    if ((!item || callsWebhooks || request.dryRun) && !current) await refresh()
     let outcome: Outcome
     try {
       if (item) await scope.converter.prepare(kind, [item])
@@ -87,8 +91,11 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
         await refresh()
         continue
       }
-      if (current && item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
-      if (current || !(error instanceof ApiError) || error.status.code === 504) throw error
+      if (!(error instanceof ApiError) || error.status.code === 504) throw error
+      if (isCaughtUp || (current && error.status.code === 409)) {
+        if (item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
+        throw error
+      }
       await refresh()
       continue
     }

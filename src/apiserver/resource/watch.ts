@@ -6,6 +6,9 @@
  *   initial     An ADDED event for each existing object, if sendInitialEvents is set or resourceVersion is unset or 0.
  *   following   Events from the log, with a BOOKMARK about every minute and two seconds before the timeout.
  *   ended       By timeoutSeconds, a client disconnect, server shutdown, a change of the CRD, or a 410.
+ *
+ * A watch from a resourceVersion misses nothing, or gets 410. That is the case if the version is too old, if the store does not have it,
+ * or if several of the watched objects share it, because the client may then have seen only the first (distinct-versions.ts).
  */
 
 import { isGateOn } from '../../api/gates/history.js'
@@ -66,6 +69,9 @@ export async function watch(
   const { resourceVersion, sendInitialEvents: initial = false } = parsed
   // A watch from the most recent state, or with initial events at a given revision, waits for the cache to catch up.
   if (resourceVersion === '' || (initial && resourceVersion !== '0')) await scope.reader.fresh(resourceVersion, { signal })
+  // Otherwise a bookmark could name an older revision than the client's.
+  else if (resourceVersion !== '0') await scope.reader.follow(parseResourceVersion(resourceVersion), { signal })
+  if (initial) await scope.reader.leaveSharedRevision(kind, { signal })
   if (initial && kind.versions?.webhook) {
     const prefix = prefixOf(kind, namespace)
     const pending = (): Promise<void> | undefined =>
@@ -223,12 +229,22 @@ class Watch extends Feed<Batch> {
     if (options.sendInitialEvents && options.allowWatchBookmarks) yield [this.#bookmark(revision, true)]
   }
 
-  /** Returns the log position of the first event after #after. Throws 410 if it has been trimmed or rolled back. */
+  /** Returns the log position of the first event after #after. Throws 410 if the watch cannot start there. */
   #startPosition(): number {
-    if (this.#scope.watchCache.wasLost(this.#after))
-      throw expired(`resource version ${this.#after} was lost when the store was rolled back`)
+    if (this.#after > this.#begin.revision || this.#scope.watchCache.wasLost(this.#after))
+      throw expired(`resource version ${this.#after} is not in the store's history: it was lost in a restore, or never existed`)
     if (this.#after < this.#resourceCache.start) throw expired(`too old resource version: ${this.#after} (${this.#resourceCache.start})`)
+    if (this.#isSharedVersion()) throw expired(`cannot resume from resource version ${this.#after}: several objects may share it`)
     return this.#resourceCache.positionAfter(this.#after)
+  }
+
+  #isSharedVersion(): boolean {
+    const { kind, namespace, selection } = this.#settings
+    if (selection.name !== undefined && (namespace !== '' || !kind.namespaced)) return false
+    return this.#resourceCache.mayBeShared(
+      this.#after,
+      kind.versions?.webhook ? undefined : (event) => this.#toWatchEvent(event) !== undefined,
+    )
   }
 
   /** Returns the log position up to which events can be sent, or undefined while a webhook converts them. Throws ApiError 500. */
@@ -282,8 +298,6 @@ class Watch extends Feed<Batch> {
   #toWatchEvent({ type, revision, item, previous }: CacheEvent): ServedEvent | undefined {
     const { kind, namespace, selection } = this.#settings
     if (namespace !== '' && item.namespace !== namespace) return undefined
-    // A watch from a future revision sends nothing until that revision has passed.
-    if (revision <= this.#after) return undefined
     const now = type !== 'DELETED' && selection.matches(item)
     const before = previous !== undefined && selection.matches(previous)
     if (now) return { type: before ? 'MODIFIED' : 'ADDED', served: present(kind, item) }

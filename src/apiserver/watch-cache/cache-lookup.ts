@@ -53,6 +53,10 @@ export function createLookup({ watchCache, reader, registry, isStrict }: LookupO
       if (isStrict) refuseRead(resourceCache.unreadableIn(prefix, prefixEnd(prefix)).find(({ key }) => !resourceCache.get(key)))
       return resourceCache.range(prefix, prefixEnd(prefix)).map(({ object }) => object as KubeObject & T)
     },
+    changedAt(resource) {
+      const kind = kindOf(resource)
+      return kind ? watchCache.resource(kind).changedAt : 0
+    },
     refresh: () => reader.fresh(''),
     subscribe(resource, listener) {
       const kind = kindOf(resource)

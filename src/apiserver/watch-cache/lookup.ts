@@ -20,6 +20,8 @@ export interface Lookup {
   list<T extends ApiObject = KubeObject>(resource: GroupResource, namespace?: string): readonly NoInfer<T>[]
   /** The store revision that the watch cache has reached. */
   readonly revision: number
+  /** The resource has not changed after this revision. */
+  changedAt(resource: GroupResource): number
   /** Waits until the watch cache has every write that was acknowledged before the call. Rejects with ApiError 504 after a minute. */
   refresh(): Promise<void>
   /** Calls `listener` after each change to the resource, in order. After a rebuild of the cache, it receives the differences. */

@@ -51,14 +51,14 @@ export class ResourceCache {
   readonly storage: string
   readonly namespaced: boolean
   readonly form: Form
-  /** The oldest revision from which a watch can start. */
-  start: number
   /** Counts rebuilds. A watch from an earlier generation must end. */
   generation = 0
   /** Bytes of the replaced and deleted versions in the log. */
   historyBytes = 0
   /** By key. */
   readonly unreadable = new Map<string, Unreadable>()
+  #start = 0
+  #mayShareStart = false
   #items: StoredItem[] = []
   #log: CacheEvent[] = []
   #first = 0
@@ -71,7 +71,25 @@ export class ResourceCache {
     this.storage = storage
     this.namespaced = namespaced
     this.form = form
-    this.start = start
+    this.beginAt(start)
+  }
+
+  /** The oldest revision from which a watch can start. */
+  get start(): number {
+    return this.#start
+  }
+
+  /** Begins the history after a revision whose own changes are unknown. Revision 1 is the empty store, which has none. */
+  beginAt(start: number): void {
+    this.#start = start
+    this.#mayShareStart = start > 1
+  }
+
+  /** Whether this revision may have changed several objects that pass the filter. It must not be below `start`. */
+  mayBeShared(revision: number, filter: (event: CacheEvent) => boolean = () => true): boolean {
+    if (revision === this.#start) return this.#mayShareStart
+    const [from, to] = [this.positionAfter(revision - 1), this.positionAfter(revision)]
+    return to - from > 1 && this.#log.slice(from - this.#first, to - this.#first).filter(filter).length > 1
   }
 
   get size(): number {
@@ -224,6 +242,7 @@ export class ResourceCache {
     }
     for (const previous of old.values()) differences.push({ type: 'DELETED', revision: start, item: previous.at(start), previous })
     this.restartHistory(start)
+    this.beginAt(start)
     return differences
   }
 
@@ -232,7 +251,8 @@ export class ResourceCache {
     this.#first = this.#dispatched = this.end
     this.#log = []
     this.historyBytes = 0
-    this.start = start
+    this.#start = start
+    this.#mayShareStart = false
     this.generation++
     this.#wakeAll()
   }
@@ -261,6 +281,9 @@ export class ResourceCache {
 
   /** Drops the `count` oldest events. */
   #cut(count: number): void {
+    const { revision } = this.#log[count - 1] as CacheEvent
+    this.#mayShareStart = this.mayBeShared(revision)
+    this.#start = revision
     const gone = this.#log.splice(0, count)
     this.#first += gone.length
     for (const event of gone) {
@@ -268,7 +291,6 @@ export class ResourceCache {
       // A watcher may have decoded them again since notify().
       releaseReplaced(event)
     }
-    this.start = (gone.at(-1) as CacheEvent).revision
   }
 
   publish(event: CacheEvent): void {

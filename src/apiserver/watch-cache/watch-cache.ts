@@ -16,7 +16,7 @@ import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreClient } from '../../store/client.js'
 import { prefixEnd } from '../../store/client.js'
-import type { KeyValue, StoreEvent, WatchItem } from '../../store/protocol.js'
+import { gapAround, gapRevisionsMin, type KeyValue, type RevisionGap, type StoreEvent, type WatchItem } from '../../store/protocol.js'
 import { prefixOf, registryPrefix, type StorageOf, splitKey } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
 import { cacheLimits } from './limits.js'
@@ -57,7 +57,7 @@ export interface WatchCache {
   has(revision: number): boolean
   /** Drops the history up to this revision, apart from each resource's latest events. */
   trim(revision: number): void
-  /** Whether the store once had this revision and has since been rolled back to before it. */
+  /** Whether a restore has skipped this revision. It knows only the gaps within the cache's history. */
   wasLost(revision: number): boolean
   /** Lists and watches the store until the context's signal is aborted. */
   run(): Promise<void>
@@ -94,7 +94,7 @@ class StoreWatchCache implements WatchCache {
   #rebuilds = 0
   /** True from a lost watch or a rollback until the rebuild. */
   #isStale = true
-  #lostThrough = 0
+  #gaps: RevisionGap[] = []
   #watching: AbortController | undefined
   revision = 0
   compacted = 0
@@ -141,7 +141,7 @@ class StoreWatchCache implements WatchCache {
   }
 
   wasLost(revision: number): boolean {
-    return revision > this.revision && revision <= this.#lostThrough
+    return gapAround(this.#gaps, revision) !== undefined
   }
 
   reached(revision: number, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
@@ -196,21 +196,21 @@ class StoreWatchCache implements WatchCache {
   /** Fills the resource caches. Returns the store's current revision. */
   async #list(): Promise<number> {
     const current = await this.#store.readRevision({ signal: this.#context.signal })
-    if (current < this.revision) {
+    if (current < this.revision)
       this.#context.log.warn("The store's revision went backwards; rebuilding the watch cache", { from: this.revision, to: current })
-      this.#lostThrough = Math.max(this.#lostThrough, this.revision)
-    }
     const again = this.revision > 0
     let at = Math.max(1, again ? current : current - historyRevisions)
-    let items: Listed[]
-    try {
-      items = await this.#listAt(at)
-    } catch (error) {
-      if (codeOf(error) !== 'Compacted') throw error
-      const details = (error as CodedError).details as { compactRevision?: number } | undefined
-      at = Math.min(current, Math.max(details?.compactRevision ?? current, at))
-      items = await this.#listAt(at)
-    }
+    let items: Listed[] | undefined
+    while (!items)
+      try {
+        items = await this.#listAt(at)
+      } catch (error) {
+        if (codeOf(error) !== 'Compacted' || at === current) throw error
+        const { compactRevision = current, gap } = ((error as CodedError).details ?? {}) as { compactRevision?: number; gap?: RevisionGap }
+        // Revisions that a restore skipped do not count as history.
+        if (gap) at = Math.max(1, gap.after - (gap.next - at - 1))
+        else at = compactRevision > at ? Math.min(current, compactRevision) : current
+      }
     await this.#reset(items, at)
     return current
   }
@@ -242,6 +242,7 @@ class StoreWatchCache implements WatchCache {
     this.#unclaimed.clear()
     this.#unclaimedEvents = []
     this.#samples = []
+    this.#gaps = []
     this.#folded = this.#unclaimedBytes = this.compacted = 0
     for (const resourceCache of perResource.keys()) resourceCache.unreadable.clear()
     for (const listed of items) {
@@ -271,7 +272,11 @@ class StoreWatchCache implements WatchCache {
   #take({ revision, events }: WatchItem): void {
     if (this.#isStale) return
     const touched = new Set<ResourceCache>()
+    let after = this.revision
     for (const event of events) {
+      const next = event.item.modRevision
+      if (next - after >= gapRevisionsMin) this.#gaps.push({ after, next })
+      after = next
       if (!event.item.key.startsWith(registryPrefix)) continue
       const resourceCache = this.#resourceOf(event.item.key)
       if (!resourceCache) this.#keepUnclaimed({ ...event, item: copyOf(event.item) })
@@ -374,7 +379,7 @@ class StoreWatchCache implements WatchCache {
   /** Moves the unclaimed keys and events under a new resource cache's prefix into it. */
   #claim(resourceCache: ResourceCache): void {
     const mine = (key: string): boolean => this.#resourceOf(key) === resourceCache
-    resourceCache.start = Math.max(this.#start, this.#folded)
+    resourceCache.beginAt(Math.max(this.#start, this.#folded))
     for (const item of [...this.#unclaimed.values()].filter(({ key }) => mine(key))) {
       this.#unclaimed.delete(item.key)
       const stored = this.#itemOf(resourceCache, item)

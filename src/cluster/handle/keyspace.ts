@@ -128,14 +128,14 @@ export class Keyspace {
 
   /**
    * A paused replica can hold an abandoned attempt, and apply it later over newer writes. So each attempt requires an unchanged fence key,
-   * and the one after a failure changes that key.
+   * and the one after a failure changes that key. Each object gets its own revision, so that a watch can resume after any of them.
    */
   async #commit(operations: readonly Operation[], signal: AbortSignal): Promise<TxnResult> {
     const attempt: Request<TxnResult> = async (replica, options) => {
       const compare: Compare[] = [{ key: fence.key, target: 'modRevision', is: '<', value: this.#revision + 1 }]
       const success = this.#needsFence ? [...operations, fence] : operations
       try {
-        const result = await replica.call('txn', { compare, success, failure: [] }, options)
+        const result = await replica.call('txn', { compare, success, failure: [], revisionPerKey: true }, options)
         this.#revision = result.revision
         if (result.succeeded) this.#needsFence = false
         return result

@@ -109,7 +109,7 @@ export const apiServerMutants = {
     patches: [
       {
         file: 'src/apiserver/resource/watch.ts',
-        find: 'parseResourceVersion($version)',
+        find: 'parseResourceVersion(settings.options.resourceVersion)',
         replace: '$0 > 0 ? Math.max(1, this.#resourceCache.start, $0 - 30) : 0',
       },
     ],
