@@ -73,11 +73,18 @@ export interface ServerOptions {
   readonly staticTokens?: readonly StaticToken[]
   /** The settings that API server flags would provide. They use the real outbound HTTP, cipher and audit log drivers. */
   readonly api?: ApiServerSettings
+  /** Default: a new, empty store. */
+  readonly store?: MemoryStore
 }
 
 export const adminToken = 'admin-token'
 
-export async function createServerHarness({ actors = {}, staticTokens = [], api = {} }: ServerOptions = {}): Promise<ServerHarness> {
+export async function createServerHarness({
+  actors = {},
+  staticTokens = [],
+  api = {},
+  store = createMemoryStore(),
+}: ServerOptions = {}): Promise<ServerHarness> {
   const pki = await createPki({ clusterName: 'front', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
   const frontProxy = createFrontProxyPki({ clusterName: 'front' })
   const logs: LogRecord[] = []
@@ -115,7 +122,6 @@ export async function createServerHarness({ actors = {}, staticTokens = [], api 
   const registry = builtinRegistry(api)
   const ports = { outbound: httpOutbound, ciphers: nodeCiphers, openAuditLog }
   const audit = api.audit && (await createAudit(context, api.audit, registry, ports))
-  const store = createMemoryStore()
   let identity: Identity | undefined
   const resources = createResources({
     context,

@@ -72,6 +72,14 @@ export class AuditContext {
     if (level === undefined || this.#wants(level)) this.#annotations[key] ??= value
   }
 
+  /** Returns a function that removes the annotations added after this call, for a request that is decided again. */
+  markAnnotations(): () => void {
+    const kept = Object.keys(this.#annotations)
+    return () => {
+      for (const key of Object.keys(this.#annotations)) if (!kept.includes(key)) delete this.#annotations[key]
+    }
+  }
+
   requested(call: ApiCall): void {
     this.#call = call
   }

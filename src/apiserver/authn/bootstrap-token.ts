@@ -10,13 +10,24 @@ import type { Lookup } from '../watch-cache/lookup.js'
 const tokenForm = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const extraGroupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
 
+interface Options {
+  readonly clock: Clock
+  readonly crypto: Crypto
+  readonly lookup: Lookup
+}
+
 /** Returns undefined unless `token` is a valid bootstrap token. */
-export function userOfBootstrapToken(
-  token: string,
-  { clock, crypto, lookup }: { clock: Clock; crypto: Crypto; lookup: Lookup },
-): User | undefined {
+export async function userOfBootstrapToken(token: string, options: Options): Promise<User | undefined> {
   const [, id, secret] = tokenForm.exec(token) ?? []
   if (id === undefined || secret === undefined) return undefined
+  const user = cachedUser(id, secret, options)
+  if (user) return user
+  // The token's Secret may be newer than the watch cache.
+  await options.lookup.refresh()
+  return cachedUser(id, secret, options)
+}
+
+function cachedUser(id: string, secret: string, { clock, crypto, lookup }: Options): User | undefined {
   const object = lookup.get({ group: '', resource: 'secrets' }, 'kube-system', `bootstrap-token-${id}`)
   if (object?.type !== 'bootstrap.kubernetes.io/token' || object.metadata.deletionTimestamp) return undefined
   const data = (object.data ?? {}) as Record<string, string>

@@ -93,7 +93,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
     const shared = audiences.filter((one) => options.audiences.includes(one))
     const known =
       options.staticTokens.find((one) => crypto.sameSecret(one.token, token))?.user ??
-      (bootstrapTokens ? userOfBootstrapToken(token, { ...options, crypto }) : undefined)
+      (bootstrapTokens ? await userOfBootstrapToken(token, { ...options, crypto }) : undefined)
     if (known) return shared.length > 0 ? { user: authenticated(known), audiences: shared } : 'invalid bearer token'
     const verdict = await authenticateServiceAccount(token, audiences, serviceAccounts)
     if (verdict && typeof verdict !== 'string') return { user: authenticated(verdict.user), audiences: verdict.audiences }

@@ -5,7 +5,7 @@ import type { Timer } from '../../base/clock.js'
 import type { HttpRequest } from '../../http/listener.js'
 import type { ResetState } from '../../kernel/resets.js'
 import { cacheLimits } from '../watch-cache/limits.js'
-import type { Annotate, ApiCall, PathTarget, ResourceTarget, Sender, User, Waits } from './request.js'
+import type { Annotate, ApiCall, Attempt, PathTarget, ResourceTarget, Sender, User, Waits } from './request.js'
 
 export class Call implements ApiCall {
   readonly target: ResourceTarget | PathTarget
@@ -17,11 +17,12 @@ export class Call implements ApiCall {
   readonly annotate: Annotate | undefined
   readonly waits: Waits | undefined
   readonly resetState: ResetState | undefined
+  readonly attempt: Attempt | undefined
   readonly #incoming: HttpRequest
 
   constructor(
     incoming: HttpRequest,
-    parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits' | 'resetState'>,
+    parts: Pick<ApiCall, 'target' | 'path' | 'query' | 'body' | 'user' | 'annotate' | 'waits' | 'resetState' | 'attempt'>,
   ) {
     this.#incoming = incoming
     this.target = parts.target
@@ -32,6 +33,7 @@ export class Call implements ApiCall {
     this.annotate = parts.annotate
     this.waits = parts.waits
     this.resetState = parts.resetState
+    this.attempt = parts.attempt
   }
 
   get method(): string {

@@ -177,6 +177,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     context,
     registry,
     protobuf,
+    lookup,
     authenticator: identity.authenticator,
     authorizer: identity.authorizer,
     metrics,

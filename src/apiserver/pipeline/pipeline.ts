@@ -6,6 +6,7 @@
  * Invariants:
  *   1. serve() never rejects. An ApiError becomes a response. Any other error is a bug, and becomes a 500 and a log line.
  *   2. Nothing is read or changed for a request until it is authorized, and content negotiation precedes the handler.
+ *   3. A refusal is never due to a stale watch cache (stale-refusals.ts).
  */
 
 import { toYaml } from '../../api/codec/yaml-text.js'
@@ -42,13 +43,15 @@ import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-en
 import { serveKubeletPort } from '../routes/kubelet-port.js'
 import { pageNotFound } from '../routes/paths.js'
 import { isTestControl, needsNoCache, serveTestControl } from '../routes/test-controls.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { Call, within } from './call.js'
 import { ClientTrace } from './client-trace.js'
 import { deadlineOf } from './deadline.js'
 import { PlainError } from './plain-error.js'
 import type { RecentFailures } from './recent-failures.js'
-import type { ApiCall, Handler, HandlerResult, ResourceTarget, Sender, User, Waits } from './request.js'
+import type { ApiCall, Attempt, Handler, HandlerResult, ResourceTarget, Sender, User, Waits } from './request.js'
 import { isLongRunning, type RequestInfo, requestInfo, resolve } from './router.js'
+import { catchUpForDiscovery, isDenial, isRefusal, mayBeOutdated, withCurrentPolicy } from './stale-refusals.js'
 import { warningHeaders } from './warnings.js'
 
 /** Response headers. The listener adds its own later. */
@@ -57,6 +60,7 @@ type Headers = Record<string, string | readonly string[]>
 export interface PipelineOptions {
   readonly context: Context
   readonly registry: Registry
+  readonly lookup: Lookup
   readonly authenticator: Authenticator
   readonly authorizer: Authorizer
   readonly protobuf: ProtobufEncoder
@@ -104,7 +108,7 @@ const noBody = new Uint8Array(0)
 const healthPaths = /^\/(healthz|livez|readyz)(\/|$)/
 
 export function createPipeline(options: PipelineOptions): Pipeline {
-  const { context, authenticator, metrics } = options
+  const { context, authenticator, lookup, metrics } = options
   const auditIds = createAuditIds(context.ids.uid())
   const impersonate = createImpersonation(options.authorizer, options.registry.gates)
 
@@ -137,7 +141,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       auditContext = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
       if (auditContext) await auditContext.received()
       const parsed = info
-      const acting = retryWhenResolved(() => impersonate(incoming, () => attributesOf(parsed, user, query)))
+      const acting = withCurrentPolicy(lookup, () => impersonate(incoming, () => attributesOf(parsed, user, query)))
       const impersonated = acting instanceof Promise ? await acting : acting
       if (impersonated) auditContext?.impersonated(impersonated)
       requester = impersonated?.user ?? user
@@ -155,8 +159,10 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       }
       const run = (): Promise<HttpResponse> =>
         options.faults.around(request, (own) => handle(options, own === incoming ? request : { ...request, incoming: own }))
-      if (isControl) response = withHeaders(await serveTestControl(options, incoming, [user, request.user]), headers)
-      else response = await (forKubelet ? serveKubeletPort(options, request) : options.flow.handle(request, run))
+      if (isControl)
+        response = withHeaders(await withCurrentPolicy(lookup, () => serveTestControl(options, incoming, [user, request.user])), headers)
+      else if (forKubelet) response = await withCurrentPolicy(lookup, () => serveKubeletPort(options, request))
+      else response = await options.flow.handle(request, run)
     } catch (error) {
       trace?.failed(error)
       if (info) options.setbacks?.recordFailure({ incoming, info }, error)
@@ -218,22 +224,76 @@ async function auditFailure(
   return auditContext
 }
 
+/** An Attempt, with the parts that only the pipeline uses. */
+interface HandlingAttempt extends Attempt {
+  /** The time that the earlier attempt has taken from the request's deadline. */
+  readonly spentMs: number
+  /** The attempt has returned a refusal instead of throwing it. */
+  isRefused: boolean
+  /** Set once it is read, which is possible only once. */
+  body: Uint8Array | undefined
+}
+
+/** Handles the request, and once more if it was refused and the watch cache may have been stale. */
 async function handle(options: PipelineOptions, request: RequestContext): Promise<HttpResponse> {
+  const { lookup, registry, context } = options
+  const { info, headers, auditContext } = request
+  const started = context.clock.monotonic()
+  const decidedAt = lookup.revision
+  const kindNow = (): unknown => (info.type === 'resource' ? registry.findResource(info) : undefined)
+  const kind = kindNow()
+  const first: HandlingAttempt = { isCaughtUp: false, isFinal: false, isRefused: false, spentMs: 0, body: undefined }
+  const next = (): HandlingAttempt => ({ ...first, spentMs: context.clock.monotonic() - started })
+  const isOutdated = async (refusal?: ApiError): Promise<boolean> => {
+    if (first.isFinal) return false
+    // The kind was resolved before the handler caught up, and its CRD may have changed since.
+    if (first.isCaughtUp) return kindNow() !== kind
+    return withDeadline(options, request, next(), () => mayBeOutdated(lookup, decidedAt, refusal))
+  }
+  const forgetAnnotations = auditContext?.markAnnotations()
+  try {
+    const response = await attemptRequest(options, request, first)
+    if (!first.isRefused || !(await isOutdated())) return response
+  } catch (error) {
+    if (first.isRefused || !isRefusal(error) || !(await isOutdated(error))) throw error
+  }
+  forgetAnnotations?.()
+  delete headers.warning
+  delete headers['content-type']
+  return attemptRequest(options, request, next())
+}
+
+async function attemptRequest(options: PipelineOptions, request: RequestContext, attempt: HandlingAttempt): Promise<HttpResponse> {
   const { info, incoming, query, user, headers, path } = request
   const authorizer = request.auditContext ? request.auditContext.recordDecisions(options.authorizer) : options.authorizer
   const pendingAuthorization = retryWhenResolved(() => authorize(authorizer, request, options.registry.gates))
   if (pendingAuthorization) await pendingAuthorization
   const fromAddon = options.addons.serve(info, query, incoming)
-  if (fromAddon) return withHeaders(await fromAddon, headers)
+  if (fromAddon) {
+    attempt.isFinal = true
+    return withHeaders(await fromAddon, headers)
+  }
   const extension = options.extensions.at(path)
-  if (extension) return withHeaders(await options.forward(extension, { incoming, user, auditId: headers['audit-id'] as string }), headers)
-  if (info.type === 'resource' && isUnknownGroup(info, options.registry))
+  if (extension) {
+    attempt.isFinal = extension.available
+    attempt.isRefused = !extension.available
+    return withHeaders(await options.forward(extension, { incoming, user, auditId: headers['audit-id'] as string }), headers)
+  }
+  const isUnknown = info.type === 'resource' && isUnknownGroup(info, options.registry)
+  const target = isUnknown ? undefined : resolve(info, incoming.method, options.registry)
+  if (!target) {
+    attempt.isRefused = true
     return finish(pageNotFound, jsonEncoding(options), request, noWarnings)
-  const target = resolve(info, incoming.method, options.registry)
-  if (!target) return finish(pageNotFound, jsonEncoding(options), request, noWarnings)
+  }
   if (target.type === 'path') {
-    const work = async () => options.paths(await callOf(request, target))
-    return finish(await (query.has('timeout') ? withDeadline(options, request, work) : work()), jsonEncoding(options), request, noWarnings)
+    // Of the paths, only discovery depends on the cache, and it catches up first.
+    attempt.isFinal = true
+    const work = async () => {
+      await catchUpForDiscovery(options, path)
+      return options.paths(await callOf(request, target, attempt))
+    }
+    const result = await (query.has('timeout') ? withDeadline(options, request, attempt, work) : work())
+    return finish(result, jsonEncoding(options), request, noWarnings)
   }
 
   const stream = options.streams(target)
@@ -247,7 +307,11 @@ async function handle(options: PipelineOptions, request: RequestContext): Promis
       annotate: request.auditContext?.annotate,
       waits: request.waits,
     })
-    const result = await stream(call, incoming)
+    const result = await stream(call, incoming).catch((error: unknown) => {
+      // After any other error, the request may have reached the pod.
+      attempt.isFinal = !(error instanceof ApiError && (error.status.code ?? 500) < 500)
+      throw error
+    })
     return 'code' in result || result.type === 'status'
       ? finish(result as HandlerResult, jsonEncoding(options), request, call.warnings)
       : withHeaders(result as HttpResponse, headers)
@@ -273,10 +337,13 @@ async function handle(options: PipelineOptions, request: RequestContext): Promis
     failed: (error) => logBug(options.context, incoming, error),
     follow: () => options.metrics.follow(info),
   }
-  const call = await callOf(request, target)
+  const call = await callOf(request, target, attempt)
+  // Reader.get() confirms its own 404, and one that a fault injects is meant to be stale.
+  attempt.isFinal = target.verb === 'get'
   const handler = options.faults.view(request, review ?? options.resources)
   try {
-    const result = await withDeadline(options, request, () => handler(call))
+    const result = await withDeadline(options, request, attempt, () => handler(call))
+    attempt.isRefused = review !== undefined && isDenial(result)
     return finish(request.trace?.handled(result) ?? result, encoding, request, call.warnings)
   } catch (error) {
     // Error responses carry warnings too.
@@ -286,14 +353,15 @@ async function handle(options: PipelineOptions, request: RequestContext): Promis
 }
 
 /** Runs the handler under the request's deadline. Throws ApiError 504 when the deadline passes. */
-function withDeadline(
+function withDeadline<T>(
   options: PipelineOptions,
   { info, incoming, query }: RequestContext,
-  work: () => Promise<HandlerResult>,
-): Promise<HandlerResult> {
+  { spentMs }: HandlingAttempt,
+  work: () => Promise<T>,
+): Promise<T> {
   if (isLongRunning(info)) return work()
   const { clock } = options.context
-  const deadlineMs = deadlineOf(query, options.requestTimeoutMs)
+  const deadlineMs = Math.max(0, deadlineOf(query, options.requestTimeoutMs) - Math.floor(spentMs))
   return within(
     (ms, run) => clock.after(ms, run),
     deadlineMs,
@@ -315,6 +383,7 @@ const noWarnings: readonly string[] = []
 async function callOf(
   { incoming, path, query, user, auditContext, waits, resetState }: RequestContext,
   target: ApiCall['target'],
+  attempt: HandlingAttempt,
 ): Promise<Call> {
   const hasBody = incoming.method !== 'GET' && incoming.method !== 'HEAD'
   const call = new Call(incoming, {
@@ -322,10 +391,11 @@ async function callOf(
     path,
     query,
     user,
-    body: hasBody ? await incoming.body() : noBody,
+    body: hasBody ? (attempt.body ??= await incoming.body()) : noBody,
     annotate: auditContext?.annotate,
     waits,
     resetState,
+    attempt,
   })
   auditContext?.requested(call)
   return call

@@ -181,8 +181,17 @@ async function podDestination(namespace: string, name: string, port: string, loo
 }
 
 async function serviceDestination(namespace: string, name: string, port: string, lookup: Lookup): Promise<PodDestination> {
+  try {
+    return cachedServiceDestination(namespace, name, port, lookup)
+  } catch {
+    // The Service, its port or its endpoints may be newer than the watch cache.
+    await lookup.refresh()
+    return cachedServiceDestination(namespace, name, port, lookup)
+  }
+}
+
+function cachedServiceDestination(namespace: string, name: string, port: string, lookup: Lookup): PodDestination {
   const services = { group: '', resource: 'services' }
-  if (!lookup.get(services, namespace, name)) await lookup.refresh()
   const service = lookup.get<Service>(services, namespace, name)
   if (!service) throw notFound(services, name)
   const portName = portNameOf(service, port)

@@ -1,0 +1,90 @@
+/**
+ * Keeps a stale watch cache from refusing a request. Authorization, routing, admission and allocation all read the cache, which may lack
+ * a write that another server, or this one, has acknowledged. So before a refusal is sent, the cache catches up with the store, and if
+ * anything has changed, the request is decided once more. A request that succeeds waits for nothing.
+ */
+
+import { ApiError, type GroupResource, serviceUnavailable } from '../../api/meta/status.js'
+import type { Registry } from '../../api/registry.js'
+import { CodedError } from '../../base/errors.js'
+import type { Context } from '../../kernel/context.js'
+import { Denial } from '../admission/webhook/failures.js'
+import { ForbiddenRequest } from '../authz/forbidden.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import type { HandlerResult } from './request.js'
+
+/** These errors report the server's condition or an expired version. They are no decision about the request. */
+const undecidedCodes: readonly number[] = [410, 503, 504]
+
+export const isRefusal = (error: unknown): error is ApiError =>
+  error instanceof ApiError && !undecidedCodes.includes(error.status.code ?? 0)
+
+/** Whether a review's answer withholds something, which a newer cache might grant. A list of rules always may. */
+export function isDenial(review: HandlerResult): boolean {
+  const { kind, status } = review.type === 'object' ? review.served.object : { kind: undefined, status: undefined }
+  const { allowed, authenticated } = (status ?? {}) as { allowed?: boolean; authenticated?: boolean }
+  return kind !== 'SelfSubjectReview' && !allowed && !authenticated
+}
+
+const inGroup = (group: string, ...resources: string[]): GroupResource[] => resources.map((resource) => ({ group, resource }))
+
+/** The resources that choose and locate webhooks, and those that free addresses and node ports. */
+const behindCostlyRefusals: readonly GroupResource[] = [
+  ...inGroup('admissionregistration.k8s.io', 'mutatingwebhookconfigurations', 'validatingwebhookconfigurations'),
+  ...inGroup('apiextensions.k8s.io', 'customresourcedefinitions'),
+  ...inGroup('', 'namespaces', 'services'),
+  ...inGroup('discovery.k8s.io', 'endpointslices'),
+  ...inGroup('networking.k8s.io', 'ipaddresses', 'servicecidrs'),
+]
+
+/**
+ * Catches up, and returns whether a refusal that was decided at revision `decidedAt` may be outdated. Throws 503 or 504 if the cache cannot
+ * catch up, because a client retries those and gives up on the refusal.
+ */
+export async function mayBeOutdated(lookup: Lookup, decidedAt: number, refusal?: ApiError): Promise<boolean> {
+  await lookup.refresh().catch((error: unknown) => {
+    throw error instanceof CodedError
+      ? serviceUnavailable(`the request cannot be decided because the store is unavailable: ${error.message}`)
+      : error
+  })
+  // In a busy cluster something has always changed. That is no reason to call a webhook again, or to wait for its time-out twice.
+  if (refusal instanceof Denial || refusal?.status.code === 500)
+    return behindCostlyRefusals.some((resource) => lookup.changedAt(resource) > decidedAt)
+  return lookup.revision !== decidedAt
+}
+
+/** Runs a step that begins with an authorization, and again if a stale cache may have denied it. It stays synchronous if it can. */
+export function withCurrentPolicy<T>(lookup: Lookup, step: () => T): T | Promise<Awaited<T>> {
+  const decidedAt = lookup.revision
+  const again = async (error: unknown): Promise<Awaited<T>> => {
+    if (!(error instanceof ForbiddenRequest && (await mayBeOutdated(lookup, decidedAt)))) throw error
+    return await retryWhenResolved(step)
+  }
+  try {
+    const result = retryWhenResolved(step)
+    return result instanceof Promise ? result.catch(again) : result
+  } catch (error) {
+    return again(error)
+  }
+}
+
+/** Discovery is served without a store, so it waits only this long. */
+const discoveryWaitMs = 5_000
+
+/** A client refuses a kind that discovery lacks, so the documents that list CRDs and APIServices wait for the cache like any read. */
+export function catchUpForDiscovery(
+  { lookup, registry, context }: { readonly lookup: Lookup; readonly registry: Registry; readonly context: Context },
+  path: string,
+): Promise<void> | undefined {
+  const [, root, group] = path.split('/')
+  if (root !== 'openapi' && (root !== 'apis' || (group && registry.hasBuiltIn(group)))) return undefined
+  return new Promise((resolve) => {
+    const timer = context.clock.after(discoveryWaitMs, resolve)
+    const done = (): void => {
+      timer.cancel()
+      resolve()
+    }
+    lookup.refresh().then(done, done)
+  })
+}
