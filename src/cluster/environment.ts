@@ -5,11 +5,13 @@ import { CodedError } from '../base/errors.js'
 import { loopObstacle } from '../machine/loop-support.js'
 import { randomSeed } from '../nodejs/random-seed.js'
 import { servingPairIn } from './config/drivers/argument-files.js'
+import { holdsVolumes } from './config/node-mounts.js'
 import { namesToRecord } from './config/node-names.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import { type DataDir, writePrivateFile } from './drivers/data-dir.js'
 import { placeNameServer } from './drivers/network.js'
 import { probePort, probePorts } from './drivers/port.js'
+import { recordLocation } from './drivers/relocation.js'
 import { createKubeletPki } from './pki/drivers/kubelet-pki.js'
 import { keptFrontProxy, keptPki } from './pki/drivers/pki-folders.js'
 import { renderKubeconfig } from './pki/kubeconfig.js'
@@ -88,6 +90,7 @@ export async function prepare(
     ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
     ...(etcd ? { etcd: etcd.listening } : {}),
   }
+  await recordLocation(dataDir, settings.nodeMounts?.find(holdsVolumes)?.hostPath)
   await dataDir.writeState({
     ...(await dataDir.readState()),
     runtime: settings.runtime,

@@ -16,6 +16,8 @@ export interface ClusterProfile {
   readonly approvesServingCertificates: boolean
   /** Whether the cluster runs the logs add-on. */
   readonly retainsLogs?: boolean | undefined
+  /** A node on the control plane's machine finds the provisioned volumes there. Absent if several hosts can share the cluster. */
+  readonly dataDirectory?: string | undefined
   /** The DNS part of the kubelet's configuration. */
   readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string; readonly nameServer?: string }
   /** The endpoint of the kube-dns Service, if each node serves it for its own pods. */
@@ -35,6 +37,7 @@ function profileOf(settings: ClusterSettings, environment: ClusterEnvironment): 
     allocatesPodRanges: allocate,
     approvesServingCertificates: true,
     retainsLogs: settings.retainsLogs,
+    dataDirectory: settings.sharedHost ? undefined : environment.directory,
     dns: { clusterDomain, ...namesFor(settings, environment), ...(clusterDns ? { clusterDns } : {}) },
     ...(nodeLocalDns ? { nodeLocalDns: nodeLocalDns.endpoint } : {}),
   }

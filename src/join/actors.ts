@@ -41,6 +41,7 @@ function nodeTree({ settings, profile, kubelet, ca, nodeIp, podCidr, socket, dat
       server,
       retainsLogs,
       directory: join(dataDir, 'kubelet'),
+      dataDirectory: profile.dataDirectory,
     }),
   ]
   const host = { podCidr, podSubnet, serviceSubnet, ownsPodNetwork: settings.cniConfDir !== undefined }

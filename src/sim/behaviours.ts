@@ -68,8 +68,6 @@ export function createSimulatedPorts(
   let servers = 0
   const kubelets = new Set<string>()
   const controllerPorts = {
-    // Simulated volumes have no files to remove.
-    removeDirectory: async () => {},
     crypto: async () => controllerCrypto,
     ...(isLean && { isKubeletRunning: (node: string) => kubelets.has(node) }),
   }

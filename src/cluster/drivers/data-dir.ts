@@ -7,6 +7,8 @@
  *   kubeconfig      for the administrator, 0600
  *   store-N/        one replica's log and snapshots
  *   nodes/<name>/   volumes and logs of one node
+ *   volumes/        the provisioned volumes, and in used-volumes/ a mark for each that a pod has mounted
+ *   location.json   the paths that the directory has had (relocation.ts)
  *   temporary.json  only in a temporary directory: its owner, so that it can be removed after a kill
  *   version         the format version: 1. It is renamed to version.deleting while the directory is deleted
  */
@@ -44,9 +46,9 @@ export const formatVersion = '1'
 export const deletingMarker = 'version.deleting'
 /** What a start writes before the API serves. Other entries may be the user's. */
 const startEntry =
-  /^(store-\d+|(pki|front-proxy|etcd)(\.new)?|(kubeconfig|state\.json)(\.\d+\.new)?|addons|nodes|network|runtime(\.sock.*)?)$/
+  /^(store-\d+|(pki|front-proxy|etcd)(\.new)?|(kubeconfig|state\.json)(\.\d+\.new)?|location\.json|addons|nodes|network|runtime(\.sock.*)?)$/
 /** What a cluster writes once it runs. */
-const laterEntry = /^(volumes|instances\.json(\.\d+\.new)?|chaos-healed|merged-kubeconfigs|options\.json|temporary\.json)$/
+const laterEntry = /^((used-)?volumes|instances\.json(\.\d+\.new)?|chaos-healed|merged-kubeconfigs|options\.json|temporary\.json)$/
 
 /** Whether Troupe writes an entry of this name in a data directory. The lock and the version do not count. */
 export const isOwnEntry = (name: string): boolean => startEntry.test(name) || laterEntry.test(name) || isTemporaryFile(name)

@@ -107,6 +107,7 @@ function privateSettingsOf(settings: ClusterSettings, pki: ClusterPki, directory
     volumeDirectory: `${settings.sharedHost?.nodeDirectory ?? directory}/volumes`,
     localPathDirectory: settings.nodeMounts?.find(holdsVolumes)?.hostPath,
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
+    createsVolumeFolders: settings.runtime !== 'sim' && !settings.advertiseAddress,
   }
 }
 

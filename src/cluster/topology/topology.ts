@@ -258,6 +258,7 @@ export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, en
             podCidr: node.podCidr,
             runtime: settings.runtime,
             directory: `${environment.directory}/nodes/${node.name}`,
+            dataDirectory: environment.directory,
             socket: environment.runtimeSocket,
             ...namesFor(settings, environment),
             ...mountsFor(node, settings, environment),

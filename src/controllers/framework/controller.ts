@@ -57,18 +57,27 @@ export interface Controller {
   start(kit: ControllerKit): Reconcile
 }
 
+/** The folders of provisioned volumes. `volumeDirectory` is the setting of that name. */
+export interface VolumeFolders {
+  create(path: string, mode: number): Promise<void>
+  /** Where the volume that was created with this path is now. The data directory may have been moved or copied since. */
+  locate(volumeDirectory: string, path: string): Promise<string>
+  /** A missing folder is no error. */
+  remove(volumeDirectory: string, path: string): Promise<void>
+}
+
 /** The host facilities that some controllers need. */
 export interface ControllerPorts {
   /** Loads the cryptography driver on first use. */
   readonly crypto?: () => Promise<ControllerCrypto>
-  /** Removes a host directory recursively. */
-  readonly removeDirectory?: (path: string) => Promise<void>
+  /** Absent in the simulator, whose volumes have no files. */
+  readonly volumeFolders?: VolumeFolders | undefined
   /** Stands in for the heartbeats of kubelets that send none. */
   readonly isKubeletRunning?: ((node: string) => boolean) | undefined
 }
 
 /** The dependencies that a controller gets at start. */
-export interface ControllerKit extends Pick<ControllerPorts, 'isKubeletRunning'> {
+export interface ControllerKit extends Pick<ControllerPorts, 'isKubeletRunning' | 'volumeFolders'> {
   readonly context: Context
   readonly client: Client
   readonly queue: WorkQueue
@@ -81,8 +90,6 @@ export interface ControllerKit extends Pick<ControllerPorts, 'isKubeletRunning'>
   now(): number
   /** Throws 'Unsupported' in the simulator. */
   crypto(): Promise<ControllerCrypto>
-  /** Throws 'Unsupported' if the controller has no disk access. */
-  removeDirectory(path: string): Promise<void>
 }
 
 export interface ControllerOptions {
@@ -130,14 +137,11 @@ export function runController(
     events,
     settings,
     isKubeletRunning: ports.isKubeletRunning,
+    volumeFolders: ports.volumeFolders,
     now: () => context.clock.now(),
     crypto: async () => {
       if (!ports.crypto) throw new CodedError('Unsupported', 'Cannot sign: the simulator has no cryptography')
       return ports.crypto()
-    },
-    removeDirectory: async (path) => {
-      if (!ports.removeDirectory) throw new CodedError('Unsupported', `Cannot remove ${path}: this controller has no disk access`)
-      return ports.removeDirectory(path)
     },
     watch(resource, options = {}) {
       const informer = createInformer(context, client, resource, options)

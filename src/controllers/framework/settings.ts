@@ -33,6 +33,8 @@ export interface ControllerSettings extends Versioned {
   readonly localPathDirectory?: string | undefined
   /** Whether nodes can be on different machines, in which case a provisioned volume is tied to one node. */
   readonly nodeLocalVolumes?: boolean
+  /** Whether the provisioner creates a volume's folder. Otherwise the node does, or the volume has no files. */
+  readonly createsVolumeFolders?: boolean
   /** Why the nodes cannot mount power-loss volumes, if so. */
   readonly powerLossObstacle?: string
   /** --disable-force-detach-on-timeout */

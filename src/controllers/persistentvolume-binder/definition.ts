@@ -6,5 +6,5 @@ export const persistentVolumeBinderDefinition = {
   serviceAccount: 'persistent-volume-binder',
   triggers: [{ resource: persistentVolumeClaims }, { resource: persistentVolumes }],
   hints: [{ resource: statefulSets, has: 'spec.volumeClaimTemplates' }, ...ephemeralVolumeHints],
-  privateSettings: ['volumeDirectory', 'localPathDirectory', 'nodeLocalVolumes', 'powerLossObstacle'],
+  privateSettings: ['volumeDirectory', 'localPathDirectory', 'nodeLocalVolumes', 'createsVolumeFolders', 'powerLossObstacle'],
 } as const satisfies ControllerDefinition

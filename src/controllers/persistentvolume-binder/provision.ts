@@ -5,13 +5,13 @@
 import type { PersistentVolume, PersistentVolumeClaim, VolumeNodeAffinity } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { boundByControllerAnnotation, classOfClaim, selectedNodeAnnotation } from '../../api/volumes/matching.js'
+import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
+import { hostPathProvisioner, provisionedByAnnotation } from '../../api/volumes/provisioned.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
 import type { Binder } from './binding.js'
 import { powerLossRefusal, withPowerLoss } from './power-loss.js'
 
-export const hostPathProvisioner = 'kubernetes.io/host-path'
-export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
 /** Keeps a PersistentVolume until its directory is removed. */
 export const deletionFinalizer = 'kubernetes.io/pv-controller'
 const provisionerAnnotations = ['volume.beta.kubernetes.io/storage-provisioner', 'volume.kubernetes.io/storage-provisioner']
@@ -53,6 +53,10 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
     if (!isAlreadyExists(error)) throw error
     return
   }
+  // With a folder from the start, a volume that no pod has used is restored with the others. If this fails, the kubelet tries again and
+  // reports the cause.
+  if (kit.settings.createsVolumeFolders)
+    await kit.volumeFolders?.create(volume.spec?.hostPath?.path ?? '', isPowerLossVolume(volume) ? 0o750 : 0o777).catch(() => {})
   kit.events.event(
     annotated,
     'Normal',

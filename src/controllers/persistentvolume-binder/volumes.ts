@@ -2,13 +2,14 @@
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { hasModeMismatch } from '../../api/volumes/matching.js'
+import { hostPathProvisioner, provisionedByAnnotation, provisionedPath } from '../../api/volumes/provisioned.js'
 import { messageOf } from '../../base/errors.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { getUncached } from '../framework/uncached.js'
 import { type Binder, setVolumePhase, unbind } from './binding.js'
-import { deletionFinalizer, hostPathProvisioner, provisionedByAnnotation } from './provision.js'
+import { deletionFinalizer } from './provision.js'
 
 export async function syncVolume(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
   const { kit } = binder
@@ -66,8 +67,13 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   // An external provisioner deletes its own volumes.
   if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
   if (policy === 'Recycle') return fail(binder, key, released, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!')
-  const path = volume.spec?.hostPath?.path ?? ''
-  if (!ownsDirectory(binder, volume)) {
+  const {
+    volumeFolders,
+    settings: { volumeDirectory = '' },
+  } = binder.kit
+  const stored = volume.spec?.hostPath?.path ?? ''
+  const path = volumeFolders && provisionedPath(volume) ? await volumeFolders.locate(volumeDirectory, stored) : stored
+  if (!ownsDirectory(binder, volume, path)) {
     // Upstream removes a directory under /tmp in the controller manager's own file system, which is seldom the node's. Troupe removes only
     // directories that it made, so only the object goes.
     if (!provisioner && /[/]tmp[/]./.test(path)) return deleteVolume(binder, key, released)
@@ -77,7 +83,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
     return fail(binder, key, released, 'VolumeFailedDelete', message)
   }
   try {
-    await binder.kit.removeDirectory(path)
+    await volumeFolders?.remove(volumeDirectory, path)
   } catch (error) {
     await fail(binder, key, released, 'VolumeFailedDelete', messageOf(error))
     throw error
@@ -86,8 +92,8 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
 }
 
 /** In the user's folder, only a directory that is named after the volume's claim is the provisioner's. */
-function ownsDirectory({ kit: { settings } }: Binder, { metadata: { name }, spec }: PersistentVolume): boolean {
-  const isIn = (directory: string | undefined): boolean => Boolean(directory) && spec?.hostPath?.path === `${directory}/${name}`
+function ownsDirectory({ kit: { settings } }: Binder, { metadata: { name }, spec }: PersistentVolume, path: string): boolean {
+  const isIn = (directory: string | undefined): boolean => Boolean(directory) && path === `${directory}/${name}`
   return isIn(settings.volumeDirectory) || (isIn(settings.localPathDirectory) && name === `pvc-${spec?.claimRef?.uid}`)
 }
 

@@ -12,6 +12,8 @@ export interface KubeletConfig extends Versioned {
   readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
   /** Absolute path for this node's volumes and logs; its parent must exist. */
   readonly directory: string
+  /** The control plane's data directory, which holds the provisioned volumes. For a joined node, it may be on another machine. */
+  readonly dataDirectory?: string | undefined
   /** Path of the runtime's unix socket. Unused with 'sim'. */
   readonly socket?: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */

@@ -14,6 +14,7 @@ import { AttachLimitError } from './attachments.js'
 import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
 import { briefWaitMs, runsContainers, skipsWaits } from './config.js'
 import { type ContainerParts, containerConfig } from './container-config.js'
+import { mountInPlace } from './data-volumes.js'
 import { variablesOf } from './device-plugins/container-edits.js'
 import { locateOnNode, setUpHostPath, withMountedProfile } from './host-paths.js'
 import { ensureImage } from './image-pull.js'
@@ -118,7 +119,8 @@ export async function setUpVolumes(
         throw new Error('no volume plugin matched: the ImageVolume feature gate is off')
       const content = await (persistent ? persistentContent(persistent, sources) : volumeContent(volume, sources))
       const byDriver = content.type === 'csi' ? await parts.csi?.setUp(state, volume, content.persistent) : undefined
-      const mounted = byDriver ?? (await mountVolume(parts, state, setup, volume, content))
+      const mount = (located: VolumeContent) => mountVolume(parts, state, setup, volume, located)
+      const mounted = byDriver ?? (await mountInPlace(parts, state, { volume, persistent, content }, mount))
       setup.volumes.set(volume.name, { ...mounted, group: annotatedGroup(persistent) })
     } catch (error) {
       if (error instanceof AttachLimitError) throw error
@@ -208,6 +210,8 @@ export async function startContainer(
       info,
     }
     refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
+    // A runtime may create a missing mount source.
+    for (const mount of spec.volumeMounts ?? []) await setup.volumes.get(mount.name)?.verify?.()
     await widenSandbox(parts, state)
     id = await runtime.createContainer(state.sandboxId ?? '', await configWithDevices(parts, state, setup, spec, given))
   } catch (error) {

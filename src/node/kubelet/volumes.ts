@@ -71,15 +71,41 @@ export interface MountedVolume {
   readonly group?: number | undefined
   /** Completes a resize, if one is due. */
   readonly expand?: () => Promise<void>
+  /** Throws if the volume's files have gone since it was set up. */
+  readonly verify?: () => Promise<void>
   /** A mount, which can be lost together with the runtime. */
   readonly mounted?: boolean
   readonly image?: { readonly name: string; readonly pullPolicy: string | undefined }
+}
+
+interface ProvisionedVolume {
+  /** The path in the PersistentVolume. */
+  readonly path: string
+  readonly isDiskImage: boolean
+  /** The pod's status shows that a container has had this volume. */
+  readonly hasRun: boolean
+}
+
+/**
+ * The volumes in the cluster's data directory. Each lookup takes a path from an object, and returns the path to mount. It throws if the
+ * files are not where they should be.
+ */
+export interface DataVolumes {
+  provisioned(volume: ProvisionedVolume): Promise<string>
+  /** Records that a provisioned volume has been mounted. From then on, its files must exist. */
+  markUsed(path: string): Promise<void>
+  /** `path` is the device path of the disk's VolumeAttachment. */
+  cloudDisk(path: string): string
+  /** For a hostPath or local volume of the user's. A path outside the data directory stays as it is. */
+  userPath(path: string): string
 }
 
 /** Creates a pod's directories and files. Paths are absolute. Error messages are shown to users. */
 export interface Volumes {
   /** Stands in for the storage drivers in a simulation. Throws if this node cannot have the volume yet. */
   readonly attach?: ((pod: Pod, volume: Volume) => void) | undefined
+  /** Absent where volumes have no files. */
+  readonly data?: DataVolumes
   /** Creates or refreshes one volume in `directory`, and returns the host path to mount. */
   setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' | 'local' }>): Promise<string>
   /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */

@@ -11,6 +11,7 @@ import type { KubeletPorts } from '../actor.js'
 import { runsContainers } from '../config.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
 import { createCsiHost } from './csi-host.js'
+import { createDataVolumes } from './data-volumes.js'
 import { createDevicePluginHost } from './device-plugin-host.js'
 import { readManifests } from './manifests.js'
 import { withPortMap } from './mapped-runtime.js'
@@ -25,9 +26,10 @@ export const kubeletPorts: KubeletPorts = {
     if (config.standIns) return (await import('../../runtime/drivers/stand-ins.js')).withStandIns(runtime, config.standIns)
     return config.portMap ? withPortMap(runtime, config.portMap) : runtime
   },
-  volumes({ runtime }) {
-    if (runtime === 'sim') return createSimulatedVolumes()
-    return runtime === 'cri' ? withMounts(createFileVolumes()) : createFileVolumes()
+  volumes(config) {
+    if (config.runtime === 'sim') return createSimulatedVolumes()
+    const files = { ...createFileVolumes(), data: createDataVolumes(config) }
+    return config.runtime === 'cri' ? withMounts(files) : files
   },
   prober({ runtime, socket = '', node, portMap, kubernetesVersion }) {
     if (runtime === 'sim') return createSimulatedProber()

@@ -18,10 +18,12 @@ const detachPauseMs = 50
 
 const losetup = async (...args: string[]): Promise<string> => (await promisify(execFile)('losetup', args)).stdout.trim()
 
+export const imageName = 'disk.img'
+
 /** Creates a volume's directory, and returns the real path of its image. */
 export async function imageIn(directory: string): Promise<string> {
   await mkdir(directory, { recursive: true, mode: 0o750 })
-  return join(await realpath(directory), 'disk.img')
+  return join(await realpath(directory), imageName)
 }
 
 /** Mounts an image, which replays its journal. A missing one is created with this size. */

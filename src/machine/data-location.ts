@@ -1,0 +1,67 @@
+/**
+ * The record of where a cluster's data directory is, and where it has been. Objects and options hold absolute paths that were written
+ * before a move or a copy. They are translated when they are used, and never rewritten.
+ */
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
+import { isAbsolute, join, relative, sep } from 'node:path'
+
+export const locationFile = 'location.json'
+
+export interface DataLocation {
+  /** The real path at the last start. */
+  readonly directory: string
+  /** Every path under which the directory has run, also through symbolic links, and those of the directories that it was made from. */
+  readonly paths: readonly string[]
+  /** The user's folder that holds new volumes, if a node mount names one. */
+  readonly volumeFolder?: string | undefined
+  /** The volumes that were in such a folder when the directory was copied or moved. They are the original's for as long as it exists. */
+  readonly inheritedVolumes?: readonly string[]
+}
+
+function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return undefined
+  }
+}
+
+/** Undefined if the directory has no readable record. Releases up to 0.4.0 wrote none. */
+export function readLocation(directory: string): DataLocation | undefined {
+  try {
+    const location = JSON.parse(readText(join(directory, locationFile)) ?? '') as DataLocation
+    return Array.isArray(location.paths) ? location : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export const isDataDirectory = (path: string): boolean => ['version', 'state.json'].every((name) => existsSync(join(path, name)))
+
+export const isSameDirectory = (a: string, b: string): boolean => existsSync(a) && existsSync(b) && realpathSync(a) === realpathSync(b)
+
+/** Whether these are two data directories of which one is a copy of the other. No other clusters have the same service account key. */
+export function areCopies(a: string, b: string): boolean {
+  const [ours, theirs] = [a, b].map((directory) => readText(join(directory, 'pki', 'sa.key')))
+  return ours !== undefined && ours === theirs && !isSameDirectory(a, b)
+}
+
+/** The rest of `path` after `parent`, or undefined if it is not at or below `parent`. */
+function restOf(path: string, parent: string): string | undefined {
+  const rest = relative(parent, path)
+  return isAbsolute(path) && !isAbsolute(rest) && rest.split(sep)[0] !== '..' ? rest : undefined
+}
+
+/**
+ * Translates a path inside one of the directory's former paths into the directory. Where no data directory is left at the former path,
+ * the user may have put other files there, so only a path that has come along is translated.
+ */
+export function relocate(path: string, directory: string, formerPaths: readonly string[]): string {
+  if (restOf(path, directory) !== undefined) return path
+  for (const former of formerPaths) {
+    const rest = restOf(path, former)
+    if (rest === undefined || isSameDirectory(former, directory)) continue
+    if (isDataDirectory(former) || (rest !== '' && existsSync(join(directory, rest)))) return join(directory, rest)
+  }
+  return path
+}

@@ -1,0 +1,49 @@
+/**
+ * Volumes whose files are in the cluster's data directory. Their objects keep the path that they were created with, so the kubelet looks
+ * up where the files are now, and refuses a provisioned volume whose files have gone.
+ */
+import type { PersistentVolume, Pod, Volume } from '../../api/types/core-v1.js'
+import { cloudDiskDriver } from '../../api/volumes/attachment.js'
+import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
+import { provisionedPath } from '../../api/volumes/provisioned.js'
+import type { KubeletParts } from './parts.js'
+import { type PodState, podReference } from './pod-state.js'
+import type { MountedVolume, VolumeContent } from './volumes.js'
+
+function hasRunWith({ spec, status }: Pod, volume: string): boolean {
+  const users = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].filter(({ volumeMounts }) =>
+    volumeMounts?.some(({ name }) => name === volume),
+  )
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ name, containerID, lastState }) => (containerID || lastState?.terminated) && users.some((user) => user.name === name),
+  )
+}
+
+/** Calls `mount` with the content at its present path. */
+export async function mountInPlace(
+  { volumes: { data }, recorder }: KubeletParts,
+  { pod }: PodState,
+  {
+    volume,
+    persistent,
+    content,
+  }: { readonly volume: Volume; readonly persistent: PersistentVolume | undefined; readonly content: VolumeContent },
+  mount: (content: VolumeContent) => Promise<MountedVolume>,
+): Promise<MountedVolume> {
+  if (!data || (content.type !== 'host' && content.type !== 'local')) return mount(content)
+  if (persistent?.spec?.csi?.driver === cloudDiskDriver) return mount({ ...content, path: data.cloudDisk(content.path) })
+  const provisioned = persistent &&
+    provisionedPath(persistent) && { path: content.path, isDiskImage: isPowerLossVolume(persistent), hasRun: hasRunWith(pod, volume.name) }
+  const path = provisioned ? await data.provisioned(provisioned) : data.userPath(content.path)
+  const mounted = await mount({ ...content, path })
+  if (path !== content.path)
+    recorder.event(
+      podReference(pod),
+      'Normal',
+      'VolumeMoved',
+      `Volume "${volume.name}" has the path ${content.path}, and is now in ${path}`,
+    )
+  if (!provisioned) return mounted
+  await data.markUsed(path)
+  return { ...mounted, verify: async () => void (await data.provisioned({ ...provisioned, path })) }
+}

@@ -1,0 +1,38 @@
+/** The DataVolumes port on the local file system. */
+import { existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { readLocation, relocate } from '../../../machine/data-location.js'
+import { locateVolume, markUsed, wasUsed } from '../../../machine/volume-folders.js'
+import { imageName } from '../../runtime/drivers/disk-images.js'
+import type { KubeletConfig } from '../config.js'
+import type { DataVolumes } from '../volumes.js'
+
+export function createDataVolumes({ directory, dataDirectory }: KubeletConfig): DataVolumes {
+  // On another machine than the control plane's, volumes stay at their paths, and the node keeps its own record of their use.
+  const location = dataDirectory === undefined ? undefined : readLocation(dataDirectory)
+  const home = location && dataDirectory
+  const marks = home ?? directory
+  return {
+    async provisioned({ path: stored, isDiskImage, hasRun }) {
+      const path = home ? locateVolume(home, stored) : stored
+      const needed = isDiskImage ? join(path, imageName) : path
+      if (existsSync(needed)) return path
+      // The next pod must not get an empty volume either.
+      if (hasRun) await markUsed(marks, basename(path))
+      if (!wasUsed(marks, basename(path))) return path
+      const remedy = path !== stored && existsSync(stored) ? `Copy ${stored} to ${path}` : 'Put them back'
+      throw new Error(
+        `the volume's files are missing: ${needed} does not exist. ${remedy}, or delete the claim to start with an empty volume`,
+      )
+    },
+    markUsed: (path) => markUsed(marks, basename(path)),
+    // Until the cloud add-on has renewed an attachment, its link leads to the disk in the former directory.
+    cloudDisk: (path) => (home && !path.startsWith(`${home}/addons/`) ? join(home, 'addons', 'cloud', 'disks', basename(path)) : path),
+    userPath(stored) {
+      const path = home ? relocate(stored, home, location.paths) : stored
+      if (existsSync(stored) && !existsSync(path))
+        throw new Error(`${stored} is in the data directory that this cluster was made from. Copy it to ${path}`)
+      return path
+    },
+  }
+}
