@@ -34,22 +34,28 @@ async function lostWrites({ mutants = [], seed = 1, settings = {} }, scenario) {
       return heal
     }
     // A replica that has lost too much joins as a new member, for which it ends itself and expects to be started again.
-    let handled = 0
+    const restarted = new Set()
+    const lastExit = (name) => harness.exits.findLast((exit) => exit.name === name)
+    async function start(name) {
+      if (restarted.has(lastExit(name))) return
+      restarted.add(lastExit(name))
+      await harness.start(name).catch((error) => (codeOf(error) === 'ActorDown' ? undefined : Promise.reject(error)))
+    }
     clock.every(10, () => {
-      for (const { name, reason } of harness.exits.slice(handled)) if (reason.type === 'shutdown') void harness.start(name)
-      handled = harness.exits.length
+      for (const name of names) if (lastExit(name)?.reason.type === 'shutdown') void start(name)
     })
     await scenario({
       ...harness,
       leader,
       followers: names.filter((name) => name !== leader),
+      start,
       inject,
       lie: (name) => inject(name, { layer: 'disk', type: 'lost-fsync' }),
       cut: (from, to) => inject(from, { layer: 'message', type: 'drop', peers: [to], probability: 1 }),
       async restart(name) {
         harness.kill(name)
         await sleep(clock, 1)
-        await harness.start(name)
+        await start(name)
       },
       /** Writes through one replica, and resolves with whether the write was acknowledged. */
       write: (name, key) =>
