@@ -52,6 +52,8 @@ const commandType = {
   openSession: 10,
   sessionTxn: 11,
   resolveWrite: 12,
+  /** A prefix of `txn` or `sessionTxn`, which sets the option of that name. */
+  revisionPerKey: 13,
 } as const
 const targets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const
 const relations = ['=', '!=', '<', '>'] as const
@@ -77,6 +79,7 @@ export function decodeBatchId(reader: ByteReader): BatchId {
 }
 
 export function encodeCommand(out: ByteWriter, command: Command): void {
+  if ('txn' in command && command.txn.revisionPerKey) out.byte(commandType.revisionPerKey)
   out.byte(commandType[command.type])
   switch (command.type) {
     case 'txn':
@@ -125,6 +128,11 @@ export function decodeCommand(reader: ByteReader): Command {
       return { type: 'openSession' }
     case commandType.sessionTxn:
       return { type: 'sessionTxn', id: decodeWriteId(reader), txn: decodeTxn(reader) }
+    case commandType.revisionPerKey: {
+      const command = decodeCommand(reader)
+      if (!('txn' in command)) throw unknown('a transaction option without a transaction')
+      return { ...command, txn: { ...command.txn, revisionPerKey: true } }
+    }
     case commandType.resolveWrite:
       return { type: 'resolveWrite', id: decodeWriteId(reader) }
     case commandType.compact:

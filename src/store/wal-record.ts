@@ -49,10 +49,10 @@ export const segmentHeaderBytes = 24
 const batchHeaderBytes = 12
 const sectorBytes = 512
 /**
- * The version that is written. All earlier versions can be read. Version 3 has the layout of 2, but its entries may hold the commands of
- * sessions, which an earlier release would take for damage.
+ * The version that is written. All earlier versions can be read. Versions 3 and 4 have the layout of 2, but their entries may hold commands
+ * that an earlier release would take for damage: sessions since version 3, and transactions with a revision for each key since version 4.
  */
-export const walFormatVersion = 3
+export const walFormatVersion = 4
 const magic = [0x54, 0x52, 0x50, 0x57, 0x41, 0x4c]
 
 export interface SegmentHeader {
