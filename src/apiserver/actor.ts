@@ -43,6 +43,7 @@ import type { Pipeline } from './pipeline/pipeline.js'
 import type { CreateCrypto } from './ports/crypto.js'
 import type { SpareTime } from './ports/spare-time.js'
 import type { ApiServerProtocol } from './protocol.js'
+import { withResetFence } from './resource/reset-fence.js'
 import type { AccessCheck } from './resource/resources.js'
 import { createResources, type ResourceSettings, type Resources } from './resource/resources.js'
 import { warmUp } from './resource/warm-up.js'
@@ -103,7 +104,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       afterResponses: ports.spareTime?.afterResponses,
       context,
       registry,
-      store: withEncryption(ports.store ?? createStoreClient(context, config.replicas), config, ports, registry),
+      store: withEncryption(ports.store ?? withResetFence(createStoreClient(context, config.replicas)), config, ports, registry),
       storeNames: config.replicas,
       settings: { ...resourceSettings(config, address), readTemplates: ports.readTemplates },
       verify: crypto.verifySignature,
@@ -121,6 +122,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
         ...(config.kwokObstacle ? [kwokWarning(config.kwokObstacle)] : []),
       ],
     })
+    context.resets.onPhase((phase) => phase === 'restored' && resources.setbacks.clear(), context.signal)
     const others = tokenAuthenticators(context, crypto, config, ports)
     identity = createIdentity(context, crypto, resources.lookup, {
       ...config,

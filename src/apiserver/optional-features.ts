@@ -29,7 +29,7 @@ export interface OptionalPorts extends AuditPorts {
 
 /** Returns the configured OIDC and webhook authenticators, in the order to try them. Throws a CodedError 'NoSuchPort'. */
 export function tokenAuthenticators(
-  { clock, log }: Pick<Context, 'clock' | 'log'>,
+  { clock, log, resets }: Pick<Context, 'clock' | 'log' | 'resets'>,
   crypto: Crypto,
   { jwtAuthenticators = [], tokenWebhook }: ApiServerSettings,
   { outbound }: OptionalPorts,
@@ -38,15 +38,15 @@ export function tokenAuthenticators(
   if (!outbound) throw missing('use an OIDC issuer or a token webhook')
   return [
     ...jwtAuthenticators.map((settings) => createOidc({ settings, clock, log, crypto, outbound })),
-    ...(tokenWebhook ? [createTokenWebhook({ settings: tokenWebhook, clock, log, crypto, outbound })] : []),
+    ...(tokenWebhook ? [createTokenWebhook({ settings: tokenWebhook, clock, log, resets, crypto, outbound })] : []),
   ]
 }
 
 /** Returns a factory for webhook authorizers. The factory throws a CodedError 'NoSuchPort'. */
-export function accessWebhooks({ clock, log }: Pick<Context, 'clock' | 'log'>, { outbound }: OptionalPorts) {
+export function accessWebhooks({ clock, log, resets }: Pick<Context, 'clock' | 'log' | 'resets'>, { outbound }: OptionalPorts) {
   return (settings: AccessWebhookSettings): Authorizer => {
     if (!outbound) throw missing('use an authorization webhook')
-    return createAccessWebhook({ settings, clock, log, outbound })
+    return createAccessWebhook({ settings, clock, log, resets, outbound })
   }
 }
 

@@ -9,6 +9,7 @@ import { SpareThreads } from '../kernel/thread/spare-threads.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
+import { AdvancedTime } from './advanced-time.js'
 import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import type { ClusterRuntime } from './config/runtime-preference.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
@@ -40,6 +41,7 @@ export interface Started extends Prepared, ActorSystem {
   readonly dataDir: DataDir
   readonly runtime: ClusterRuntime
   readonly store: ClusterStore
+  readonly time: AdvancedTime
   readonly standIns: RunningStandIns | undefined
   readonly startTimeoutMs: number
   /** Aborted when the cluster begins to stop. */
@@ -156,8 +158,11 @@ export class Lifecycle {
       onSupervisionEvent: (event) => this.#onSupervisionEvent(event),
     })
     this.#actors = actors
+    const time = new AdvancedTime({ ...actors, dataDir, replicas: replicaNames(settings.replicas), signal })
+    await time.resumeFromDirectory()
     await this.#startActors(actors, prepared)
     this.#spares.release()
+    if (!this.#isFounding) await time.resumeFromStore()
     if (isVersionRecorded && !settings.externalEtcd)
       await recordVersionInStore(actors.context, replicaNames(settings.replicas), kubernetesVersion)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
@@ -175,6 +180,7 @@ export class Lifecycle {
       options,
       dataDir,
       store,
+      time,
       standIns: this.#standIns,
       startTimeoutMs: this.#startTimeoutMs(),
       signal,

@@ -21,7 +21,7 @@ const heldFramesMax = 10_000
 
 interface HeldFrame {
   readonly frame: Uint8Array<ArrayBuffer>
-  readonly dueAt: number
+  dueAt: number
   readonly heldBy: Set<string>
   readonly isCast: boolean
 }
@@ -35,6 +35,8 @@ export interface FaultyLinkOptions {
   readonly random: Random
   /** Sends a cast on a new link to the peer. `signal` aborts when the sender stops. Without this, such a cast is lost. */
   readonly late?: { send(frame: Uint8Array<ArrayBuffer>): void; readonly signal: AbortSignal }
+  /** While the link holds frames, this set has a function that ends their delays. */
+  readonly delaying?: Set<() => void>
 }
 
 /** The combined effect of the active faults on one frame. */
@@ -48,7 +50,7 @@ interface FrameEffects {
 }
 
 /** Wraps `link` so that outgoing frames are subject to the 'message' faults that match its peer. */
-export function createFaultyLink(link: Link, { faults, clock, random, late }: FaultyLinkOptions): Link {
+export function createFaultyLink(link: Link, { faults, clock, random, late, delaying }: FaultyLinkOptions): Link {
   let queue: HeldFrame[] = []
   let timer: Timer | undefined
   let closed = false
@@ -57,6 +59,7 @@ export function createFaultyLink(link: Link, { faults, clock, random, late }: Fa
     watching.cancel()
     timer?.cancel()
     late?.signal.removeEventListener('abort', dispose)
+    delaying?.delete(skipDelays)
     queue = []
   }
   const end = (): void => {
@@ -76,6 +79,11 @@ export function createFaultyLink(link: Link, { faults, clock, random, late }: Fa
     late?.send(frame)
   }
 
+  function skipDelays(): void {
+    for (const held of queue) held.dueAt = Number.NEGATIVE_INFINITY
+    release()
+  }
+
   function release(): void {
     timer?.cancel()
     timer = undefined
@@ -90,6 +98,8 @@ export function createFaultyLink(link: Link, { faults, clock, random, late }: Fa
       head = queue[0]
     }
     if (head && head.heldBy.size === 0) timer = clock.after(head.dueAt - now, release)
+    if (head) delaying?.add(skipDelays)
+    else delaying?.delete(skipDelays)
     if (!head && closed) dispose()
   }
 

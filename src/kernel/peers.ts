@@ -33,6 +33,7 @@ export class Peers {
   readonly #options: PeersOptions
   readonly #directory: Directory
   #sessionCount = 0
+  readonly #delaying = new Set<() => void>()
   #links = 0
   #stopped = false
 
@@ -132,7 +133,13 @@ export class Peers {
     const { clock, random } = this.#options.platform
     const { name } = link.peer
     const late = { send: (frame: Uint8Array<ArrayBuffer>) => this.#sessionWith(name)?.forward(frame), signal: this.#options.signal }
-    return createFaultyLink(link, { faults: this.#options.faults, clock, random: random.fork(`faults/${name}/${++this.#links}`), late })
+    const own = random.fork(`faults/${name}/${++this.#links}`)
+    return createFaultyLink(link, { faults: this.#options.faults, clock, random: own, late, delaying: this.#delaying })
+  }
+
+  /** Sends the messages that a fault has delayed. They keep their delay even when the fault is healed. */
+  skipDelays(): void {
+    for (const skip of [...this.#delaying]) skip()
   }
 
   /** Ends every session. No other is opened or accepted afterwards. */

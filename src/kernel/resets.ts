@@ -16,6 +16,9 @@ export interface ResetState {
   readonly checkpoints: number
 }
 
+/** A reset writes this key of the store before it reads the others. apiserver/resource/reset-fence.ts says why. */
+export const resetFenceKey = '/troupe/write-fence'
+
 export const beforeAnyReset: ResetState = { phase: 'running', resets: 0, checkpoints: 0 }
 
 export interface Resets {

@@ -183,6 +183,9 @@ t.test('the token webhook authenticates bearer tokens', async (t) => {
   t.equal((await whoAmI(harness, 'bad')).status, 401)
   t.equal(calls, 2, 'a rejection is cached too')
   t.equal((await whoAmI(harness, 'elsewhere')).status, 401, 'a token for another audience')
+  harness.context.resets.state = { phase: 'running', resets: 1, checkpoints: 0 }
+  await whoAmI(harness, 'good')
+  t.equal(calls, 4, 'a reset empties the cache')
 })
 
 t.test('only an allowed front proxy can set the user by headers', async (t) => {

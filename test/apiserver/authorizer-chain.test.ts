@@ -22,6 +22,7 @@ const webhook: AccessWebhookSettings = {
 
 function harness(...modes: AuthorizerSettings[]) {
   const state = { now: 0, calls: 0, status: {} }
+  const resets = { state: { phase: 'running', resets: 0 } }
   const clock = { monotonic: () => state.now } as Clock
   const outbound = {
     async request() {
@@ -30,10 +31,12 @@ function harness(...modes: AuthorizerSettings[]) {
     },
   }
   const emptyRbac: Authorizer = { authorize: () => ({ allowed: false, reason: '' }), rulesFor: () => [] }
-  const chain = createAuthorizerChain(emptyRbac, modes, (settings) => createAccessWebhook({ settings, clock, log: silentLogger, outbound }))
+  const chain = createAuthorizerChain(emptyRbac, modes, (settings) =>
+    createAccessWebhook({ settings, clock, log: silentLogger, resets, outbound }),
+  )
   const decide = async (name = 'bob', groups: string[] = []) =>
     retryWhenResolved(() => chain.authorize({ user: { name, groups }, verb: 'get', path: '/metrics' }))
-  return { state, decide }
+  return { state, resets, decide }
 }
 
 t.test('AlwaysDeny allows only system:masters, and leaves the decision to later authorizers', async (t) => {
@@ -55,6 +58,15 @@ t.test("a webhook's denial ends the chain, and no opinion continues it", async (
   t.equal((await decide('alice')).allowed, true)
   state.status = { allowed: false, denied: true, reason: 'suspended' }
   t.strictSame(await decide('bob'), { allowed: false, denied: true, reason: 'suspended' })
+})
+
+t.test("a reset forgets the webhook's responses", async (t) => {
+  const { state, resets, decide } = harness(webhook)
+  state.status = { allowed: true }
+  t.equal((await decide()).allowed, true)
+  state.status = { allowed: false }
+  resets.state = { phase: 'running', resets: 1 }
+  t.equal((await decide()).allowed, false)
 })
 
 for (const [allowed, ttlMs] of [

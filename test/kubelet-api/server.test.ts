@@ -16,6 +16,7 @@ let elapsed = 0
 let beforeReview = async () => {}
 let problem: string
 const reviews = []
+const resets = { state: { phase: 'running', resets: 0 } }
 const systemClock = createSystemClock()
 const clock = { now: () => Date.now() + elapsed, monotonic: () => elapsed, after: (ms, run) => systemClock.after(ms, run) }
 async function create(_, review) {
@@ -23,7 +24,7 @@ async function create(_, review) {
   await beforeReview()
   return (await api.request('POST', `/apis/${review.apiVersion}/${review.kind.toLowerCase()}s`, review)).body
 }
-const check = createAccessCheck({ client: { create }, clock, log: { warn() {} }, node: 'n' })
+const check = createAccessCheck({ client: { create }, clock, log: { warn() {} }, resets, node: 'n' })
 const file = `${t.testdir({ pem: pki.serverCertificate + pki.serverKey })}/pem`
 const config = { address: '127.0.0.1', port: 0, clientCa: pki.caCertificate, certificateFile: file, keyFile: file }
 const server = await listen(config, { problem: (_, message) => (problem = message) }, async (incoming) => {
@@ -65,7 +66,7 @@ await t.test('a certificate gives the same user as on the API server', async (t)
     reviewed.push({ user, uid, groups })
     return { status: { allowed: true } }
   }
-  const check = createAccessCheck({ client: { create: allow }, clock, log: { warn() {} }, node: 'n' })
+  const check = createAccessCheck({ client: { create: allow }, clock, log: { warn() {} }, resets, node: 'n' })
   const ann = { commonName: 'ann', organizations: [], uids: [], fingerprint: '', expiresAt: Number.POSITIVE_INFINITY }
   const as = (subject: object) => check({ method: 'GET', url: '/pods', headers: {}, certificate: { ...ann, ...subject } })
   await as({ uids: ['1'] })
@@ -77,6 +78,16 @@ await t.test('a certificate gives the same user as on the API server', async (t)
     { user: 'system:anonymous', uid: undefined, groups: [] },
     { user: 'ann', uid: undefined, groups: ['system:unauthenticated'] },
   ])
+})
+
+await t.test('a reset forgets a permission that has been withdrawn', async (t) => {
+  const user = await grant('former', 'pods')
+  t.equal(await status('/pods', user), 200)
+  await api.request('DELETE', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/test-former-pods')
+  await cluster.settled()
+  t.equal(await status('/pods', user), 200, 'it is cached')
+  resets.state = { phase: 'running', resets: 1 }
+  t.equal(await status('/pods', user), 403)
 })
 
 await t.test('each subresource allows only its paths', async (t) => {

@@ -5,6 +5,7 @@ import { createLimiter } from '../../base/limiter.js'
 import type { Client } from '../../client/client.js'
 import { nodes, pathOf } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
+import { forgetful } from '../../kernel/resets.js'
 import { parseSamples, type Sample, type Usage, usageBetween } from './samples.js'
 
 interface Scrape {
@@ -21,15 +22,17 @@ const timeoutMs = 5_000
 export class Scraper {
   readonly #context: Pick<Context, 'clock' | 'log'>
   readonly #client: Pick<Client, 'raw'>
-  readonly #latest = new Map<string, Scrape>()
-  readonly #running = new Map<string, Promise<Scrape>>()
+  /** By node. A reset may change what a pod uses, so no earlier sample counts after it. */
+  readonly #scrapes: () => { readonly latest: Map<string, Scrape>; readonly running: Map<string, Promise<Scrape>> }
   readonly #limit = createLimiter(32)
 
-  constructor(context: Pick<Context, 'clock' | 'log'>, client: Pick<Client, 'raw'>) {
+  constructor(context: Pick<Context, 'clock' | 'log' | 'resets'>, client: Pick<Client, 'raw'>) {
     this.#context = context
     this.#client = client
+    this.#scrapes = forgetful(context.resets, () => ({ latest: new Map(), running: new Map() }))
     context.clock.every(windowMsMax, () => {
-      for (const node of this.#latest.keys()) if (!this.#recent(node, windowMsMax)) this.#latest.delete(node)
+      const { latest } = this.#scrapes()
+      for (const node of latest.keys()) if (!this.#recent(node, windowMsMax)) latest.delete(node)
     })
   }
 
@@ -37,18 +40,20 @@ export class Scraper {
   async usageOn(node: string, keys: readonly string[]): Promise<ReadonlyMap<string, Usage>> {
     const cached = this.#recent(node, cacheMs)
     if (cached && (cached.samples.size === 0 || keys.every((key) => cached.samples.has(key)))) return cached.usages
-    const running = this.#running.get(node) ?? this.#scrape(node).finally(() => this.#running.delete(node))
-    this.#running.set(node, running)
-    return (await running).usages
+    const { running } = this.#scrapes()
+    const scrape = running.get(node) ?? this.#scrape(node).finally(() => running.delete(node))
+    running.set(node, scrape)
+    return (await scrape).usages
   }
 
   #recent(node: string, ageMs: number): Scrape | undefined {
-    const scrape = this.#latest.get(node)
+    const scrape = this.#scrapes().latest.get(node)
     return scrape && Math.abs(this.#context.clock.now() - scrape.at) < ageMs ? scrape : undefined
   }
 
   async #scrape(node: string): Promise<Scrape> {
     const { clock } = this.#context
+    const { latest } = this.#scrapes()
     const previous = this.#recent(node, windowMsMax)
     // An upstream kubelet repeats a sample until its next housekeeping.
     const sincePrevious = (key: string, sample: Sample): Usage | undefined =>
@@ -62,7 +67,7 @@ export class Scraper {
       if (usage) usages.set(key, usage)
     }
     const scrape = { at: clock.now(), samples, usages }
-    this.#latest.set(node, scrape)
+    latest.set(node, scrape)
     return scrape
   }
 
@@ -71,7 +76,8 @@ export class Scraper {
     try {
       return parseSamples(String(await this.#limit(() => this.#client.raw(request, { timeoutMs }))))
     } catch (error) {
-      if (this.#latest.get(node)?.samples.size !== 0) this.#context.log.warn('Cannot scrape a kubelet', { node, error: messageOf(error) })
+      if (this.#scrapes().latest.get(node)?.samples.size !== 0)
+        this.#context.log.warn('Cannot scrape a kubelet', { node, error: messageOf(error) })
       return new Map()
     }
   }

@@ -5,6 +5,7 @@
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
+import { forgetful, type Resets } from '../../kernel/resets.js'
 import { postReview } from '../egress/review-endpoint.js'
 import type { Crypto } from '../ports/crypto.js'
 import type { Outbound } from '../ports/outbound.js'
@@ -19,6 +20,7 @@ export interface TokenWebhookOptions {
   readonly settings: TokenWebhookSettings
   readonly clock: Clock
   readonly log: Logger
+  readonly resets: Resets
   readonly crypto: Pick<Crypto, 'sha512'>
   readonly outbound: Outbound
 }
@@ -37,8 +39,11 @@ interface Review {
   }
 }
 
-export function createTokenWebhook({ settings, clock, log, crypto, outbound }: TokenWebhookOptions): TokenAuthenticator {
-  const cache = new Map<string, { readonly until: number; readonly verdict: TokenVerdict | string | undefined }>()
+export function createTokenWebhook({ settings, clock, log, resets, crypto, outbound }: TokenWebhookOptions): TokenAuthenticator {
+  const currentCache = forgetful(
+    resets,
+    () => new Map<string, { readonly until: number; readonly verdict: TokenVerdict | string | undefined }>(),
+  )
 
   async function callWebhook(token: string, audiences: readonly string[]): Promise<Review | undefined> {
     const review = {
@@ -56,6 +61,7 @@ export function createTokenWebhook({ settings, clock, log, crypto, outbound }: T
   return async (token, audiences) => {
     const key = crypto.sha512(JSON.stringify([token, audiences]))
     const now = clock.monotonic()
+    const cache = currentCache()
     const cached = cache.get(key)
     if (cached && cached.until > now) return cached.verdict
     cache.delete(key)

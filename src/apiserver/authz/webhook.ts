@@ -8,6 +8,7 @@ import { assert } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
+import { forgetful, type Resets } from '../../kernel/resets.js'
 import { verdictOfConditions } from '../admission/webhook/match-conditions.js'
 import { postReview } from '../egress/review-endpoint.js'
 import type { Outbound } from '../ports/outbound.js'
@@ -24,23 +25,25 @@ export interface AccessWebhookOptions {
   readonly settings: AccessWebhookSettings
   readonly clock: Clock
   readonly log: Logger
+  readonly resets: Resets
   readonly outbound: Outbound
 }
 
 const noOpinion: Decision = { allowed: false, reason: '' }
 
-export function createAccessWebhook({ settings, clock, log, outbound }: AccessWebhookOptions): Authorizer {
+export function createAccessWebhook({ settings, clock, log, resets, outbound }: AccessWebhookOptions): Authorizer {
   const { name, version, onError } = settings
   const conditions = settings.conditions.map((text) => {
     const program = compileAccessCondition(text)
     assert(typeof program !== 'string', `conditions were compiled when they were read: ${program}`)
     return program
   })
-  const cache = new Map<string, { readonly until: number; readonly decision: Decision }>()
+  const currentCache = forgetful(resets, () => new Map<string, { readonly until: number; readonly decision: Decision }>())
   const inFlight = new Map<string, Promise<void>>()
   const failed = (error: string): Decision => ({ allowed: false, reason: '', error, ...(onError === 'Deny' ? { denied: true } : {}) })
 
   function cacheDecision(key: string, decision: Decision, ttlMs: number): void {
+    const cache = currentCache()
     if (cache.size >= maxCacheEntries) cache.delete(cache.keys().next().value as string)
     cache.set(key, { until: clock.monotonic() + Math.max(ttlMs, minTtlMs), decision })
   }
@@ -67,6 +70,7 @@ export function createAccessWebhook({ settings, clock, log, outbound }: AccessWe
         if (!verdict) return noOpinion
       }
       const key = JSON.stringify(spec)
+      const cache = currentCache()
       const cached = cache.get(key)
       if (cached && cached.until > clock.monotonic()) return cached.decision
       cache.delete(key)

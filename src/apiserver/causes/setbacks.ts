@@ -45,6 +45,12 @@ export class Setbacks {
     keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, role: actor.role, id }, entriesMax)
   }
 
+  /** After a reset, they would be blamed for the state of a later test's object with the same name. */
+  clear(): void {
+    this.#refusals.clear()
+    this.#hits.clear()
+  }
+
   refusalOf(actor: string, object: ObjectName): Refusal | undefined {
     return this.#refusals.get(keyOf(actor, object))
   }

@@ -55,6 +55,7 @@ export function createClusterView(
   const isAdministrator = call.user.groups.includes('system:masters')
   return {
     nowMs: scope.context.clock.now(),
+    resetAtMs: scope.context.resets.lastAt,
     skip,
     refusalOf: isAdministrator ? (actor, object) => setbacks.refusalOf(actor, object) : undefined,
     hitsOn: isAdministrator && call.query.has('awaits') ? (work, object) => setbacks.hitsOn(work, object) : undefined,

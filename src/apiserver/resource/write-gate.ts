@@ -22,7 +22,8 @@ export class WriteGate implements Committer {
   readonly writers = new Map<string, Set<string>>()
   readonly #context: Context
   readonly #next: Committer
-  readonly #inFlight = new Set<Change>()
+  /** Each write, with the number of resets that had begun before it. */
+  readonly #inFlight = new Map<Change, number>()
 
   constructor(context: Context, next: Committer) {
     this.#context = context
@@ -30,7 +31,8 @@ export class WriteGate implements Committer {
     context.resets.onPhase((phase) => phase === 'running' && this.writers.clear(), context.signal)
     // A reset reads the store only when these are in it.
     context.activity.declare(
-      () => (this.#state.phase === 'held' ? [...this.#inFlight].map((change) => ({ kind: 'cache', what: describe(change) })) : []),
+      () =>
+        [...this.#inFlight].flatMap(([change, resets]) => (resets === this.#state.resets ? [] : { kind: 'cache', what: describe(change) })),
       context.signal,
     )
   }
@@ -45,7 +47,7 @@ export class WriteGate implements Committer {
     if (!change || (change.kind.kind === 'Lease' && isHeartbeat(change))) return this.#next.commit(write, caller)
     // Without Retry-After, so that a client library does not send the same request again.
     if (!this.#admits(change)) throw serviceUnavailable('the write was refused because it overlapped a reset of the cluster')
-    this.#inFlight.add(change)
+    this.#inFlight.set(change, this.#state.resets)
     try {
       const committed = await this.#next.commit(write, caller)
       if (committed.type === 'done') this.#record(write, change, committed.revision)

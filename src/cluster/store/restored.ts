@@ -3,6 +3,7 @@
 import { CodedError } from '../../base/errors.js'
 import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { DataDir } from '../drivers/data-dir.js'
+import { clockKey, offsetInStore } from './clock-record.js'
 import { versionKey } from './stored-version.js'
 
 /** The value of the first key with this prefix. */
@@ -17,6 +18,7 @@ export function stateOfSnapshot(first: Lookup, replicas: number): Record<string,
     replicas,
     // Undefined removes what an earlier attempt recorded.
     kubernetesVersion: version && new TextDecoder().decode(version),
+    clockOffsetMs: offsetInStore(first(clockKey)) || undefined,
     ...(range !== undefined && { restoredLoopback: Number(range) + 127 }),
     ...(hasHubApi && first('/registry/minions/') === undefined && { federation: true }),
   }

@@ -144,6 +144,7 @@ class Kubelet {
       nodeIp,
       devices: (capacity) => this.#parts.devices?.plugins.report(capacity),
       pressure: () => this.#eviction.pressure(),
+      restored: (found) => this.#eviction.restore(found),
       volumesInUse: (current) => attachments.report(current),
     })
     const { node } = this.#registration

@@ -2,7 +2,7 @@
  * The eviction manager (pkg/kubelet/eviction). It evicts pods that exceed their local storage limits and, where thresholds are
  * configured, one pod at a time while the node or its machine is short of memory or disk space.
  */
-import type { Pod } from '../../api/types/core-v1.js'
+import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import { type Rejection, toleratesTaint } from './admission.js'
 import { capacityOf, evictionSignals, reservedOf, thresholdOf } from './allocatable.js'
@@ -21,6 +21,8 @@ export interface EvictionManager {
   /** The node conditions that are true: MemoryPressure, DiskPressure. */
   pressure(): readonly string[]
   admit(pod: Pod): Rejection | undefined
+  /** Replaces the pressure that was seen before a reset with that of the restored Node. */
+  restore(node: Node): void
 }
 
 interface Shortage {
@@ -34,7 +36,7 @@ const transitionMs = 300_000
 const criticalPriority = 2_000_000_000
 
 export function createEvictionManager(parts: KubeletParts): EvictionManager {
-  const { clock } = parts.context
+  const { clock, resets } = parts.context
   const meter = new UsageMeter(parts, parts.pods)
   const lastSeen = new Map<string, number>()
   const pressure = () => [...lastSeen].filter(([, at]) => clock.monotonic() - at < transitionMs).map(([condition]) => condition)
@@ -45,25 +47,36 @@ export function createEvictionManager(parts: KubeletParts): EvictionManager {
   }
   return {
     pressure,
+    restore({ status }) {
+      lastSeen.clear()
+      for (const { type, status: value } of parts.config.evictionHard ? (status?.conditions ?? []) : [])
+        if (value === 'True' && (type === 'MemoryPressure' || type === 'DiskPressure')) lastSeen.set(type, clock.monotonic())
+    },
     async synchronize(workers) {
+      // A measurement that overlaps a reset may count pods that the reset removes.
+      const began = resets.state
+      const overlapsReset = (): boolean => began.phase !== 'running' || resets.state.resets !== began.resets
       for (const worker of parts.runtime.diskUsage ? workers.filter(isEvictable) : []) {
         const message = await exceededLimit(parts, worker.state)
+        if (overlapsReset()) return
         if (message) evict(worker, message, false)
       }
       if (!parts.config.evictionHard) return
       const usage = parts.config.evictionHard['memory.available'] ? await meter.measure() : undefined
       const found = shortages(parts.config, await parts.runtime.info(), usage?.memoryBytes ?? 0)
+      if (overlapsReset()) return
       for (const { condition } of found) lastSeen.set(condition, clock.monotonic())
       if (!found[0]) return
       const victim = await chooseVictim(parts, workers.filter(isEvictable), found[0].resource, usage)
-      if (!victim) return
+      if (!victim || overlapsReset()) return
       evict(victim, found[0].message, true)
       const labels = { eviction_signal: evictionSignals[found[0].resource] }
       parts.context.metrics.counter('kubelet_evictions', 'Pods evicted under node pressure').add(1, labels)
     },
     admit(pod) {
       const conditions = pressure()
-      if (!conditions.length || isCritical(pod)) return undefined
+      // The pods that a reset brings back have been admitted before.
+      if (!conditions.length || isCritical(pod) || resets.state.phase === 'restored') return undefined
       const copes =
         (pod.status?.qosClass ?? qosClassOf(pod)) !== 'BestEffort' ||
         toleratesTaint(pod, { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' })

@@ -53,6 +53,8 @@ export interface RegistrationParts {
   readonly recorder: EventRecorder
   devices(capacity: NodeStatus['capacity']): NodeHealth['devices']
   pressure(): readonly string[]
+  /** Called with the Node as a reset has restored it, before the next status is computed. */
+  restored(node: Node): void
   volumesInUse(current: readonly string[] | undefined): string[]
 }
 
@@ -82,6 +84,25 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
       !found || Boolean(metadataPatch(config, newNode(config, info, nodeIp), found) ?? statusPatch(statusOf(found), found.status))
   })
 
+  /** From the start of a reset until the restored Node has been read, what the kubelet knows of its node is out of date. */
+  let isOutdated = false
+  let isWaitingForReset = false
+  context.resets.onPhase((phase) => {
+    if (phase === 'held') isOutdated = true
+    else if (isWaitingForReset) wake.abort()
+    else if (isOutdated) void reread()
+  }, context.signal)
+  /** Returns false if a reset may have replaced the Node that was read. */
+  async function read(get: () => Promise<Node>): Promise<boolean> {
+    const { phase, resets } = context.resets.state
+    const found = await get()
+    if (phase === 'held' || resets !== context.resets.state.resets) return false
+    node = found
+    if (isOutdated) parts.restored(found)
+    isOutdated = false
+    return true
+  }
+
   context.spawn('node status', async () => {
     let reportedAt = Number.NEGATIVE_INFINITY
     let csiNodeOf = ''
@@ -91,7 +112,12 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         const { problem, images, ...seen } = await checkRuntime(parts)
         // While the runtime is down, keep its last info so that the node's capacity does not change.
         info = seen.info ?? info
-        node = await ensureNode(because(parts, 'the kubelet registered its node'), info)
+        if (!(await read(() => ensureNode(because(parts, 'the kubelet registered its node'), info)))) {
+          isWaitingForReset = true
+          if (context.resets.state.phase === 'held') await pause(statusMs)
+          isWaitingForReset = false
+          continue
+        }
         if (isLost) context.problem('node', undefined)
         isLost = false
         const before = node.status
@@ -139,7 +165,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
     )
   async function reread(): Promise<void> {
     try {
-      node = await parts.client.get(nodes, config.node)
+      await read(() => parts.client.get(nodes, config.node))
     } catch (error) {
       context.log.debug('node not read', { error: messageOf(error) })
     }

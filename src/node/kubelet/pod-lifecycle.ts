@@ -64,6 +64,13 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
     case 'discarded':
       state.discarded = true
       return terminateGone(state, now, event.graceMs)
+    case 'restored':
+      for (const record of state.containers) {
+        record.backoffMs = Math.min(record.backoffMs, backoff.firstMs)
+        record.pullBackoffMs = Math.min(record.pullBackoffMs, backoff.firstMs)
+        record.retryAt = Math.min(record.retryAt, now + backoff.firstMs)
+      }
+      return
     case 'rejected':
       state.rejected = { reason: event.reason, message: event.message }
       state.terminal = { phase: 'Failed', reason: event.reason, message: event.message }

@@ -166,6 +166,8 @@ export class PodManager {
     for (const pod of pods)
       if (pod.status?.phase === 'Running' && !this.workers.has(pod.metadata.uid ?? ''))
         this.#startWorker(pod, undefined, resumeContainers(parts, pod))
+    // A real address is not reused at once, because connections and neighbour caches may still refer to its last pod.
+    if (parts.runtime.simulation) parts.addresses.rewind()
     for (const pod of pods) {
       const worker = this.workers.get(pod.metadata.uid ?? '')
       if (worker) worker.restore(pod)

@@ -154,6 +154,8 @@ export type PodEvent =
   | { readonly type: 'gone' }
   /** A reset has removed the pod's object. `graceMs` shortens a grace period that has begun. */
   | { readonly type: 'discarded'; readonly graceMs: number }
+  /** A reset has kept the pod. Its back-offs start again. */
+  | { readonly type: 'restored' }
   | { readonly type: 'rejected'; readonly reason: string; readonly message: string }
   /** The kubelet fails the pod, for example to evict it. */
   | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }

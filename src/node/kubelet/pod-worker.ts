@@ -201,9 +201,11 @@ export class PodWorker {
 
   /** Continues from the object that a reset has restored, so that its conditions keep their times. */
   restore(pod: Pod): void {
-    if (pod.metadata.resourceVersion === this.state.pod.metadata.resourceVersion) return
-    this.#status = pod.status ?? {}
-    this.dispatch({ type: 'spec', pod })
+    if (pod.metadata.resourceVersion !== this.state.pod.metadata.resourceVersion) {
+      this.#status = pod.status ?? {}
+      this.dispatch({ type: 'spec', pod })
+    }
+    if (this.state.containers.some(({ backoffMs, pullBackoffMs }) => backoffMs + pullBackoffMs > 0)) this.dispatch({ type: 'restored' })
   }
 
   /** Removes a pod that a reset has deleted. */

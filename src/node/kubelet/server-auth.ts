@@ -10,12 +10,14 @@ import type { Logger } from '../../base/log.js'
 import type { Client } from '../../client/client.js'
 import { resourceType, subjectAccessReviews } from '../../client/resources.js'
 import type { HttpRequest } from '../../http/listener.js'
+import { forgetful, type Resets } from '../../kernel/resets.js'
 import { permissionFor } from '../../kubelet-api/permissions.js'
 
 interface AccessParts {
   readonly client: Pick<Client, 'create'>
   readonly clock: Clock
   readonly log: Logger
+  readonly resets: Resets
   readonly node: string
   readonly gates?: Gates
 }
@@ -91,13 +93,14 @@ function bearerToken({ headers }: HttpRequest): string | undefined {
 
 /** An LRU cache in which concurrent requests share one review. A review that fails gives undefined and is not cached. */
 function cachedReview<Question, Result>(
-  { clock, log }: AccessParts,
+  { clock, log, resets }: AccessParts,
   ttlOf: (result: unknown) => number,
   review: (question: Question, signal: AbortSignal) => Promise<Result>,
 ): (question: Question) => Promise<Result | undefined> {
-  const cache = new Map<string, { readonly result: Result; readonly expiresAt: number }>()
+  const currentCache = forgetful(resets, () => new Map<string, { readonly result: Result; readonly expiresAt: number }>())
   const pending = new Map<string, Promise<Result | undefined>>()
   async function load(key: string, question: Question): Promise<Result | undefined> {
+    const cache = currentCache()
     const deadline = new AbortController()
     const timer = clock.after(reviewTimeoutMs, () => deadline.abort())
     try {
@@ -115,6 +118,7 @@ function cachedReview<Question, Result>(
   }
   return async (question) => {
     const key = JSON.stringify(question)
+    const cache = currentCache()
     const cached = cache.get(key)
     cache.delete(key)
     if (cached && cached.expiresAt > clock.monotonic()) {

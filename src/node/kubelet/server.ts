@@ -53,11 +53,12 @@ export async function withServer(
   if (!config.server) return start(config)
   if (!listen) throw new CodedError('NoSuchPort', 'Cannot serve the kubelet API without a network')
   const { serveKubeletApi, textResponse } = await import('../../kubelet-api/routes.js')
-  const { clock, log } = context
+  const { clock, log, resets } = context
   const checkAccess = createAccessCheck({
     client: createClient({ transport, clock, userAgent: 'kubelet' }),
     clock,
     log,
+    resets,
     node: config.node,
     gates: config,
   })

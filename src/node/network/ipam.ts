@@ -65,6 +65,8 @@ export interface AddressPool {
   /** Marks an address as taken. It may lie outside the range. */
   take(address: string): void
   release(address: string): void
+  /** Makes the allocation go on after the highest address that is taken, whatever was allocated and released before. */
+  rewind(): void
 }
 
 /** Creates a pool of a range's addresses, without the first `reserved` ones and the last one. */
@@ -82,6 +84,11 @@ export function createAddressPool(cidr: Ipv4Range, reserved: number): AddressPoo
         return address
       }
       return undefined
+    },
+    rewind() {
+      const indexes = [...taken].filter((address) => contains(cidr, address)).map((address) => (parseAddress(address) ?? 0) - cidr.base)
+      const after = indexes.reduce((highest, index) => Math.max(highest, index + 1), reserved)
+      next = after >= usable ? reserved : after
     },
     take: (address) => void taken.add(address),
     release: (address) => void taken.delete(address),

@@ -21,6 +21,7 @@ import { createActorTransport } from '../../client/transport-actor.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { NoProtocol } from '../../kernel/protocol.js'
+import { forgetful } from '../../kernel/resets.js'
 import { createBalancer } from '../network/balancer.js'
 import { forwardKey } from '../network/forward.js'
 import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
@@ -80,7 +81,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const informers = [serviceInformer, sliceInformer, nodeInformer]
     // A joined node leaves the shared addresses to the proxies of the control plane's process.
     const leadership = config.kubeconfig ? { leads: () => false, stop() {} } : followLeadership(context, () => schedule(0))
-    const reported = new Set<string>()
+    const reported = forgetful(context.resets, () => new Set<string>())
     let timer: Timer | undefined
     let timerAt = Number.POSITIVE_INFINITY
     let retryMs = retryMsMin
@@ -114,8 +115,8 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     function report({ forward, code, message }: ForwardProblem): void {
       const key = `${forwardKey(forward)} ${code}`
       // An address is briefly in use during a leader change, so report only a lasting failure.
-      if (reported.has(key) || (code === 'EADDRINUSE' && retryMs < 1_000)) return
-      reported.add(key)
+      if (reported().has(key) || (code === 'EADDRINUSE' && retryMs < 1_000)) return
+      reported().add(key)
       context.log.warn('Cannot listen on a Service address', { address: forwardKey(forward), service: forward.service, error: message })
       const service = serviceInformer.cache.get(forward.service.split(':')[0] ?? '')
       if (service)

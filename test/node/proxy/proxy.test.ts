@@ -276,3 +276,22 @@ t.test('proxies of two nodes share a machine', { skip }, async (t) => {
   await until('without endpoints nobody listens', async () => (await reach('127.96.9.9', 18082)) === '')
   await again()
 })
+
+t.test('an address that cannot be served is reported once, and again after a reset', async (t) => {
+  const actor = realContext('proxy', 'proxy-n1')
+  t.teardown(() => actor.stop())
+  const api = createMemoryApi({ clock: actor.context.clock, random: createRandom(2) })
+  let [applied, warnings] = [0, 0]
+  const context = { ...actor.context, log: { ...actor.context.log, warn: () => warnings++ } }
+  async function apply() {
+    applied++
+    return [{ forward: forward({}), code: 'EACCES', message: 'permission denied' }]
+  }
+  const ports = { forwarder: () => ({ apply, close: async () => {} }), transport: () => api.transport }
+  const instance = await proxyActor.init(context, { node: 'n1', nodeIp: '127.244.9.1', runtime: 'process' }, ports)
+  t.teardown(() => instance.terminate())
+  await until('it has tried again', () => applied > 2)
+  t.equal(warnings, 1)
+  context.resets.state = { phase: 'running', resets: 1, checkpoints: 0 }
+  await until('the second report', () => warnings === 2)
+})

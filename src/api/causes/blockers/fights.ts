@@ -18,7 +18,12 @@ interface Turn {
 }
 
 /** With `field`, only the fights over it or its parts. */
-export function fightsOver({ object, records }: ObjectWrites, uid: string | undefined, nowMs: number, field?: string): Finding[] {
+export function fightsOver(
+  { object, records }: Pick<ObjectWrites, 'object' | 'records'>,
+  uid: string | undefined,
+  nowMs: number,
+  field?: string,
+): Finding[] {
   // Passing from one holder to another is what a Lease is for.
   if (object.kind === 'Lease') return []
   const recent = records.filter((record) => record.uid === uid && nowMs - record.timeMs < windowMs)

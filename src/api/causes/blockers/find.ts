@@ -44,7 +44,8 @@ export async function findBlockers(
     return path.length === 0 ? withRefusedWrites(inquiry, found) : found
   }
   const writes = await view.writes(object)
-  const fights = writes ? fightsOver(writes, stored.metadata.uid, view.nowMs, field) : []
+  const records = writes?.records.filter(({ timeMs }) => timeMs >= (view.resetAtMs ?? 0)) ?? []
+  const fights = writes ? fightsOver({ object: writes.object, records }, stored.metadata.uid, view.nowMs, field) : []
   const found = field === undefined ? await examine(object, stored, []) : []
   const showsRoutine = view.hitsOn && found.every((one) => one.isRoutine || (isNote(one) && !isStuck(one)))
   const waits = showsRoutine ? found : found.filter(({ isRoutine }) => !isRoutine)

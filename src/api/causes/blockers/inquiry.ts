@@ -30,6 +30,8 @@ export interface Refusal {
 /** Every read is authorized first, so that not even an object's absence is revealed. */
 export interface ClusterView {
   readonly nowMs: number
+  /** When the last reset ended. It may have undone the writes before it. */
+  readonly resetAtMs?: number
   get<T extends ApiObject>(object: ObjectName): Promise<T | 'absent' | 'forbidden'>
   /** Undefined if it is forbidden. The namespace '' stands for all. */
   list<T extends ApiObject>(type: Type, namespace: string): Promise<readonly T[] | undefined>

@@ -3,6 +3,8 @@
 import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { CodedError } from '../../../base/errors.js'
 import type { BarrierResult } from '../../../client/barrier.js'
+import { createStoreWriter } from '../../store/store-writer.js'
+import { replicaNames } from '../../topology/topology.js'
 import type { InjectedFaults } from '../injected-faults.js'
 import type { CallOptions } from '../options.js'
 import { hasFaults, namingBusyActors, restingKinds, trySettling } from '../settle.js'
@@ -24,7 +26,9 @@ export class Checkpoints {
   #current: Saved | undefined
 
   constructor(parts: Omit<ResetParts, 'phases' | 'changedPods'>, faults: InjectedFaults) {
-    this.#parts = { ...parts, phases: new Phases(parts.cluster.supervisor, parts.connection.clock), changedPods: new Map() }
+    const { supervisor, context, settings } = parts.cluster
+    const phases = new Phases(supervisor, parts.connection.clock, createStoreWriter(context, replicaNames(settings.replicas)))
+    this.#parts = { ...parts, phases, changedPods: new Map() }
     this.#faults = faults
   }
 
@@ -48,6 +52,7 @@ export class Checkpoints {
     const patienceMs = Math.min(startPatienceMs, cluster.startTimeoutMs / 2)
     const attempt = { caller: 'The start', kinds: restingKinds(cluster), signal, patienceMs }
     this.#initial = await this.#save(waits ? await trySettling(cluster, connection, attempt) : undefined, signal)
+    if (!cluster.environment.store?.founding) await (await import('../clock-check.js')).warnOfFutureObjects(cluster, this.#initial.snapshot)
   }
 
   take(options: CallOptions = {}): Promise<Checkpoint> {
@@ -66,7 +71,8 @@ export class Checkpoints {
     const isSettled = rest?.busy.length === 0 && !hasFaults(cluster)
     // A later revision could have a write to which no controller has reacted yet.
     const [read] = await Promise.all([keyspace.read(signal, isSettled ? Number(rest.resourceVersion) : 0), phases.announceCheckpoint()])
-    this.#current = { ...read, isSettled, nodes: pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges }
+    const outside = { nodes: pool.list(), faults: this.#faults.ids(), podChanges: this.#podChanges, clockOffsetMs: cluster.time.offsetMs }
+    this.#current = { ...read, isSettled, ...outside }
     return this.#current
   }
 
@@ -76,8 +82,9 @@ export class Checkpoints {
     const isQuiet = !hasFaults(cluster) && this.#faults.ids().length === 0 && semanticallyEqual(pool.list(), saved.nodes)
     if (saved !== this.#current || !saved.isSettled || !isQuiet || (await keyspace.revision(signal)) !== saved.revision) return false
     if ((await askKubelets(cluster, pool, saved.snapshot, signal)).lost.size > 0) return false
-    await phases.fence()
-    return (await keyspace.flush(signal)) === saved.revision
+    if ((await phases.fence(signal)) !== saved.revision + 1) return false
+    saved.revision++
+    return true
   }
 
   reset(checkpoint?: Checkpoint, options: CallOptions = {}): Promise<void> {

@@ -53,12 +53,16 @@ export function compare(saved: Snapshot, current: Snapshot): Changed[] {
 function isAllowed({ key, change, before, after }: Changed): boolean {
   // Events expire.
   if (key.startsWith(prefixes.events)) return change === 'deleted'
-  if (!before || !after) return false
+  return before !== undefined && after !== undefined && semanticallyEqual(...comparedParts(key, before, after))
+}
+
+/** The two versions of an object, without the fields that may differ. */
+function comparedParts(key: string, before: Unstructured, after: Unstructured): [object, object] {
   const ignoresStatus = key.startsWith(prefixes.pods)
     ? !(isSteady(before) && isTerminal(after))
     : measuredPrefixes.some((prefix) => key.startsWith(prefix))
   const compared = (object: Unstructured): object => withoutHeartbeat((ignoresStatus ? { ...object, status: {} } : object) as KubeObject)
-  return semanticallyEqual(compared(before), compared(after))
+  return [compared(before), compared(after)]
 }
 
 /** `writers` is empty if no API server of this host knows them. */
@@ -68,7 +72,7 @@ export function differenceOf({ key, change, before, after }: Changed, writers: r
   return {
     object: object ? `${object.kind} ${[object.metadata.namespace, object.metadata.name].filter(Boolean).join('/')}` : key,
     change,
-    fields: before && after ? changedFields(before, after).changes.map(({ path }) => path) : [],
+    fields: before && after ? changedFields(...comparedParts(key, before, after)).changes.map(({ path }) => path) : [],
     writers: writers.length === 0 && latest?.manager ? [latest.manager] : writers,
   }
 }

@@ -1,9 +1,11 @@
 /** Moves the actors through the phases of a reset (kernel/resets.ts). It uses control calls, which no injected fault can block. */
 import { type Clock, sleep } from '../../../base/clock.js'
+import { codeOf } from '../../../base/errors.js'
 import { participants } from '../../../client/barrier.js'
 import type { Incarnation } from '../../../kernel/host.js'
-import { beforeAnyReset, type ResetPhase, type ResetState } from '../../../kernel/resets.js'
+import { beforeAnyReset, type ResetPhase, type ResetState, resetFenceKey } from '../../../kernel/resets.js'
 import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
+import type { StoreWriter } from '../../store/store-writer.js'
 
 export const isServer = (role: string): boolean => role === 'apiserver'
 const isClient = (role: string): boolean => !isServer(role)
@@ -12,12 +14,14 @@ export class Phases {
   state: ResetState = beforeAnyReset
   readonly #supervisor: Supervisor
   readonly #clock: Clock
+  readonly #write: StoreWriter
   /** The incarnations that know of the current reset. */
   #informed = new WeakSet<Incarnation>()
 
-  constructor(supervisor: Supervisor, clock: Clock) {
+  constructor(supervisor: Supervisor, clock: Clock, write: StoreWriter) {
     this.#supervisor = supervisor
     this.#clock = clock
+    this.#write = write
   }
 
   async announceCheckpoint(): Promise<void> {
@@ -25,10 +29,13 @@ export class Phases {
     await this.#announce(isClient)
   }
 
-  /** Has the API servers refuse the writes that they have received, but not yet sent to the store. */
-  async fence(): Promise<void> {
+  /**
+   * Refuses the writes that have begun, without holding later ones. Returns the revision of the store's fence, or undefined if some of
+   * those writes may still be applied.
+   */
+  async fence(signal: AbortSignal): Promise<number | undefined> {
     this.state = { ...this.state, resets: this.state.resets + 1 }
-    await this.#announce(isServer)
+    return (await this.#announce(isServer)) ? this.#fenceStore(signal) : undefined
   }
 
   /** Resolves when no write is on its way to the store, and none can follow. */
@@ -38,6 +45,18 @@ export class Phases {
     // The clients come first, so that few of their writes are refused.
     await this.#announce(isClient)
     while (!(await this.#announce(isServer))) await sleep(this.#clock, 1, signal)
+    await this.#fenceStore(signal)
+  }
+
+  /** Has the store refuse the writes for which nobody waits any more. A full store takes no fence, but a reset can still empty it. */
+  async #fenceStore(signal: AbortSignal): Promise<number | undefined> {
+    const put = { type: 'put', key: resetFenceKey, value: new Uint8Array() } as const
+    try {
+      return (await this.#write({ compare: [], success: [put], failure: [] }, signal)).revision
+    } catch (error) {
+      if (codeOf(error) !== 'NoSpace') throw error
+      return undefined
+    }
   }
 
   /** Lets the writers of this phase pass the API servers. The barrier that follows puts the other actors into it. */

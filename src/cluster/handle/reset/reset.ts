@@ -1,4 +1,5 @@
 /** One reset: hold, restore, forget, compare. docs/internals/reset.md explains the order. */
+import { formatDuration } from '../../../api/meta/duration.js'
 import { transportAnnotation } from '../../../api/meta/joined-nodes.js'
 import type { ApiServerProtocol } from '../../../apiserver/protocol.js'
 import { eitherSignal } from '../../../base/abort.js'
@@ -30,6 +31,8 @@ export interface Saved {
   readonly faults: readonly string[]
   /** The number of changes to pods before it. */
   readonly podChanges: number
+  /** The sum of the clock's advances before it. */
+  readonly clockOffsetMs: number
 }
 
 export interface ResetParts {
@@ -229,8 +232,8 @@ export class Reset {
   /** Throws 'ResetIncomplete'. */
   async #verify(changed: readonly Changed[]): Promise<void> {
     if (changed.length === 0) return
-    const { context, supervisor, options } = this.#parts.cluster
-    const { snapshot, isSettled } = this.#saved
+    const { context, supervisor, options, time } = this.#parts.cluster
+    const { snapshot, isSettled, clockOffsetMs } = this.#saved
     const params = { keys: changed.map(({ key }) => key) }
     const servers = participants(supervisor, isServer).map(({ spec }) => context.actor<ApiServerProtocol>(spec.start.name))
     const writers = await Promise.all(
@@ -243,7 +246,8 @@ export class Reset {
       const own = writers.flatMap((known) => known[i] ?? [])
       return own.length > 0 && !wasAtRest ? [] : differenceOf(one, own)
     })
-    if (differences.length > 0) throw new CodedError('ResetIncomplete', describeDifferences(differences), { details: { differences } })
+    if (differences.length === 0) return
+    throw new CodedError('ResetIncomplete', describeDifferences(differences, time.offsetMs - clockOffsetMs), { details: { differences } })
   }
 }
 
@@ -252,7 +256,7 @@ function probeDelayMsOf({ spec: { initContainers = [], containers } }: Unstructu
   return 1000 * Math.max(...probes.map((probe) => probe?.initialDelaySeconds ?? 0))
 }
 
-function describeDifferences(differences: readonly ResetDifference[]): string {
+function describeDifferences(differences: readonly ResetDifference[], advancedMs: number): string {
   const lines = differences
     .slice(0, namedMax)
     .map(
@@ -260,5 +264,6 @@ function describeDifferences(differences: readonly ResetDifference[]): string {
         `${object} was ${change} by ${writers.join(' and ') || 'an unknown writer'}${fields.length > 0 ? ` (${fields.join(', ')})` : ''}`,
     )
   if (differences.length > namedMax) lines.push(`and ${differences.length - namedMax} more`)
-  return `${lines.join('; ')}. The usual cause is a deadline that has passed since the checkpoint, because a reset does not take the clock back.`
+  const clock = ` The clock has been advanced by ${formatDuration(advancedMs)} since the checkpoint, and a reset does not take it back.`
+  return `the cluster differs from the checkpoint: ${lines.join('; ')}.${advancedMs > 0 ? clock : ''}`
 }

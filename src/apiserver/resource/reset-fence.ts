@@ -1,0 +1,32 @@
+/**
+ * Keeps a write whose sender has given up or crashed from being applied after a reset. Such a write can still be on its way to the
+ * store's log, where the reset cannot see it. So a reset first writes the fence key, and each transaction of an API server requires
+ * that key to be unchanged. A sender that still waits learns the key's new revision, and sends the transaction again. The reset waits
+ * for those senders (write-gate.ts).
+ */
+import { resetFenceKey } from '../../kernel/resets.js'
+import type { StoreClient } from '../../store/client.js'
+
+export function withResetFence(store: StoreClient): StoreClient {
+  let fencedAt = 0
+  return {
+    ...store,
+    async txn({ compare, success, failure }, options) {
+      for (;;) {
+        const known = fencedAt
+        const result = await store.txn(
+          {
+            compare: [...compare, { key: resetFenceKey, target: 'modRevision', is: '=', value: known }],
+            success,
+            failure: [...failure, { type: 'range', key: resetFenceKey }],
+          },
+          options,
+        )
+        const fence = result.results.at(-1)
+        if (result.succeeded || fence?.type !== 'range') return result
+        fencedAt = fence.items[0]?.modRevision ?? 0
+        if (fencedAt === known) return { ...result, results: result.results.slice(0, -1) }
+      }
+    },
+  }
+}

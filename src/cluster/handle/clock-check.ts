@@ -1,0 +1,74 @@
+/**
+ * Warns at a start if the stored objects are from the future. That happens when the machine's clock is behind that of the last run, and
+ * when the data is from a release that did not record clock.advance(). The start does not advance the clock by itself: an advance cannot
+ * be undone, and the timestamps may be the result of a wrong clock.
+ */
+import { parseTime } from '../../api/meta/time.js'
+import type { Started } from '../lifecycle.js'
+import { replicaNames } from '../topology/topology.js'
+import { decode, prefixes, type Snapshot } from './keyspace.js'
+import { createStoreReader } from './store-reader.js'
+
+const minuteMs = 60_000
+/** Smaller differences are usual between machines, and pass before they can delay a CronJob by more than one run. */
+const toleranceMs = minuteMs
+/** This start has renewed a Lease only a few times. */
+const renewalsMax = 20
+/** Finds candidates without decoding every object. */
+const stamps = /"(?:creationTimestamp|time|lastScheduleTime)":"(\d{4}-[^"]{15,30})"/g
+
+interface Stamp {
+  readonly object: string
+  readonly at: number
+}
+
+export async function warnOfFutureObjects(cluster: Started, snapshot: Snapshot): Promise<void> {
+  const now = cluster.context.clock.now() + cluster.time.offsetMs
+  const found = [...objectsAfter(snapshot, now + toleranceMs), ...(await renewalAfter(cluster, snapshot, now + toleranceMs))]
+  if (found.length === 0) return
+  const { object, at } = found.reduce((latest, one) => (one.at > latest.at ? one : latest))
+  cluster.context.log.warn(
+    `The cluster's clock has gone back: it is ${new Date(now).toISOString()}, but ${object} was written at ${new Date(at).toISOString()}. ` +
+      'CronJobs and deadlines wait until that time comes again. Correct the clock of this machine, or catch up with ' +
+      `"troupe clock advance ${Math.ceil((at - now) / minuteMs)}m" or cluster.clock.advance()`,
+  )
+}
+
+/** Only the timestamps that the cluster sets count. A user's own fields may name any time. */
+function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
+  const limitText = new Date(limit).toISOString()
+  for (const item of snapshot.values()) {
+    const text = Buffer.from(item.value.buffer, item.value.byteOffset, item.value.length).toString('latin1')
+    const object = [...text.matchAll(stamps)].some(([, time = '']) => time > limitText) ? decodeIfValid(item) : undefined
+    if (!object) continue
+    const { kind, metadata, status } = object
+    const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)]
+    if (kind === 'CronJob') times.push(status?.lastScheduleTime)
+    const at = Math.max(...times.map((time) => parseTime(time ?? '') ?? 0))
+    if (at > limit) yield { object: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`, at }
+  }
+}
+
+/** A damaged value must not fail the start. */
+function decodeIfValid(item: Parameters<typeof decode>[0]): ReturnType<typeof decode> {
+  try {
+    return decode(item)
+  } catch {
+    return undefined
+  }
+}
+
+/** In an idle cluster only the heartbeats show the time. This start has overwritten them, so they are read from the store's history. */
+async function renewalAfter({ context, settings }: Started, snapshot: Snapshot, limit: number): Promise<Stamp[]> {
+  const store = createStoreReader(context, replicaNames(settings.replicas))
+  let item = [...snapshot.values()].find(({ key }) => key.startsWith(prefixes.nodeLeases))
+  for (let renewals = 0; item && renewals < renewalsMax; renewals++) {
+    const lease = decodeIfValid(item)
+    const at = parseTime(lease?.spec?.renewTime ?? '') ?? 0
+    if (at > limit) return [{ object: `Lease kube-node-lease/${lease?.metadata.name}`, at }]
+    // The history may have been compacted.
+    const earlier = await store.range({ key: item.key, revision: item.modRevision - 1 }, { timeoutMs: 0 }).catch(() => undefined)
+    item = earlier?.items[0]
+  }
+  return []
+}
