@@ -38,7 +38,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const pool = new NodePool(cluster)
   const faults = new InjectedFaults(cluster.chaos, connection.mapper)
   const checkpoints = new Checkpoints({ cluster, connection, keyspace, pool }, faults)
-  const clock = createClusterClock(connection, cluster.host, (signal) => {
+  const clock = createClusterClock(connection, cluster.time, (signal) => {
     checkpoints.clockAdvanced()
     return trySettling(cluster, connection, { caller: 'clock.advance()', kinds: ['cache', 'work'], signal })
   })
