@@ -5,6 +5,7 @@ import { BlockList, isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import { CodedError } from '../../base/errors.js'
+import { asNewConnection } from '../../base/new-connection.js'
 import { isLocalName } from '../local-names.js'
 import type { Environment } from '../types.js'
 import { type Connect, localRoute } from './local-registries.js'
@@ -32,6 +33,8 @@ export async function connectionTo(url: URL, settings: Settings, signal: AbortSi
   if (proxy) {
     const Agent = isTls ? (await import('https-proxy-agent')).HttpsProxyAgent : (await import('http-proxy-agent')).HttpProxyAgent
     const agent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
+    const connect = agent.connect.bind(agent)
+    agent.connect = async (...request) => asNewConnection(await connect(...request))
     return { options: { ...options, agent }, isLocal: false, proxy }
   }
   const agent = isTls ? new https.Agent(poolOptions) : new http.Agent(poolOptions)
@@ -44,7 +47,7 @@ function redirect(agent: http.Agent, connect: Connect, isTls: boolean): void {
     void connect().then((socket) => {
       // A pooled socket must close when the server closes it.
       socket.allowHalfOpen = false
-      done(null, isTls ? connectTls({ ...options, socket }) : socket)
+      done(null, asNewConnection(isTls ? connectTls({ ...options, socket }) : socket))
     }, done)
   Object.assign(agent, { createConnection })
 }

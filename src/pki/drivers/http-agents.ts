@@ -4,6 +4,7 @@ import { Agent, type ClientRequest, type ClientRequestArgs } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { isIP, type Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
+import { asNewConnection } from '../../base/new-connection.js'
 import type { Certificate } from '../parse/certificate.js'
 
 /** Certificates and keys are in PEM. */
@@ -30,7 +31,7 @@ function withConnector(agent: Agent, open: (target: { host: string; port: number
       { host, port, servername }: ClientRequestArgs & { servername?: string },
       done: (error: Error | null, socket?: Socket) => void,
     ): void {
-      open({ host: host ?? '', port: Number(port) }, servername).then((socket) => done(null, socket), done)
+      open({ host: host ?? '', port: Number(port) }, servername).then((socket) => done(null, asNewConnection(socket)), done)
     },
   })
 }

@@ -4,6 +4,7 @@ import { isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { createProxyServer } from 'httpxy'
 import { messageOf } from '../../../base/errors.js'
+import { asNewConnection } from '../../../base/new-connection.js'
 import { wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../../../node/network/protocol.js'
 import type { Forward, Reply, Scheme } from '../server.js'
@@ -26,7 +27,7 @@ class ConnectError extends Error {}
 function agentOf(connect: (address: Address) => Promise<Socket>, isPooled: boolean): Agent {
   return Object.assign(new Agent(isPooled ? { keepAlive: true, timeout: idleTimeoutMs } : {}), {
     createConnection({ host, port }: ClientRequestArgs, done: (error: Error | null, socket?: Socket) => void): undefined {
-      connect({ host: host ?? '', port: Number(port) }).then((socket) => done(null, socket), done)
+      connect({ host: host ?? '', port: Number(port) }).then((socket) => done(null, asNewConnection(socket)), done)
     },
   })
 }

@@ -4,6 +4,7 @@ import { get, type IncomingMessage } from 'node:http'
 import { createConnection, type Socket } from 'node:net'
 import type { Pod } from '../../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { asNewConnection } from '../../../base/new-connection.js'
 import { type PodAccess, type ProgramOptions, type ServiceRequest, userAgent } from '../../../chaos/fault-target.js'
 import { unavailable } from '../../../chaos/in-cluster.js'
 import type { Context } from '../../../kernel/context.js'
@@ -75,7 +76,7 @@ async function connect(route: ServiceRoute, { host, port, fromPod, hostName }: S
 
 async function statusOf(socket: Socket, { hostName, port, path }: ServiceRequest, signal: AbortSignal): Promise<number> {
   const headers = { host: `${hostName}:${port}`, 'user-agent': userAgent }
-  const request = get({ createConnection: () => socket, path, headers, signal }).on('error', () => {})
+  const request = get({ createConnection: () => asNewConnection(socket), path, headers, signal }).on('error', () => {})
   const [response] = (await once(request, 'response').catch((error: unknown) => {
     throw new Error(`no response from ${headers.host}: ${messageOf(error)}`)
   })) as [IncomingMessage]

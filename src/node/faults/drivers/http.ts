@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { mergePatch } from '../../../api/patch/merge-patch.js'
 import { readAtMost } from '../../../base/bytes.js'
+import { asNewConnection } from '../../../base/new-connection.js'
 import type { HttpEffect } from '../../../base/pod-effects.js'
 import { matchesWildcard } from '../wildcard.js'
 import type { FaultScope } from './scope.js'
@@ -83,7 +84,8 @@ async function exchange(
   const socket = await dial(client)
   try {
     const method = onRequest?.replace?.method ?? request.method
-    const outgoing = send({ createConnection: () => socket, method, path: urlOf(request, onRequest), headers, setHost: false, signal })
+    const createConnection = () => asNewConnection(socket)
+    const outgoing = send({ createConnection, method, path: urlOf(request, onRequest), headers, setHost: false, signal })
     pipeline(
       body,
       outgoing.on('error', () => {}),

@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defaultKubernetesVersion } from '../../../base/kubernetes-version.js'
+import { asNewConnection } from '../../../base/new-connection.js'
 import { put } from '../../../base/records.js'
 import { relayedSocket } from '../../../machine/relayed-socket.js'
 import { type Dial, dialHost } from '../../network/drivers/dial.js'
@@ -102,7 +103,8 @@ async function get(
   const headers: Record<string, string> = { host: `${host}:${port}`, 'user-agent': userAgent, accept: '*/*', connection: 'close' }
   for (const { name, value } of custom) put(headers, name.toLowerCase(), value)
   const socket = await connect({ host, port })
-  const createConnection = () => tls?.connect({ socket, rejectUnauthorized: false, ...(isIP(host) ? {} : { servername: host }) }) ?? socket
+  const createConnection = () =>
+    asNewConnection(tls?.connect({ socket, rejectUnauthorized: false, ...(isIP(host) ? {} : { servername: host }) }) ?? socket)
   const sent = request({ path: path.replace(/[^!-~]+/g, encodeURI), headers, createConnection }).on('error', () => {})
   return (await once(sent.end(), 'response'))[0]
 }
