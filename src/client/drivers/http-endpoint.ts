@@ -10,6 +10,7 @@ import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAlive } from '../../base/keep-alive.js'
 import type { ApiRequest } from '../transport.js'
+import { serverNameOptions } from './server-name.js'
 
 export interface HttpCredentials {
   /** CA bundle (PEM) used to verify the server. Default: the system's. */
@@ -52,7 +53,7 @@ export class HttpEndpoint {
           ...(options.ca ? { ca: options.ca, allowPartialTrustChain: true } : {}),
           ...(options.cert ? { cert: options.cert } : {}),
           ...(options.key ? { key: options.key } : {}),
-          ...(options.serverName ? { servername: options.serverName } : {}),
+          ...serverNameOptions(options.serverName),
           rejectUnauthorized: !options.insecure,
         })
       : new HttpAgent({ keepAlive: true })

@@ -5,6 +5,7 @@ import { urlToHttpOptions } from 'node:url'
 import type { RemoteEndpoint } from '../../../apiserver/authn/protocol.js'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import { signal as abortSignal, number, string, where } from '../../../base/schema.js'
+import { serverNameOptions } from '../../../client/drivers/server-name.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
 import { readRemote } from '../../../client/kubeconfig.js'
 import { checkTypes } from '../../../nodejs/check-options.js'
@@ -66,7 +67,7 @@ function endpointOf(options: ConnectOptions): RemoteEndpoint {
 
 function posterOf({ url, ca, certificate, key, token, serverName, insecure }: RemoteEndpoint): Poster {
   const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url))
-  const tls = { ca, cert: certificate, key, servername: serverName, rejectUnauthorized: !insecure, allowPartialTrustChain: true }
+  const tls = { ca, cert: certificate, key, ...serverNameOptions(serverName), rejectUnauthorized: !insecure, allowPartialTrustChain: true }
   const headers = { 'content-type': 'application/json', 'user-agent': 'troupe', ...(token && { authorization: `Bearer ${token}` }) }
   return new Poster({ protocol, hostname, port, path: `${path?.replace(/\/$/, '')}/troupe/v1/`, headers, ...tls })
 }
