@@ -70,11 +70,25 @@ test('concurrent requests and responses of any size are transferred intact', asy
   t.match([head.head['content-length'], head.body.length], ['0', 0])
 })
 
-test('a body that does not match its Content-Length is an error', async (t) => {
-  const { session } = await listen(t, async (incoming) => whole(await incoming.body().catch(() => 'half')))
-  const withLength = (length: number) => send(session, { ':method': 'POST', ':path': '/', 'content-length': length }, Buffer.from('12345'))
-  t.match(await withLength(5), { head: { ':status': 200 } })
-  for (const length of [4, 6]) await t.rejects(withLength(length), { code: 'ERR_HTTP2_STREAM_ERROR' })
+test('a body that does not match its Content-Length is an error, and is not given to the handler', async (t) => {
+  for (const length of [4, 5, 6]) {
+    let report = (_: string) => {}
+    const handled = new Promise((resolve) => (report = resolve))
+    const { session } = await listen(t, async (incoming) => {
+      report(
+        await incoming.body().then(
+          ({ length }) => `${length} bytes`,
+          () => 'no body',
+        ),
+      )
+      return whole('')
+    })
+    const response = send(session, { ':method': 'POST', ':path': '/', 'content-length': length }, Buffer.from('12345'))
+    if (length === 5) t.match(await response, { head: { ':status': 200 } })
+    // A stream error may be treated as a connection error (RFC 9113, section 5.4.1). Node 24.24 does that for a body that is too long.
+    else await t.rejects(response, { code: /^ERR_HTTP2_(STREAM|SESSION)_ERROR$/ })
+    t.equal(await handled, length === 5 ? '5 bytes' : 'no body')
+  }
 })
 
 test('an oversized body is rejected before it is sent', async (t) => {
