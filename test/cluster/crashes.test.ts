@@ -6,6 +6,7 @@ import { createSuite } from '../../src/runners/suite.js'
 import { WorkerClusters } from '../../src/runners/worker-clusters.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 import { expectCrash } from '../support/crashes.js'
+import { useEnvironment } from '../support/environment.js'
 import { processes } from '../support/troupe.js'
 
 const small = { nodes: 0, runtime: 'sim', replicas: 1, disable: ['controllers', 'scheduler', 'dns'] }
@@ -64,7 +65,7 @@ t.test('kills and faults are not recorded as crashes, and a bug is', async (t) =
 t.test('crashes of a separate process and of the runtime server are recorded', { skip: process.platform !== 'linux' }, async (t) => {
   expectCrash(/^(apiserver|runtime-server) crashed: .*SIGSEGV/)
   const log = join(t.testdir(), 'crashes')
-  t.intercept(process, 'env', { value: { ...process.env, TROUPE_CRASH_LOG: log } })
+  useEnvironment(t, { ...process.env, TROUPE_CRASH_LOG: log })
   const cluster = await startCluster(t, { ...small, nodes: 1, runtime: 'process', processes: ['apiserver'] })
   const child = (program) => processes().find(({ parent, command }) => parent === process.pid && command.includes(program))?.pid
   const killServer = async (signal) => {

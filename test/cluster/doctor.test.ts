@@ -8,6 +8,7 @@ import t from 'tap'
 import { checkDisk } from '../../src/cli/doctor/disk.js'
 import { checkKubectl } from '../../src/cli/doctor/kubectl.js'
 import { checkRegistry } from '../../src/cli/doctor/registry.js'
+import { withEnvironment } from '../support/environment.js'
 import { noShellScripts } from '../support/platform.js'
 import { troupe } from '../support/troupe.js'
 
@@ -20,18 +21,8 @@ async function serve(t, handler) {
   return { server, host: `127.0.0.1:${server.address().port}` }
 }
 
-async function withEnv(env, work) {
-  const original = process.env
-  process.env = env
-  try {
-    return await work()
-  } finally {
-    process.env = original
-  }
-}
-
 const registryChecks = (registry, env = {}, timeoutMs = 60_000) =>
-  withEnv(env, () => checkRegistry(registry, timeoutMs, new AbortController().signal))
+  withEnvironment(env, () => checkRegistry(registry, timeoutMs, new AbortController().signal))
 const named = (checks, name) => checks.filter((check) => check.name === name)
 
 t.test('a registry, its mirrors, and servers that are not registries', async (t) => {
@@ -73,7 +64,7 @@ t.test('CA files', async (t) => {
 })
 
 t.test('kubectl and its version skew', { skip: noShellScripts }, async (t) => {
-  const check = () => withEnv({ PATH: join(dir, 'bin') }, checkKubectl)
+  const check = () => withEnvironment({ PATH: join(dir, 'bin') }, checkKubectl)
   t.match(await check(), { status: 'warning', message: /not on the PATH/, fix: /Install kubectl 1.36/ })
   for (const [version, status] of Object.entries({ 'v1.34.9': 'warning', 'v1.35.0-eks': 'ok', 'v1.37.1': 'ok', 'v1.38.0': 'warning' })) {
     writeFileSync(join(dir, 'bin/kubectl'), `#!/bin/sh\necho '{"clientVersion": {"gitVersion": "${version}"}}'`, { mode: 0o755 })

@@ -4,6 +4,7 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSyn
 import { join } from 'node:path'
 import t from 'tap'
 import { findTool } from '../../src/machine/host-tools.js'
+import { useEnvironment } from '../support/environment.js'
 import { buildImage, ociArchiveOf, tarOf } from '../support/image-builder.js'
 import { importImage, temporaryStore } from '../support/image-store.js'
 import { missingPrograms } from '../support/images.js'
@@ -104,7 +105,7 @@ t.test('without whiteouts, the runtime gets a flattened tree', async (t) => {
   await importImage(store, await buildImage([[{ name: 'a' }, { name: 'b' }], [{ name: '.wh.a' }]]), 'app:1')
   mkdirSync(join(home, 'bin'))
   symlinkSync(findTool('false'), join(home, 'bin/mknod'))
-  t.intercept(process, 'env', { value: { PATH: join(home, 'bin') } })
+  useEnvironment(t, { PATH: join(home, 'bin') })
   const { layers } = await store.acquireLayers('app:1')
   t.same(
     layers.map((layer) => readdirSync(layer)),

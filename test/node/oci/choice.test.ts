@@ -9,6 +9,7 @@ import { chooseRuntime } from '../../../src/cluster/drivers/runtime.js'
 import { findTool } from '../../../src/machine/host-tools.js'
 import { parseIdRanges } from '../../../src/machine/user-namespace.js'
 import { signalNumber } from '../../../src/node/runtime/drivers/oci/container-process.js'
+import { useEnvironment } from '../../support/environment.js'
 import { missingForOci } from '../../support/oci.js'
 
 t.setTimeout(120_000)
@@ -37,7 +38,7 @@ t.test('preference lists and data directories', async (t) => {
 t.test('a missing engine', { skip: missingForOci() }, async (t) => {
   const bin = t.testdir()
   for (const tool of ['sh', 'mount', 'unshare', 'nsenter', 'apt-get']) symlinkSync(findTool(tool) ?? '/bin/false', join(bin, tool))
-  t.intercept(process, 'env', { value: { PATH: bin, TROUPE_OCI_ENGINE: 'crun' } })
+  useEnvironment(t, { PATH: bin, TROUPE_OCI_ENGINE: 'crun' })
   const banner = runtimeBanner(await chooseRuntime({ runtime: 'oci,process' })).join('\n')
   t.match(banner, /^Runtime +process.*Skipped +oci: crun is not installed.*To fix +apt-get install crun /s)
   await t.rejects(chooseRuntime({ runtime: 'oci' }), { code: 'RuntimeUnavailable', message: /run: apt-get install crun/ })

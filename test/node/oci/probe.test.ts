@@ -10,6 +10,7 @@ import { findTool } from '../../../src/machine/host-tools.js'
 import { whyRelayed } from '../../../src/node/faults/drivers/support.js'
 import { probeOci } from '../../../src/node/runtime/drivers/oci/probe.js'
 import { until } from '../../support/cluster.js'
+import { useEnvironment } from '../../support/environment.js'
 import { watchTimers } from '../../support/long-timers.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
 
@@ -20,7 +21,7 @@ const hang = 'touch "$0.started"; sleep 9999'
 function useStandIns(t, scripts: Record<string, string>, env: Record<string, string> = {}): string {
   const bin = t.testdir()
   for (const [tool, script] of Object.entries(scripts)) writeFileSync(join(bin, tool), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
-  t.intercept(process, 'env', { value: { PATH: `${bin}:${process.env.PATH}`, ...env } })
+  useEnvironment(t, { PATH: `${bin}:${process.env.PATH}`, ...env })
   return bin
 }
 

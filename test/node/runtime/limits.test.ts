@@ -6,6 +6,7 @@ import { containerWeightOf, createControlGroups, podWeightOf } from '../../../sr
 import { cgroupParent, configurePodCgroup } from '../../../src/node/runtime/drivers/cri/pod-cgroup.js'
 import { resourcesRequest } from '../../../src/node/runtime/drivers/cri/requests.js'
 import { hostRanges, subordinateRanges } from '../../../src/node/runtime/drivers/oci/id-ranges.js'
+import { useEnvironment } from '../../support/environment.js'
 import { noShellScripts } from '../../support/platform.js'
 
 t.test("pods' id ranges fit in one line of the server's maps, and leave out its root", async (t) => {
@@ -57,7 +58,7 @@ t.test('cri containers get no swap where the kernel accounts for it', async (t) 
 t.test('under the systemd driver, a pod has a slice with its limits', { skip: noShellScripts }, async (t) => {
   const bin = t.testdir()
   const install = (script) => writeFileSync(join(bin, 'systemctl'), `#!/bin/sh\n${script}`, { mode: 0o755 })
-  t.intercept(process, 'env', { value: { PATH: bin } })
+  useEnvironment(t, { PATH: bin })
   const info = { cgroupDriver: 'systemd' }
   t.equal(cgroupParent(info, 'a-b'), '/kubepods.slice/kubepods-poda_b.slice')
   install('echo "$@" >> "$0.log"')

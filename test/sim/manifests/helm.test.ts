@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
+import { useEnvironment } from '../../support/environment.js'
 import { object, service, workload } from './objects.js'
 import { readInput } from './read-input.js'
 import { rehearse } from './rehearse.js'
@@ -252,7 +253,7 @@ t.test("neither the user's cluster nor a webhook is called", options, async (t) 
   t.teardown(() => void server.close())
   await once(server, 'listening')
   const url = `https://127.0.0.1:${server.address()['port']}`
-  t.intercept(process, 'env', { value: { ...process.env, HELM_KUBEAPISERVER: url, HELM_KUBECONTEXT: 'production', HELM_DRIVER: 'sql' } })
+  useEnvironment(t, { ...process.env, HELM_KUBEAPISERVER: url, HELM_KUBECONTEXT: 'production', HELM_DRIVER: 'sql' })
   const conversion = { strategy: 'Webhook', webhook: { clientConfig: { url }, conversionReviewVersions: ['v1'] } }
   const rules = [{ operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] }]
   const webhooks = [{ name: 'all.example.com', clientConfig: { url }, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
