@@ -103,7 +103,7 @@ export class SecretValues {
 
   /** Masks the texts in a result, which is plain data. Names, keywords, ids and plans are kept. */
   maskData<T>(data: T): T {
-    return this.isEmpty ? data : (maskFields(data, (text, isOnlyNames) => this.mask(text, isOnlyNames)) as T)
+    return this.isEmpty ? data : (maskFields(data, this) as T)
   }
 
   /** Masks all that a test runner prints of an error and its causes. It changes the error, which so keeps its class and its code. */

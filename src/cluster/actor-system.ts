@@ -105,7 +105,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
       onLog?.(record)
     },
   })
-  const traces = createTraceFeed(host, settings.name)
+  const traces = createTraceFeed(host, settings.name, secrets)
   const control = new ControlEndpoint(signal)
   const { context, leave } = await joinMainThread(host, control)
   const onEvent = (unmasked: SupervisionEvent): void => {

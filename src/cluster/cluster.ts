@@ -16,6 +16,7 @@ import { clusterFederation, withHubOptions } from './federation.js'
 import { describeActors, killActor } from './handle/actor-info.js'
 import { withCheckedCalls } from './handle/drivers/check-calls.js'
 import { readManifests } from './handle/drivers/manifests.js'
+import type { ClusterMask } from './handle/masked-calls.js'
 import type { TestApi } from './handle/types.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { statusOf } from './status/types.js'
@@ -91,12 +92,19 @@ async function startCluster(
   const manifests = await readManifests(options.manifests ?? [])
   const lifecycle = new Lifecycle({ ...settings, ...purpose }, runtime, options, onProgress)
   const { signal } = options
+  let mask: ClusterMask | undefined
   try {
     signal?.throwIfAborted()
     onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
-    const [started, { createTestApi }] = await Promise.all([lifecycle.start(hunt), import('./handle/test-api.js')])
-    const cluster = withCheckedCalls(clusterOf(lifecycle, started, await createTestApi(started, manifests), hunt !== undefined))
+    const [started, { createTestApi }, { ClusterMask }] = await Promise.all([
+      lifecycle.start(hunt),
+      import('./handle/test-api.js'),
+      import('./handle/masked-calls.js'),
+    ])
+    mask = new ClusterMask(started)
+    const testApi = await createTestApi(started, manifests, mask)
+    const cluster = mask.protect(withCheckedCalls(clusterOf(lifecycle, started, testApi, hunt !== undefined)))
     await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
     signal?.throwIfAborted()
@@ -104,6 +112,7 @@ async function startCluster(
     started.control.attach(cluster)
     return cluster
   } catch (error) {
+    await mask?.maskError(error)
     await lifecycle.stop()
     if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted', { cause: signal.reason })
     throw error instanceof CodedError

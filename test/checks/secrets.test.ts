@@ -124,12 +124,13 @@ t.test('short and common values are masked only where they are shown as credenti
 
 t.test('a result keeps its keywords, names and plan, and the original is not changed', async (t) => {
   const secrets = knowing({ mode: 'inconclusive', user: 'orders', password: 'Tr0ut-Ladder-91' })
+  secrets.names.learnPath('databases/orders')
   const resultWith = (word, password) => ({
     outcome: 'inconclusive',
     plan: { command: ['login', 'Tr0ut-Ladder-91'] },
     steps: [{ name: 'orders', hits: 1n }],
     reasons: [`${word} with ${password}`],
-    object: { apiVersion: 'example.com/v1', metadata: { name: 'orders' }, status: { plan: password } },
+    object: { apiVersion: 'example.com/v1', metadata: { name: 'orders' }, status: { plan: password, user: word } },
   })
   const result = resultWith('orders', 'Tr0ut-Ladder-91')
   t.strictSame(secrets.maskData(result), resultWith('<secret>', '<secret>'))

@@ -101,8 +101,9 @@ t.test('chaos inject', slow, async (t) => {
 })
 
 t.test('export logs', slow, async (t) => {
+  await cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key' }, stringData: { key: 'earlier-value' } })
   await cluster.apply([
-    pod('again', 'echo before; exit 1'),
+    pod('again', 'echo before; echo hidden-value earlier-value; exit 1'),
     pod('pending', '', { nodeSelector: { no: 'node' } }),
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key' }, stringData: { key: 'hidden-value' } },
   ])
@@ -125,7 +126,8 @@ t.test('export logs', slow, async (t) => {
   const everything = JSON.parse(whole.stdout)
     .files.map((name) => read('out', name))
     .join()
-  for (const secret of ['hidden-value', btoa('hidden-value'), 'PRIVATE KEY']) t.notOk(everything.includes(secret), secret)
+  t.match(read('out/pods/default/again/c.previous.log'), /Z <secret> <secret>\n/)
+  for (const secret of ['hidden-value', 'earlier-value', btoa('hidden-value'), 'PRIVATE KEY']) t.notOk(everything.includes(secret), secret)
   t.match(await command('export', 'logs', config), { code: 8, stderr: 'Cannot write' })
 })
 

@@ -83,7 +83,8 @@ t.test('denials are listed, also of a controller, without the values of Secrets'
   t.teardown(() => server.close().closeAllConnections())
   await once(server, 'listening')
   const data = { password: btoa('never-stored') }
-  for (const name of ['new', 'crash']) await t.rejects(client.create(object('Secret', name, { data })), new RegExp(data.password))
+  for (const name of ['new', 'crash'])
+    await t.rejects(client.create(object('Secret', name, { data })), { message: /bad.*"password\\?":\\?"<secret>/s })
   await t.rejects(client.create(object('ConfigMap', 'copy', { data: { a: 'stored-value' } })))
   t.match(await refused(), [/create secrets .*denied by webhook "validating.example.com"/, /configmaps .* bad \{"a":"<secret>"\}$/])
   t.match(await failedCalls(), [/^create secrets failed: webhook "validating.example.com" responded with 500/])

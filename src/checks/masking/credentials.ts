@@ -17,7 +17,7 @@ const referenceKey = /(?:name|file|path|ref|env|url|type)$/i
 export const isCredentialKey = (key: string): boolean => credentialKey.test(key) && !referenceKey.test(key)
 
 /** The last @ ends the password, which is not always percent-encoded. Go's MySQL driver has addresses without a scheme. */
-const urlPasswords = [/:\/\/[^\s:/]{0,256}:([^\s"]{1,512})@/g, /:\/\/[^\s:/]{0,256}:([^\s@]{1,512})@/g, /^[\w.-]+:(\S+)@[\w(/]/g]
+const urlPasswords = [/:\/\/[^\s:/]{0,256}:([^\s"]{1,512})@/g, /:\/\/[^\s:/]{0,256}:([^\s@]{1,512})@/g, /^[\w.-]+:(?!\/\/)(\S+)@[\w(/]/g]
 /** A key and what separates it from its value: in YAML, JSON, TOML, env, properties and XML files, queries and connection strings. */
 const assignment = /(?<![\w.-])([\w.-]{1,100})(["']?[ \t]*(?:=>|[:=>])[ \t]*|[ \t]+)/g
 const quoted = /^(?:"((?:[^"\\]|\\.)*)"|'((?:[^']|'')*)')/

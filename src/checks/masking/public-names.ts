@@ -35,7 +35,7 @@ export class PublicNames {
     // A name that is forgotten can only be masked without need.
     if (this.#scopes.size + this.#objects.size > namesMax) for (const names of [this.#scopes, this.#objects]) names.clear()
     for (const scope of scopes) if (scope) this.#scopes.add(scope)
-    for (const name of objects) if (name) this.#objects.add(name)
+    for (const name of objects) if (name && /^[\w.:-]+$/.test(name)) this.#objects.add(name)
   }
 
   has(word: string): boolean {

@@ -6,30 +6,42 @@ export const secretMark = '<secret>'
 /** Programs compare these fields. They hold names and keywords, which stay readable where a Secret has the same word. */
 const nameFields = new Set(
   (
-    'actor actors apiVersion cause change check code command container deployed event examples fault field fields filter group harm kind ' +
+    'actor actors actual apiVersion cause change check code command container deployed event examples expected fault field fields filter group harm kind ' +
     'level link name namespace node object outcome path phase pod probe question role rule source stage state status step steps subject ' +
     'symptoms type user varying verb verdict within workload workloads writers zone'
   ).split(' '),
 )
-/** These identify something, or hold the user's own input, from which a run is repeated. */
+/** These identify something, or hold the user's own input, from which a run is repeated. A hunt masks each `timeline` itself. */
 const keptFields = new Set(
-  'id aliases partIds uid resourceVersion fingerprint seed seeds replay plan sampleChanges accepted location troupeVersion'.split(' '),
+  'id aliases partIds uid resourceVersion fingerprint seed seeds replay plan sampleChanges accepted location timeline troupeVersion'.split(
+    ' ',
+  ),
 )
 const depthMax = 200
 
-type Mask = (text: string, isOnlyNames: boolean) => string
+/** In a Kubernetes object, any other field can hold anything. */
+const objectKeywords = ['apiVersion', 'group', 'kind', 'namespace', 'phase', 'status', 'type']
+
+interface Masker {
+  mask(text: string, isOnlyNames: boolean): string
+  readonly names: { has(name: string): boolean }
+}
+
+function isOnlyNames(text: string, { names }: Masker, field: string, isInObject: boolean): boolean {
+  if (field === 'reason') return /^[A-Z]\w*$/.test(text)
+  return isInObject ? objectKeywords.includes(field) || (/name$/i.test(field) && names.has(text)) : nameFields.has(field)
+}
 
 /** Copies only the arrays and objects in which something changes. */
-export function maskFields(value: unknown, mask: Mask, field = '', depth = 0, isInObject = false): unknown {
-  if (typeof value === 'string') return mask(value, nameFields.has(field) || (field === 'reason' && /^[A-Z]\w*$/.test(value)))
+export function maskFields(value: unknown, masker: Masker, field = '', depth = 0, isInObject = false): unknown {
+  if (typeof value === 'string') return masker.mask(value, isOnlyNames(value, masker, field, isInObject))
   if (depth > depthMax || !(Array.isArray(value) || isPlainData(value))) return value
   const source = withoutSecretData(value as Record<string, unknown>)
-  // The fields of a Kubernetes object mean what its kind says.
   const isObject = isInObject || ('apiVersion' in source && 'metadata' in source)
   let copy: object | undefined
   for (const [key, inner] of Object.entries(source)) {
     if (isObject ? key === 'uid' || key === 'resourceVersion' : keptFields.has(key)) continue
-    const masked = maskFields(inner, mask, Array.isArray(source) ? field : key, depth + 1, isObject)
+    const masked = maskFields(inner, masker, Array.isArray(source) ? field : key, depth + 1, isObject)
     if (Object.is(masked, inner)) continue
     copy ??= Array.isArray(source) ? [...source] : { ...source }
     put(copy as Record<string, unknown>, key, masked)

@@ -38,7 +38,7 @@ export async function deploy(cluster: Cluster, objects: readonly Unstructured[],
     )
     await awaitRollout(cluster, recorder, awaited, options)
     const custom = applied.filter(({ apiVersion }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
-    return custom.length > 0 ? await awaitOperators(cluster, custom, limits) : undefined
+    return custom.length > 0 ? recorder.secrets.maskData(await awaitOperators(cluster, custom, limits)) : undefined
   } catch (error) {
     throw new CodedError(codeOf(error) ?? 'StartFailed', messageOf(error), {
       cause: error,

@@ -45,11 +45,7 @@ export async function awaitRollout(
   let [awaited, readyAt, movedAt] = [applied, began, began]
   for (; ; await sleep(pollMs, undefined, { signal })) {
     const current = await Promise.all(awaited.map((one) => currentOf(cluster, one, { signal })))
-    const [allPods, allEvents] = await Promise.all([
-      recorder.list(pods, signal),
-      recorder.list(events, signal),
-      recorder.list(secrets, signal),
-    ])
+    const [allPods, allEvents] = await Promise.all([recorder.list(pods, signal), recorder.list(events, signal)])
     // A pod that runs to completion is ready while it runs, and can still fail.
     const failed = allPods.find(
       ({ metadata, status }) => status?.phase === 'Failed' && applied.some((one) => one.metadata.uid === metadata.uid),

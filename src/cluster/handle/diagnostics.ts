@@ -1,6 +1,7 @@
 /** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
 
 import { exactJson } from '../../api/codec/exact-json.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import type { Event, Pod } from '../../api/types/core-v1.js'
 import { describeCrashes } from '../../base/crash-report.js'
 import { messageOf } from '../../base/errors.js'
@@ -21,11 +22,17 @@ const timeoutMs = 3_000
 
 type Lines = (signal: AbortSignal) => Promise<string[]>
 
+/** A line is masked while it is whole. A client, a webhook or a container chooses part of it, so control characters are replaced. */
+function shownLine({ secrets }: Connection, line: string): string {
+  const masked = secrets.mask(line).replace(/[^\P{Cc}\t]+/gu, ' ')
+  return masked.length > lineLengthMax ? `${masked.slice(0, lineLengthMax - 3)}...` : masked
+}
+
 async function sections(connection: Connection, parts: Readonly<Record<string, Lines>>): Promise<string> {
   const texts = Object.entries(parts).map(async ([title, read]) => {
     const lines = await connection.call('read this', { timeoutMs }, read).catch((error: unknown) => [messageOf(error)])
     const shown = [...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : []), ...lines.slice(-linesMax)]
-    return lines.length === 0 ? [] : [`${title}:`, ...shown.map((line) => `  ${line.slice(0, lineLengthMax)}`)]
+    return lines.length === 0 ? [] : [`${title}:`, ...shown.map((line) => `  ${shownLine(connection, line)}`)]
   })
   return (await Promise.all(texts)).flat().join('\n')
 }
@@ -47,9 +54,29 @@ export function describeObject(connection: Connection, { metadata, spec, status 
   })
 }
 
-export async function describeCluster(connection: Connection, supervisor: Supervisor, crashes: readonly ActorCrash[]): Promise<string> {
-  const unready = async (signal: AbortSignal) =>
-    (await listAll(connection, pods, { signal })).items.filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
+/** `readSecrets` resolves when `connection.secrets` is up to date. */
+export async function describeCluster(
+  connection: Connection,
+  supervisor: Supervisor,
+  crashes: readonly ActorCrash[],
+  readSecrets: (timeoutMs: number) => Promise<void>,
+): Promise<string> {
+  const { secrets } = connection
+  const unready = async (signal: AbortSignal): Promise<Pod[]> => {
+    const found = (await listAll(connection, pods, { signal })).items.filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
+    for (const pod of found) secrets.names.learn({ ...pod, kind: 'Pod' } as KubeObject)
+    return found
+  }
+  // It gives up before a section does, so that its own error is shown.
+  const secretsRead = readSecrets(timeoutMs - 200).then(() => undefined, messageOf)
+  /** For text that the cluster's users wrote, which is withheld if the values to mask in it are not all known. */
+  const quoted =
+    (read: Lines): Lines =>
+    async (signal) => {
+      const lines = await read(signal)
+      const problem = lines.length > 0 && (await secretsRead)
+      return problem ? [`Not shown, because it could quote a Secret. ${problem}`] : lines
+    }
   const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) => spec.start.name)
   const { failureLines } = await import('./failure-lines.js')
   const text = await sections(connection, {
@@ -59,19 +86,22 @@ export async function describeCluster(connection: Connection, supervisor: Superv
         .map(({ name, state, restarts, lastExit = [], problems = [] }) =>
           [`${name} ${state}, ${restarts} restarts`, lastExit, problems].flat().join('; '),
         ),
-    'Refused requests': (signal) => failureLines(connection, servers, 'request', signal),
-    'Failed webhook calls': (signal) => failureLines(connection, servers, 'webhook', signal),
+    'Refused requests': quoted((signal) => failureLines(connection, servers, 'request', signal)),
+    'Failed webhook calls': quoted((signal) => failureLines(connection, servers, 'webhook', signal)),
     'Nodes that are not ready': async (signal) =>
       (await listAll(connection, nodes, { signal })).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
     Deployments: async (signal) =>
       (await listAll(connection, deployments, { signal })).items.map(
         ({ metadata, spec, status }) => `${metadata.namespace}/${metadata.name} ${status?.readyReplicas ?? 0}/${spec?.replicas} ready`,
       ),
-    'Pods that are not ready': async (signal) => (await unready(signal)).map(podLine),
-    Logs: async (signal) => logLines(connection, await unready(signal), signal),
-    'Recent events': async (signal) => eventLines((await listAll(connection, events, { signal })).items),
+    'Pods that are not ready': quoted(async (signal) => (await unready(signal)).map(podLine)),
+    Logs: quoted(async (signal) => logLines(connection, await unready(signal), signal)),
+    'Recent events': quoted(async (signal) => eventLines((await listAll(connection, events, { signal })).items)),
   })
-  return [describeCrashes(crashes), text].filter(Boolean).join('\n') || 'All actors, nodes and pods are healthy, and there are no events.'
+  return (
+    [secrets.mask(describeCrashes(crashes)), text].filter(Boolean).join('\n') ||
+    'All actors, nodes and pods are healthy, and there are no events.'
+  )
 }
 
 export const isReady = ({ status }: Unstructured): boolean =>

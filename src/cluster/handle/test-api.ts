@@ -1,5 +1,6 @@
 /** Assembles the test API of a cluster that has started. */
 
+import type { KubeObject } from '../../api/meta/object.js'
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
 import { kwokObstacle } from '../topology/kwok.js'
@@ -18,6 +19,7 @@ import { InjectedFaults } from './injected-faults.js'
 import { Keyspace } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import { KwokNodes } from './kwok-nodes.js'
+import type { ClusterMask } from './masked-calls.js'
 import { NodePool } from './node-pool.js'
 import { applyNodeSizes } from './node-sizes.js'
 import { createNodes } from './nodes.js'
@@ -31,7 +33,11 @@ import { createWebhooks } from './webhooks.js'
 import { why } from './why.js'
 
 /** Also finishes the start: resumes added nodes, applies `manifests` and saves the default checkpoint. */
-export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi & Pick<Started, 'chaos'>> {
+export async function createTestApi(
+  cluster: Started,
+  manifests: readonly Unstructured[],
+  mask: ClusterMask,
+): Promise<TestApi & Pick<Started, 'chaos'>> {
   const { settings, supervisor } = cluster
   const connection = new Connection(cluster)
   const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
@@ -43,7 +49,12 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     return trySettling(cluster, connection, { caller: 'clock.advance()', kinds: ['cache', 'work'], signal })
   })
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
-  const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
+  const apply = (objects: readonly Unstructured[], options: ApplyOptions) =>
+    applyObjects(connection, objects, options, hasAccounts).catch((error: unknown) => {
+      // The error can quote a Secret that was refused, or that was still to be applied.
+      for (const object of objects) cluster.secrets.learn(object as KubeObject)
+      throw error
+    })
   const read = (source: ManifestSource, options: CallOptions) => readWithin(connection, source, options)
   const tokens = () => import('./tokens.js')
 
@@ -86,6 +97,6 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
         ),
     },
     webhooks: createWebhooks(connection, cluster.environment, apply),
-    diagnostics: () => describeCluster(connection, supervisor, cluster.journal.crashes.list()),
+    diagnostics: () => describeCluster(connection, supervisor, cluster.journal.crashes.list(), (timeoutMs) => mask.catchUp(timeoutMs)),
   })
 }

@@ -5,6 +5,7 @@
 
 import { RingQueue } from '../../base/ring-queue.js'
 import { troupeVersion } from '../../base/version.js'
+import type { SecretValues } from '../../checks/secrets.js'
 import type { ThreadHost } from '../../kernel/thread/host.js'
 import type { TraceHeader, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder } from '../../trace/recorder.js'
@@ -42,12 +43,13 @@ interface Reader {
 /** The module that extracts object names from messages. Every thread loads it when a recording starts. */
 const describer = new URL('../../trace/describe.js', import.meta.url)
 
-export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
+export function createTraceFeed(host: ThreadHost, name: string, secrets: SecretValues): TraceFeed {
   const readers = new Set<Reader>()
   const originMs = performance.timeOrigin + performance.now()
   const now = (): number => performance.timeOrigin + performance.now() - originMs
   let recording: { end(): void } | undefined
-  const emit = (record: TraceRecord): void => {
+  const emit = (unmasked: TraceRecord): void => {
+    const record = unmasked.detail && !secrets.isEmpty ? { ...unmasked, detail: secrets.mask(unmasked.detail) } : unmasked
     for (const reader of readers) offer(reader, record)
   }
   let recorder = createTraceRecorder(emit)

@@ -1,0 +1,51 @@
+/** No output of a check has the value of a Secret that the API server or Helm quotes. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import t from 'tap'
+import { deployment, needs } from './samples.js'
+
+t.setTimeout(300_000)
+const password = 'Tr0ut-Ladder-91'
+const main = resolve(import.meta.dirname, '../../../src/cli/main.js')
+/** The label is invalid, so the API server quotes it. */
+const manifestsWith = (value) => `${deployment}---
+{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {url: "db://app:${value}@host"}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: db, labels: {login: "app:${value}"}}, spec: {ports: [{port: 80}]}}
+`
+const chartWith = (template) => ({ 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0', templates: { 'all.yaml': template } })
+
+/** Returns the outputs by their names. */
+function check(t, files, ...flags) {
+  const cwd = t.testdir(files)
+  const args = [main, 'sim', ...flags, ...'--seeds 1 --steps validate --report report.html --junit junit.xml'.split(' ')]
+  const { stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' })
+  const reports = ['report.html', 'junit.xml'].filter((name) => existsSync(join(cwd, name)))
+  return { stdout, stderr, ...Object.fromEntries(reports.map((name) => [name, readFileSync(join(cwd, name), 'utf8')])) }
+}
+
+function isMaskedIn(t, outputs, quoting, hidden = password) {
+  for (const name of quoting) t.match(outputs[name], /app:(<|&lt;|&#60;)secret/, `${name} has the mark`)
+  for (const [name, text] of Object.entries(outputs)) t.notMatch(text, hidden, `${name} lacks the value`)
+}
+const everyFormat = ['stdout', 'report.html', 'junit.xml']
+
+t.test('manifests', async (t) => {
+  isMaskedIn(t, check(t, { 'app.yaml': manifestsWith(password) }, '--manifests', 'app.yaml'), everyFormat)
+})
+
+t.test('a chart whose password is a flag, which the replay command repeats', needs('helm'), async (t) => {
+  const chart = chartWith(manifestsWith('{{ .Values.login }}'))
+  isMaskedIn(t, check(t, { chart }, '--chart', 'chart', '--set', `login=${password}`, '--json'), everyFormat)
+})
+
+t.test('a chart that generates another password each time that it is rendered', needs('helm'), async (t) => {
+  const chart = chartWith(`{{- $value := printf "made-%s" (randAlpha 12 | lower) }}\n${manifestsWith('{{ $value }}')}`)
+  isMaskedIn(t, check(t, { chart }, '--chart', 'chart'), everyFormat, /made-[a-z]{12}/)
+})
+
+t.test('a chart that cannot be rendered', needs('helm'), async (t) => {
+  const chart = chartWith('{{ fail (printf "cannot log in as app:%s" .Values.db.password) }}')
+  isMaskedIn(t, check(t, { chart }, '--chart', 'chart', '--set', 'db.password=trout-ladder'), ['stderr'], 'trout-ladder')
+})
