@@ -24,8 +24,9 @@ async function runCommand(
 ): Promise<Outcome | undefined> {
   const lines: string[] = []
   const onOutput = (some: readonly string[]): void => void lines.push(...some.slice(0, linesMax + 1 - lines.length))
+  const words = await launcher.guard(command, cluster.kubeconfigPath)
   signal.throwIfAborted()
-  const child = launcher.startProcess(command, { env: { KUBECONFIG: cluster.kubeconfigPath }, onOutput })
+  const child = launcher.startProcess(words, { env: { KUBECONFIG: cluster.kubeconfigPath }, onOutput })
   let isLate = false
   const timer = clock.after(limitMs, () => {
     isLate = true

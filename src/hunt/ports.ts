@@ -16,6 +16,10 @@ export interface Files {
 
 export interface Launcher {
   openGateway(cluster: Started, options: GatewayOptions): Promise<Gateway>
+  /** The words to run for a user's command that is meant for this kubeconfig. Rejects for a kubectl or helm that would not use it. */
+  guard(command: readonly string[], kubeconfig: string): Promise<readonly string[]>
+  /** Reports that a command may have used another cluster, at once and in the result. */
+  warn(message: string): void
   startProcess(command: readonly string[], options: ProcessOptions): RunningProcess
 }
 

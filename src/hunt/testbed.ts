@@ -119,7 +119,7 @@ function notSettled({ operator, observer: { lastChange }, settings }: Testbed, b
   if (!operator.isConnected)
     return new CodedError(
       'OperatorFailed',
-      `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`,
+      `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument. If it did connect to a cluster, that was another one, so check your own.`,
       options,
     )
   if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)

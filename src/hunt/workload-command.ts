@@ -15,7 +15,9 @@ export async function runWorkloadCommand(
 ): Promise<void> {
   const failed = new AbortController()
   let queue = Promise.resolve()
+  let hasConnected = false
   async function* serve(raw: ApiRequest, closed: AbortSignal): AsyncGenerator<ApiFrame> {
+    hasConnected = true
     const { isWrite, label, object, name } = classify(raw)
     if (isWrite) {
       queue = queue.then(() => beforeChange(`${label} ${object}`.trim(), [name])).catch((error) => failed.abort(error))
@@ -31,7 +33,11 @@ export async function runWorkloadCommand(
   const details = { isTimeout: true }
   const failure = (problem: string) =>
     new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '), { details })
-  const child = launcher.startProcess(command, {
+  const words = await launcher.guard(command, gateway.kubeconfigPath).catch((error: unknown) => {
+    gateway.close()
+    throw error
+  })
+  const child = launcher.startProcess(words, {
     // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
     env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.environment.directory}/kubectl-cache` },
     onOutput(lines) {
@@ -46,6 +52,10 @@ export async function runWorkloadCommand(
   timer.cancel()
   gateway.close()
   await queue
+  if (!hasConnected && child.pid !== undefined && !signal.aborted)
+    launcher.warn(
+      "The workload command sent no request to the hunt's cluster. If it used Kubernetes, it did not follow KUBECONFIG, so check your own cluster.",
+    )
   stopped.throwIfAborted()
   if (!exit.ok) throw failure(exit.message)
 }

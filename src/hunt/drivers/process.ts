@@ -2,6 +2,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import type { Readable } from 'node:stream'
+import { withoutOtherClusters } from '../../machine/command-guard.js'
 import { spawnProblem } from '../../machine/host-tools.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
@@ -11,8 +12,7 @@ const lineLengthMax = 2_000
 const drainMs = 500
 
 export function startProcess([program = '', ...args]: readonly string[], { env, onOutput }: ProcessOptions): RunningProcess {
-  // With these, a client library would choose the cluster that Troupe itself runs in.
-  const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, KUBERNETES_MASTER: _master, ...inherited } = process.env
+  const inherited = withoutOtherClusters(process.env)
   const notRun = (error: unknown) => ({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` })
   let child: ChildProcessByStdio<null, Readable, Readable>
   try {

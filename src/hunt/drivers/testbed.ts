@@ -10,6 +10,7 @@ import { SecretValues } from '../../checks/secrets.js'
 import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
 import { restingKinds, trySettling } from '../../cluster/handle/settle.js'
+import { CommandGuard, warnOfOtherCluster, withoutOtherClusters } from '../../machine/command-guard.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
 import { ClusterView } from '../operator/cluster-view.js'
@@ -36,12 +37,25 @@ import { startProcess } from './process.js'
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
 
-const launcher: Launcher = { openGateway, startProcess }
+function createLauncher(notes: Set<string>): Launcher {
+  const warn = (message: string): void => {
+    notes.add(message)
+    warnOfOtherCluster(message)
+  }
+  const guard = new CommandGuard({ env: withoutOtherClusters(process.env), code: 'InvalidOption', warn })
+  return { openGateway, startProcess, warn, guard: async (command, kubeconfig) => (await guard.check(command))(kubeconfig) }
+}
 
 /** Stopping its cluster releases everything. Several testbeds can be open at once, and those with the same `secrets` share stand-ins. */
 export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Omit<Testbed, 'workload'>> {
   const { manifests = [], signal } = settings
   checkOperatorOptions(settings)
+  const notes = new Set<string>()
+  const launcher = createLauncher(notes)
+  // The trials run while the cluster starts, so that they do not count as the time of a run.
+  const commands = [settings.command, settings.check, settings.reset]
+  const guarding = Promise.all(commands.map((command) => command?.length && launcher.guard(command, '')))
+  guarding.catch(() => {})
   await importImages(settings)
   // The cluster must know the gateway's port from its start, to let pods reach it.
   const port = runsInPods(settings) ? await probePort('127.0.0.1', 0) : undefined
@@ -64,6 +78,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     const system = internals.get(cluster)
     assert(system !== undefined, 'the cluster has started')
     setMaxListeners(0, system.signal)
+    await guarding
     await settings.onCluster?.(cluster, system.signal)
     // A checkpoint does not hold a server's state.
     const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)
@@ -73,7 +88,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     return {
       ...base,
       ...installed,
-      notes: new Set(),
+      notes,
       hidden: new Hidden(),
       queues: openQueues(base, installed),
       settle,

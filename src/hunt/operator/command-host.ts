@@ -75,7 +75,8 @@ export class CommandHost implements OperatorHost {
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
     const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
     const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
-    const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...words], {
+    const command = await launcher.guard(words, path)
+    const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...command], {
       env: { ...settings.env, ...env, KUBECONFIG: path },
       onOutput,
     })

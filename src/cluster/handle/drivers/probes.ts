@@ -1,7 +1,8 @@
 /** The HTTP requests and commands that a chaos plan's probes and clients run on the host. */
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import type { ProgramOptions } from '../../../chaos/fault-target.js'
+import type { FaultTarget, ProgramOptions } from '../../../chaos/fault-target.js'
+import { CommandGuard, warnOfOtherCluster, withoutOtherClusters } from '../../../machine/command-guard.js'
 import { spawnCommand, spawnProblem } from '../../../machine/spawn-command.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
@@ -12,10 +13,41 @@ export async function httpStatus(url: string, signal: AbortSignal): Promise<numb
   return response.status
 }
 
+/** `prefix` has the words to put before each command. */
+export function createHostCommands(
+  kubeconfig: string,
+  prefix: () => readonly string[],
+): Required<Pick<FaultTarget, 'command' | 'checkCommands'>> {
+  const env = { ...withoutOtherClusters(process.env), KUBECONFIG: kubeconfig }
+  function createGuard(warnings: string[]): CommandGuard {
+    const warn = (message: string): void => {
+      warnings.push(message)
+      warnOfOtherCluster(message)
+    }
+    return new CommandGuard({ env, code: 'InvalidPlan', warn })
+  }
+  let guard = createGuard([])
+  return {
+    async checkCommands(commands) {
+      const warnings: string[] = []
+      // A launcher's settings can change between two plans.
+      const own = createGuard(warnings)
+      for (const command of commands) await own.check(command)
+      guard = own
+      return warnings
+    },
+    async command(command, options) {
+      const guarded = await guard.check(command)
+      return options.signal.aborted ? killedCode : runCommand([...prefix(), ...guarded(kubeconfig)], options, env)
+    },
+  }
+}
+
+const killedCode = 128
 /** A process that the program left in the background can keep its output open. */
 const drainMs = 200
 
-/** Implements FaultTarget.command. The program gets its own process group, so that the signal also ends its children. */
+/** The program gets its own process group, so that the signal also ends its children. */
 export function runCommand(
   [program = '', ...args]: readonly string[],
   { signal, onOutput, closeStdin }: ProgramOptions,
@@ -35,6 +67,7 @@ export function runCommand(
     const streams = [child.stdout, child.stderr] as (Socket | undefined)[]
     for (const name of ['stdout', 'stderr'] as const) child[name]?.setEncoding('utf8').on('data', (text: string) => onOutput(text, name))
     child.stdin?.on('error', () => {})
+    if (closeStdin?.aborted) child.stdin?.end()
     closeStdin?.addEventListener('abort', () => child.stdin?.end(), { once: true })
     child.once('error', (error) =>
       reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${spawnProblem(program, error)}`)),
@@ -46,7 +79,7 @@ export function runCommand(
       const finish = (): void => {
         clearTimeout(timer)
         for (const stream of streams) if (!stream?.destroyed) stream?.unref()
-        resolve(code ?? 128)
+        resolve(code ?? killedCode)
       }
       // After the timer, the event loop reads what is already in the pipes.
       const timer = setTimeout(() => setImmediate(finish), drainMs)

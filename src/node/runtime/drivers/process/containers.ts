@@ -16,6 +16,7 @@ import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
 import { applyOwnership } from '../volume-files.js'
 import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startPause, startProcess } from './container-process.js'
+import { emptyKubeFolder, refuseLaunchers } from './host-clients.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
 import { builtInCommand, builtInFile, programFile } from './programs.js'
@@ -151,6 +152,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     mkdirSync(entry.directory, { recursive: true })
     const argv = this.commandOf(entry)
     const env = this.environmentOf(entry)
+    await refuseLaunchers(config.image, argv, this.makeHome(entry), level.name === 'ns' ? '/' : entry.directory)
     const messageFile = createMessageFile(entry)
     const group = (entry.sandbox.group ?? this.options.groups)?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
@@ -253,6 +255,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
         ...[process.execPath, join(process.execPath, '../../lib')]
           .filter((path) => /^\/(tmp|run)\//.test(path) && existsSync(path))
           .map((path) => ({ hostPath: path, containerPath: path, readOnly: true })),
+        ...file(this.options.level.root === 'overlay' ? emptyKubeFolder(directory) : undefined, join(homeDirectory() ?? '/', '.kube')),
         ...file(messageFile, config.terminationMessagePath),
         ...(entry.group?.mounts ?? []),
         ...config.mounts,

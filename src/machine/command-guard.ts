@@ -1,0 +1,117 @@
+/**
+ * Keeps a user's command that is meant for Troupe away from their own cluster. A command that is kubectl or helm runs only after a trial.
+ * What any other command will do cannot be proved, so it gets a warning if the kubectl or helm that it would find fails that trial.
+ */
+import { CodedError } from '../base/errors.js'
+import { type Client, type ClientName, clientNameOf, strays, tryClient } from './client-trial.js'
+
+/** The words to run for a given kubeconfig. */
+export type GuardedCommand = (kubeconfig: string) => readonly string[]
+
+export interface GuardOptions {
+  /** The commands' environment. */
+  readonly env: NodeJS.ProcessEnv
+  /** The code of a refusal. */
+  readonly code: string
+  warn(message: string): void
+}
+
+/** The flags besides --kubeconfig that choose a cluster or its credentials. An empty value clears what a launcher has set. */
+const overrides: Readonly<Record<ClientName, readonly string[]>> = {
+  kubectl: ['--context', '--cluster', '--server', '--user', '--token', '--certificate-authority'],
+  helm: ['--kube-context', '--kube-apiserver', '--kube-token', '--kube-ca-file'],
+}
+
+/** These always get --kubeconfig, because a launcher may treat them unlike a read. A plugin might not accept that flag. */
+const writingCommands: Readonly<Record<ClientName, readonly string[]>> = {
+  kubectl: [
+    ...['annotate', 'apply', 'autoscale', 'certificate', 'cordon', 'cp', 'create', 'debug', 'delete', 'drain', 'edit', 'exec', 'expose'],
+    ...['label', 'patch', 'replace', 'rollout', 'run', 'scale', 'set', 'taint', 'uncordon'],
+  ],
+  helm: ['install', 'upgrade', 'uninstall', 'delete', 'rollback', 'test'],
+}
+
+export const launcherAdvice = (name: string): string =>
+  `It may be a launcher that chooses a cluster itself, such as a mise shim or MicroK8s's. Put the folder of the real ${name} first on the PATH`
+
+/** Without the variables that client libraries and Helm prefer to KUBECONFIG, and that so lead to the user's cluster or releases. */
+export function withoutOtherClusters(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const names = [
+    ...['KUBERNETES_SERVICE_HOST', 'KUBERNETES_SERVICE_PORT', 'KUBERNETES_MASTER', 'HELM_KUBECONTEXT'],
+    ...(env['HELM_KUBEAPISERVER'] ? ['HELM_KUBEAPISERVER', 'HELM_KUBETOKEN', 'HELM_KUBECAFILE', 'HELM_KUBETLS_SERVER_NAME'] : []),
+    ...(env['HELM_DRIVER'] === 'sql' ? ['HELM_DRIVER'] : []),
+  ]
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)))
+}
+
+const emitted = new Set<string>()
+
+/** A process warning, once for each message. It appears at once, while a result's warnings come after the command has run. */
+export function warnOfOtherCluster(message: string): void {
+  if (!emitted.has(message)) process.emitWarning(message, 'TroupeWarning', 'TROUPE_OTHER_CLUSTER')
+  emitted.add(message)
+}
+
+/** Tries each program once. */
+export class CommandGuard {
+  readonly #options: GuardOptions
+  /** Whether each program needs all the flags that name a cluster. */
+  readonly #needsOverrides = new Map<string, Promise<boolean>>()
+  #pathCheck: Promise<void> | undefined
+
+  constructor(options: GuardOptions) {
+    this.#options = options
+  }
+
+  /** Rejects if the command is a kubectl or helm that does not reach Troupe, even by flags. */
+  async check(command: readonly string[]): Promise<GuardedCommand> {
+    const [program = '', verb = ''] = command
+    const name = clientNameOf(program)
+    if (!name) {
+      await (this.#pathCheck ??= this.#checkPath())
+      return () => command
+    }
+    const proof = this.#needsOverrides.get(program) ?? this.#prove({ name, program, env: this.#options.env })
+    this.#needsOverrides.set(program, proof)
+    if (await proof) return (kubeconfig) => withFlags(command, allFlags(name, kubeconfig))
+    return (kubeconfig) => withFlags(command, writingCommands[name].includes(verb) ? [`--kubeconfig=${kubeconfig}`] : [])
+  }
+
+  async #prove(client: Client): Promise<boolean> {
+    const plain = await tryClient(client)
+    // The caller reports a program that cannot be started.
+    if (plain.hasArrived || !plain.hasStarted) return false
+    const { hasArrived, failure, output } = await tryClient(client, (kubeconfig) => allFlags(client.name, kubeconfig))
+    if (hasArrived) return true
+    const printed = failure || output.trim().split('\n')[0]
+    const lines = [
+      `Cannot run "${client.program}": a trial read did not reach Troupe, even with --kubeconfig, so the command could change another cluster.`,
+      `${launcherAdvice(client.name)}.`,
+      ...(printed ? [`The trial ended with: ${printed}`] : []),
+    ]
+    throw new CodedError(this.#options.code, lines.join('\n'))
+  }
+
+  async #checkPath(): Promise<void> {
+    const { env, warn } = this.#options
+    const names = ['kubectl', 'helm'] as const
+    const found = await Promise.all(names.map((name) => strays({ name, program: name, env })))
+    for (const name of names.filter((_, i) => found[i]))
+      warn(
+        `The ${name} on the PATH did not follow KUBECONFIG in a trial, so a command that runs it can change your own cluster. ${launcherAdvice(name)}.`,
+      )
+  }
+}
+
+const allFlags = (name: ClientName, kubeconfig: string): string[] => [
+  `--kubeconfig=${kubeconfig}`,
+  ...overrides[name].map((flag) => `${flag}=`),
+]
+
+/** Adds the flags after the command's own, but leaves out each one that the command sets itself. */
+function withFlags(command: readonly string[], flags: readonly string[]): string[] {
+  const end = command.includes('--') ? command.indexOf('--') : command.length
+  const own = command.slice(0, end)
+  const given = own.map((word) => (/^-s(=|http|$)/.test(word) ? '--server' : word.split('=')[0]))
+  return [...own, ...flags.filter((flag) => !given.includes(flag.split('=')[0])), ...command.slice(end)]
+}

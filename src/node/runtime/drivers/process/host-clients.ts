@@ -1,0 +1,30 @@
+/** Keeps the host's kubectl and helm away from the user's own cluster when a pod runs them. */
+import { existsSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { clientNameOf, strays } from '../../../../machine/client-trial.js'
+import { launcherAdvice } from '../../../../machine/command-guard.js'
+import { homeDirectory } from '../../../../machine/host-tools.js'
+import { findImage } from '../../images.js'
+import { findProgram, hostPath } from './level.js'
+
+/** Throws if the container would run a launcher. It is taken to run its image's program, and what starts a command in its arguments. */
+export async function refuseLaunchers(image: string, argv: readonly string[], home: string, cwd: string): Promise<void> {
+  const starts = argv.flatMap((text, i) => (i === 0 ? text : (text.match(/(?<=(^|[;&|(`\n])\s*)(kubectl|helm)(?=\s)/g) ?? [])))
+  for (const program of new Set([...starts, ...(findImage(image)?.programs ?? [])])) {
+    const name = clientNameOf(program)
+    if (!name || (program !== name && program !== findProgram(name))) continue
+    // The trial runs outside the container, so it gets none of the pod's variables, and no program that the pod chose.
+    if (await strays({ name, program: name, env: { PATH: hostPath(), HOME: home }, cwd }))
+      throw new Error(
+        `the host's ${name} did not follow KUBECONFIG in a trial, so it could change your own cluster. ${launcherAdvice(name)}`,
+      )
+  }
+}
+
+/** A folder to mount over ~/.kube, whose configuration kubectl would prefer to the pod's service account. Undefined if there is none. */
+export function emptyKubeFolder(directory: string): string | undefined {
+  if (!existsSync(join(homeDirectory() ?? '/', '.kube'))) return undefined
+  const folder = join(directory, 'kube')
+  mkdirSync(folder, { recursive: true })
+  return folder
+}
