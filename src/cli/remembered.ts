@@ -6,7 +6,7 @@ import { CodedError } from '../base/errors.js'
 import { isRecord } from '../base/records.js'
 import { clusterOptions } from '../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../cluster/config/config-file.js'
-import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
+import { withAbsolutePaths, withRelocatedPaths } from '../cluster/config/drivers/absolute-paths.js'
 import { nodeNamesOf } from '../cluster/config/node-names.js'
 import { withDefaults } from '../cluster/config/option-table.js'
 import { withTopLevelPublish } from '../cluster/config/published-ports.js'
@@ -48,9 +48,10 @@ async function readMemory(dataDir: string): Promise<Memory> {
   if (contentOf(dataDir) !== 'cluster') return { options: {} }
   const path = fileIn(dataDir)
   if (!existsSync(path)) return { options: await (await import('./inferred-options.js')).inferOptions(dataDir) }
-  const memory = readRecord<Memory>(path)
-  if (!memory || !isRecord(memory.options))
+  const stored = readRecord<Memory>(path)
+  if (!stored || !isRecord(stored.options))
     throw new CodedError('FileUnusable', `Cannot read the remembered options in "${path}". Give them again, with --forget all`)
+  const memory = { ...stored, options: await withRelocatedPaths(stored.options, dataDir) }
   // The library may have run the directory since, with more nodes.
   const { nodes, nodeNames } = withDefaults(clusterOptions, memory.options)
   const names = nodeNamesOf(nodes, nodeNames)

@@ -10,6 +10,8 @@ import { basename, dirname, join } from 'node:path'
 import { areCopies, isDataDirectory, readLocation } from './data-location.js'
 
 export const volumesOf = (directory: string): string => `${directory}/volumes`
+/** Where the cloud add-on keeps its disks. */
+export const cloudDisksOf = (directory: string): string => join(directory, 'addons', 'cloud', 'disks')
 const markOf = (directory: string, name: string): string => join(directory, 'used-volumes', name)
 
 /** Returns the folder of the volume whose PersistentVolume has the path `stored`. The folder need not exist. */

@@ -13,8 +13,8 @@ import { lastingPart, unpack } from './unpack.js'
 await enterOwnNetwork({ tools: ['nft', 'crun', 'busybox'] })
 t.setTimeout(290_000)
 
-// A PersistentVolume has an absolute path, so the files go where they were written. Only this test sees the mount.
-const dir = '/var/cache/troupe'
+// The files were written in /var/cache/troupe, so this is a directory that was moved before the upgrade. Only this test sees the mount.
+const dir = '/var/cache/moved'
 execFileSync('mount', ['-t', 'tmpfs', 'none', '/var/cache'])
 mkdirSync(dir)
 const { json } = unpack('3b4467b-oci', { dir })

@@ -1,6 +1,6 @@
 /** Run by power-loss.test.ts, as root in its own network and mount namespaces. Loop devices do not work in a user namespace. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import t from 'tap'
 import { openImageStore } from '../../src/index.js'
 import { findTool } from '../../src/machine/host-tools.js'
@@ -9,10 +9,11 @@ import { startCluster } from '../support/cluster.js'
 import { buildImage } from '../support/image-builder.js'
 import { baseLayer } from '../support/image-recipes.js'
 import { importImage } from '../support/image-store.js'
+import { eventOf, volumesIn } from '../support/moved-data.js'
 import { lastingPart, unpack } from './unpack.js'
 
-// A PersistentVolume has an absolute path, so the files go where they were written. Only this test sees the mount.
-const dir = '/var/cache/troupe'
+// The files were written in /var/cache/troupe, so this is a directory that was moved before the upgrade. Only this test sees the mount.
+const dir = '/var/cache/moved'
 execFileSync(findTool('mount'), ['-t', 'tmpfs', 'none', '/var/cache'])
 mkdirSync(dir)
 const { json } = unpack('86567b78-power-loss', { dir })
@@ -36,4 +37,9 @@ t.test('the pods read their volumes', { timeout: 380_000 }, async (t) => {
   const { id } = await cluster.chaos.inject({ type: 'power-loss', nodes: 'node-1' })
   t.equal(await cluster.chaos.heal(id), 1)
   t.equal(await outputOf(cluster, 'stopped', 'cat /data/name'), 'stopped\nsynced', 'a new write survives another power loss')
+
+  await cluster.stop()
+  for (const volume of volumesIn(`${dir}/data`)) rmSync(`${volume}/disk.img`)
+  const again = await startCluster(t, { dataDir: `${dir}/data`, runtime: 'oci', nodes: 2, replicas: 1 })
+  t.match(await eventOf(again, 'cut', 'FailedMount', 'disk.img'), 'does not exist', 'a disk that has gone is not made again')
 })

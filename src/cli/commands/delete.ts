@@ -7,6 +7,7 @@ import { shellOf } from '../../base/shell.js'
 import { peekState } from '../../cluster/drivers/data-dir.js'
 import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.js'
 import { removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
+import { originalOf } from '../container/copies.js'
 import { containerOf, removeFromEngine } from '../container/record.js'
 import { exitCodes } from '../exit-codes.js'
 import { dataDirOf, type KnownCluster, knownClusters, realPathOf, removeFromIndex } from '../known-clusters.js'
@@ -39,10 +40,11 @@ export async function deleteCluster(options: DeleteOptions): Promise<number> {
     const paths = [dataDir, resolve(options.dataDir ?? registration?.dataDir ?? dataDirOf(name))].filter(
       (path) => realPathOf(path) === dataDir,
     )
+    const known = (await knownClusters()).map((one) => one.dataDir)
     const kept = await deleteDataDir(dataDir, async () => {
       await removeVolume(dataDir)
       for (const path of paths) await removeCompanions(path)
-      problems.push(...(await removeMerged(dataDir, kubeconfigs)))
+      problems.push(...(await removeMerged(dataDir, kubeconfigs, known)))
     })
     if (kept.length > 0)
       report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)
@@ -80,6 +82,8 @@ async function findByDirectory(path: string): Promise<KnownCluster | undefined> 
 /** The data of a cluster that was started with --in. If the engine cannot be reached, nothing is deleted. */
 async function removeVolume(dataDir: string): Promise<void> {
   const container = containerOf(dataDir)
+  const original = originalOf(dataDir)
+  if (original) return report(`Kept the volume "${container?.name}", because the cluster in "${original}" uses it`)
   if (container && !(await removeFromEngine(container)))
     report(`Warning: ${container.engine} has no volume "${container.name}". If another context or machine has it, remove it there`)
 }

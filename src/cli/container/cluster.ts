@@ -18,6 +18,7 @@ import { exitCodes } from '../exit-codes.js'
 import { commandSocket } from '../registry.js'
 import { send } from '../socket/client.js'
 import type { Routes } from '../socket/handler.js'
+import { originalOf } from './copies.js'
 import { removeContainer, runEngine, volumesOf } from './engine.js'
 import { shareFolders } from './folders.js'
 import { serveHost } from './host-services.js'
@@ -162,6 +163,12 @@ async function openVolume(
   { engine, name }: ContainerRecord,
   signal: AbortSignal | undefined,
 ): Promise<ContainerRecord> {
+  const original = originalOf(dataDir.path)
+  if (original)
+    throw new CodedError(
+      'DataDirUnusable',
+      `Cannot start cluster "${name}": its directory is a copy of "${original}", whose data is in a ${engine} volume and was not copied. Start the original, or restore a snapshot of it`,
+    )
   const volumes = await volumesOf(engine, signal)
   const state = await dataDir.readState()
   const known = containerOf(dataDir.path)
@@ -176,7 +183,7 @@ async function openVolume(
     )
   // After a kill of the host's process, the last container may still be stopping.
   if (known) await removeContainer(engine, known.name)
-  await dataDir.writeState({ ...state, runtime: 'oci', container: record })
+  await dataDir.writeState({ ...state, runtime: 'oci', container: record, directory: dataDir.path })
   if (!hasStarted) run.defer(() => run.hasFailed && removeFromEngine(record))
   if (!volumes.includes(record.name)) await runEngine(engine, ['volume', 'create', '--label', `dev.troupe.cluster=${name}`, record.name])
   return record

@@ -10,7 +10,7 @@ const pathBytesMax = 8192
 /** The JSON strings that are absolute paths, except URLs of the API and keys of the store. */
 const pathPattern = /"(\/(?!(?:registry|apis?)\/)(?:[^"\\\n]|\\["\\]){1,4096})"/g
 
-const isVolumePath = (path: string): boolean => /^pvc-[-0-9a-f]{36}$/.test(basename(path))
+export const isVolumePath = (path: string): boolean => /^pvc-[-0-9a-f]{36}$/.test(basename(path))
 const distinct = (paths: readonly string[]): string[] => [...new Set(paths)]
 
 /** Undefined if the directory is missing, or belongs to one of a container's users. */

@@ -3,16 +3,15 @@
 import { resolve } from 'node:path'
 import type { ComponentOption } from '../../../flags/catalog.js'
 import type { Component } from '../../../flags/flag.js'
+import { relocate } from '../../../machine/data-location.js'
+import { formerPathsOf } from '../../drivers/relocation.js'
 import { clusterOptions } from '../cluster-options.js'
 import type { ConfigFile } from '../config-file.js'
 import { withHostPath } from '../node-mounts.js'
 import { entriesOf, type Option, valueAt, withValue } from '../option-table.js'
 
-/** Makes the paths in one string absolute. */
+/** Changes the paths in one string. */
 type Resolver = (text: string) => string
-
-/** An empty path means "none", and must not become the working directory. */
-const resolvePath: Resolver = (path) => (path === '' ? path : resolve(path))
 
 /** For 'PATH,PATH'. */
 function mapPathList(list: string, change: Resolver): string {
@@ -41,29 +40,38 @@ function resolveStrings(value: unknown, resolver: Resolver): unknown {
 }
 
 /** An add-on's option is a path if its name ends in 'File'. */
-function resolveOptionsOfAddon(options: unknown): unknown {
+function resolveOptionsOfAddon(options: unknown, resolvePath: Resolver): unknown {
   return mapValues(options, (value, name) => (name.endsWith('File') ? resolveStrings(value, resolvePath) : value))
 }
 
-async function resolveComponentFlags(flags: unknown, component: ComponentOption): Promise<unknown> {
+async function resolveComponentFlags(flags: unknown, component: ComponentOption, resolvePath: Resolver): Promise<unknown> {
   const { flagCatalog } = await import('../../../flags/catalog.js')
   return mapValues(flags, (value, flag) => resolveStrings(value, (text) => mapFlagPaths(flagCatalog[component], flag, text, resolvePath)))
 }
 
-async function resolveOption(value: unknown, name: string, { format, isPath }: Option): Promise<unknown> {
+async function resolveOption(value: unknown, name: string, { format, isPath }: Option, resolvePath: Resolver): Promise<unknown> {
   if (isPath || format === 'absolutePath') return resolveStrings(value, resolvePath)
   if (format === 'nodeMounts') return resolveStrings(value, (mount) => withHostPath(mount, resolvePath))
-  if (format === 'addonOptions') return mapValues(value, resolveOptionsOfAddon)
-  if (format === 'componentFlags') return resolveComponentFlags(value, name as ComponentOption)
+  if (format === 'addonOptions') return mapValues(value, (options) => resolveOptionsOfAddon(options, resolvePath))
+  if (format === 'componentFlags') return resolveComponentFlags(value, name as ComponentOption, resolvePath)
   return value
 }
 
-/** A copy of the options whose paths are resolved against the working directory. */
-export async function withAbsolutePaths(given: ConfigFile): Promise<ConfigFile> {
+/** A copy of the options whose paths are resolved against the working directory. An empty path means "none", and stays. */
+export const withAbsolutePaths = (given: ConfigFile): Promise<ConfigFile> =>
+  withPaths(given, (path) => (path === '' ? path : resolve(path)))
+
+/** For the options that a data directory remembers. The paths that were inside it follow it to where it is now. */
+export async function withRelocatedPaths(given: ConfigFile, dataDir: string): Promise<ConfigFile> {
+  const formerPaths = await formerPathsOf(resolve(dataDir))
+  return withPaths(given, (path) => relocate(path, resolve(dataDir), formerPaths))
+}
+
+async function withPaths(given: ConfigFile, resolvePath: Resolver): Promise<ConfigFile> {
   let options: unknown = given
   for (const { path, option } of entriesOf(clusterOptions)) {
     const value = valueAt(options, path)
-    if (value !== undefined) options = withValue(options, path, await resolveOption(value, path.join('.'), option))
+    if (value !== undefined) options = withValue(options, path, await resolveOption(value, path.join('.'), option, resolvePath))
   }
   return options as ConfigFile
 }

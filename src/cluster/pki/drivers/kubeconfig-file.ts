@@ -77,14 +77,18 @@ export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void>
   })
 }
 
-/** Removes the entries of `kubeconfig`, unless another cluster of the same name has replaced them. Throws 'FileUnusable'. */
-export async function removeFromKubeconfig(path: string, kubeconfig: string): Promise<void> {
+/**
+ * Removes the entries of `kubeconfig`, unless another cluster of the same name has replaced them. A copy of a cluster has the same CA, so
+ * the entries also stay if they lead to the server of one of the kubeconfigs in `copies`. Throws 'FileUnusable'.
+ */
+export async function removeFromKubeconfig(path: string, kubeconfig: string, copies: readonly string[] = []): Promise<void> {
   const own = JSON.parse(kubeconfig) as Fields
   const name = String(own['current-context'])
   await usable(path, async () => {
     if (!existsSync(path) || (await regularTargetOf(path)) === undefined) return
     await update(path, (config) => {
-      if (!holds(config, own)) return config
+      const serverOf = (one: Fields) => bodyOf(named(one, 'cluster', name)[0], 'cluster')['server']
+      if (!holds(config, own) || copies.some((copy) => serverOf(JSON.parse(copy)) === serverOf(config))) return config
       const isOwn = (entry: Fields, kind: Kind) => entry['name'] === name && isTroupes(entry, kind)
       const lists = kinds.map((kind) => [`${kind}s`, entriesOf(config, kind).filter((entry) => !isOwn(entry, kind))])
       const rest: Fields = { ...config, ...Object.fromEntries(lists) }

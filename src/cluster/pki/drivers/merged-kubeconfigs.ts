@@ -3,6 +3,7 @@ import { appendFile, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { messageOf } from '../../../base/errors.js'
+import { areCopies, readLocation } from '../../../machine/data-location.js'
 import { mergeKubeconfig, removeFromKubeconfig } from './kubeconfig-file.js'
 
 interface Merge {
@@ -43,12 +44,19 @@ export async function mergeAndRecord(dataDir: string, path: string, kubeconfig: 
   await recordMerge(dataDir, path, kubeconfig)
 }
 
-/** Removes the cluster's entries from the recorded files and from `others`. Resolves with a message for each file that it cannot change. */
-export async function removeMerged(dataDir: string, others: readonly string[]): Promise<string[]> {
-  const own = await readFile(join(dataDir, 'kubeconfig'), 'utf8').catch(() => undefined)
+const kubeconfigOf = (dataDir: string): Promise<string | undefined> => readFile(join(dataDir, 'kubeconfig'), 'utf8').catch(() => undefined)
+
+/**
+ * Removes the cluster's entries from the recorded files and from `others`. The entries of its original, and of a copy among the data
+ * directories in `known`, stay. Resolves with a message for each file that it cannot change.
+ */
+export async function removeMerged(dataDir: string, others: readonly string[], known: readonly string[]): Promise<string[]> {
+  const own = await kubeconfigOf(dataDir)
+  const related = [...(readLocation(dataDir)?.paths ?? []), ...known].filter((path) => areCopies(path, dataDir))
+  const copies = (await Promise.all(related.map(kubeconfigOf))).flatMap((text) => text || [])
   const problems = new Set<string>()
   for (const { path, entries } of [...(await mergesOf(dataDir)), ...(own ? others.map((other) => mergeOf(other, own)) : [])])
-    await removeFromKubeconfig(path, JSON.stringify(entries)).catch((error: unknown) =>
+    await removeFromKubeconfig(path, JSON.stringify(entries), copies).catch((error: unknown) =>
       problems.add(`${messageOf(error)}. Its entries named "${entries['current-context']}" stay`),
     )
   return [...problems]

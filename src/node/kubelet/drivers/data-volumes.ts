@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { readLocation, relocate } from '../../../machine/data-location.js'
-import { locateVolume, markUsed, wasUsed } from '../../../machine/volume-folders.js'
+import { cloudDisksOf, locateVolume, markUsed, wasUsed } from '../../../machine/volume-folders.js'
 import { imageName } from '../../runtime/drivers/disk-images.js'
 import type { KubeletConfig } from '../config.js'
 import type { DataVolumes } from '../volumes.js'
@@ -27,7 +27,7 @@ export function createDataVolumes({ directory, dataDirectory }: KubeletConfig): 
     },
     markUsed: (path) => markUsed(marks, basename(path)),
     // Until the cloud add-on has renewed an attachment, its link leads to the disk in the former directory.
-    cloudDisk: (path) => (home && !path.startsWith(`${home}/addons/`) ? join(home, 'addons', 'cloud', 'disks', basename(path)) : path),
+    cloudDisk: (path) => (home && !path.startsWith(`${home}/addons/`) ? join(cloudDisksOf(home), basename(path)) : path),
     userPath(stored) {
       const path = home ? relocate(stored, home, location.paths) : stored
       if (existsSync(stored) && !existsSync(path))

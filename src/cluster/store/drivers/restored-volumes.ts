@@ -1,0 +1,85 @@
+/**
+ * Gives a restored cluster its own copy of the volumes. A snapshot has no files, so they come from the data directory that it was saved
+ * from, as they are now. A volume that cannot be copied is marked as used, so that its pods wait instead of getting an empty one.
+ */
+import { existsSync, readdirSync, realpathSync } from 'node:fs'
+import { join } from 'node:path'
+import type { PersistentVolume } from '../../../api/types/core-v1.js'
+import { provisionedPath } from '../../../api/volumes/provisioned.js'
+import { messageOf } from '../../../base/errors.js'
+import { copyTree } from '../../../machine/copy-tree.js'
+import { type DataLocation, isDataDirectory, isSameDirectory, readLocation } from '../../../machine/data-location.js'
+import { cloudDisksOf, locateVolume, markUsed, volumesOf } from '../../../machine/volume-folders.js'
+import type { DataDir } from '../../drivers/data-dir.js'
+import { isLocked } from '../../drivers/directory-lock.js'
+import { isVolumePath, parentsOf, pathsIn, writeLocation } from '../../drivers/relocation.js'
+import { locationKey } from './published-location.js'
+
+/** Returns the snapshot's items whose keys have this prefix. */
+type Items = (prefix: string) => readonly { readonly key: string; readonly value: Uint8Array }[]
+
+const volumeKeys = '/registry/persistentvolumes/'
+
+/** Undefined for an encrypted value. */
+function parse<T>(value: Uint8Array | undefined): T | undefined {
+  try {
+    return JSON.parse(new TextDecoder().decode(value)) as T
+  } catch {
+    return undefined
+  }
+}
+
+/** A snapshot of a temporary cluster, or of a release up to 0.4.0, names its directory only in the paths of its volumes. */
+function originOf(items: Items): Partial<Pick<DataLocation, 'directory' | 'paths'>> {
+  const published = parse<DataLocation>(items(locationKey)[0]?.value)
+  if (published) return published
+  const objects = [volumeKeys, '/registry/volumeattachments/', '/registry/pods/'].flatMap((prefix) => items(prefix))
+  const stored = objects.flatMap(({ value }) => pathsIn(Buffer.from(value).toString('latin1')))
+  const directory = [...new Set(stored.flatMap(parentsOf))].find(isDataDirectory)
+  return directory ? { directory, paths: [directory] } : {}
+}
+
+function isEmpty(path: string): boolean {
+  try {
+    return readdirSync(path).length === 0
+  } catch {
+    return false
+  }
+}
+
+/** `report` gets a line for the user. Repeating an interrupted call copies the rest. */
+export async function restoreVolumes(dataDir: DataDir, items: Items, report: (line: string) => void): Promise<void> {
+  const { path: target } = dataDir
+  const { directory: origin, paths = [] } = originOf(items)
+  const earlier = readLocation(target)
+  await writeLocation(dataDir, { ...earlier, directory: realpathSync(target), paths: [...new Set([...(earlier?.paths ?? []), ...paths])] })
+  const source = origin && isDataDirectory(origin) && !isSameDirectory(origin, target) ? origin : undefined
+  const hasFiles = !Buffer.from(items('/registry/minions/')[0]?.value ?? []).includes('troupe-sim:')
+  let copied = 0
+  const copy = async (from: string, to: string): Promise<void> => {
+    if (!existsSync(from) || existsSync(to)) return
+    await copyTree(from, to).then(
+      () => copied++,
+      (error: unknown) => report(`Warning: cannot copy "${from}" to "${to}": ${messageOf(error)}`),
+    )
+  }
+  for (const { key, value } of items(volumeKeys)) {
+    const name = key.slice(volumeKeys.length)
+    if (!isVolumePath(name) || name.includes('/')) continue
+    if (source) await copy(join(cloudDisksOf(source), name), join(cloudDisksOf(target), name))
+    const volume = parse<PersistentVolume>(value)
+    const inside = join(volumesOf(target), name)
+    const stored = volume ? provisionedPath(volume) : inside
+    if (!stored) continue
+    if (source) await copy(locateVolume(source, stored), inside)
+    const path = locateVolume(target, stored)
+    // An empty folder may be that of a volume which no pod has mounted yet.
+    if (!isEmpty(path)) await markUsed(target, name)
+    // A volume with a node affinity can be on another machine.
+    if (hasFiles && volume && !volume.spec?.nodeAffinity && !existsSync(path))
+      report(`Warning: volume "${name}" has no files here. Its pods wait until you put them in "${path}"`)
+  }
+  if (!source || copied === 0) return
+  report(`Copied the present files of ${copied === 1 ? '1 volume' : `${copied} volumes`} from "${source}"`)
+  if (await isLocked(source)) report('Warning: that cluster is running, so a file that a pod was writing may be incomplete')
+}
