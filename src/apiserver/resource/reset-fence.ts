@@ -11,14 +11,14 @@ export function withResetFence(store: StoreClient): StoreClient {
   let fencedAt = 0
   return {
     ...store,
-    async txn({ compare, success, failure }, options) {
+    async txn(params, options) {
       for (;;) {
         const known = fencedAt
         const result = await store.txn(
           {
-            compare: [...compare, { key: resetFenceKey, target: 'modRevision', is: '=', value: known }],
-            success,
-            failure: [...failure, { type: 'range', key: resetFenceKey }],
+            ...params,
+            compare: [...params.compare, { key: resetFenceKey, target: 'modRevision', is: '=', value: known }],
+            failure: [...params.failure, { type: 'range', key: resetFenceKey }],
           },
           options,
         )
