@@ -81,11 +81,26 @@ type NotInferred<T> = [T][T extends unknown ? 0 : never]
  */
 export type ObjectOf<Ref, Given = never> = [Given] extends [never]
   ? Ref extends `${infer Name}/${string}`
-    ? Named<Name>
+    ? Named<Name> | InferenceOnly<Given, Name, FromVariable<Given>>
     : Ref extends string
       ? Named<Ref>
       : Editable<DeclaredOf<Ref>>
   : NotInferred<Given>
+
+/**
+ * Lets a variable that holds a typed result take another result: `let site = await get(website); site = await get('website/home')`.
+ * The first result's type names itself in the field '~result', which no object has. TypeScript infers the second call's type argument
+ * from that field.
+ */
+type FromVariable<Given> = { '~result'?: [Given] }
+/** A place from which `Given` is inferred. It adds nothing to a union, because it becomes `never` once `Argument` is known. */
+type InferenceOnly<Given, Argument, Shape> = Given extends unknown ? (Argument extends unknown ? never : Shape) : never
+interface EditableResult<T> {
+  readonly '~result'?: [Editable<T>] | object
+}
+interface AppliedResult<Objects extends readonly unknown[]> {
+  readonly '~result'?: [Applied<Objects>] | object
+}
 
 /** An object whose type does not promise an apiVersion, kind and name, such as a model of client-node. They are checked at run time. */
 export type ObjectModel = object & {
@@ -133,8 +148,13 @@ export type ResponseOf<Ref, Given, Subresource> = ObjectOf<
 
 /** The results of apply(). Declared types are kept unless the source has text, a file or a List, which can hold any number of objects. */
 export type Applied<Source, Given = never> = [Given] extends [never]
-  ? NotInferred<EachOf<Source extends readonly unknown[] ? Source : Source[]>> & Unstructured[]
-  : NotInferred<Given>[]
+  ?
+      | (NotInferred<EachOf<Source extends readonly unknown[] ? Source : Source[]>> & Unstructured[])
+      | InferenceOnly<Given, Source, FromVariable<Given> | FromVariable<Given>[]>
+  : NotInferred<Given>[] & NotInferred<EarlierResults<Given>>
+
+/** `Given` includes an array only if it was inferred from a variable that holds an earlier result of apply(). See FromVariable. */
+type EarlierResults<Given, Earlier = Extract<Given, unknown[]>> = [Earlier] extends [never] ? unknown : Earlier
 
 type EachOf<Objects extends readonly unknown[]> =
   true extends MayBeSeveral<Objects[number]>
@@ -143,7 +163,7 @@ type EachOf<Objects extends readonly unknown[]> =
         -readonly [Index in keyof Objects & `${number}` as Unstructured extends ObjectOf<Objects[Index]> ? never : Index]: ObjectOf<
           Objects[Index]
         >
-      }
+      } & AppliedResult<Objects>
 
 type MayBeSeveral<Source> = Source extends { readonly items: unknown } ? true : 'metadata' extends keyof Source ? false : true
 
@@ -154,7 +174,8 @@ type Editable<T> =
         Loose<Omit<T, keyof ApiObject | 'spec' | 'status'>> &
         Identity<T> &
         SpecAndStatus<Loose<Part<T, 'spec'>>, Loose<Part<T, 'status'>>> &
-        Declares<T>
+        Declares<T> &
+        EditableResult<T>
     : Unstructured
 
 /** As JSON, with `any` for times and for optional and undeclared fields. */
@@ -163,7 +184,7 @@ type Loose<T> = undefined extends T
   : T extends Date | null
     ? Unstructured[string]
     : T extends readonly (infer Item)[]
-      ? Loose<Item>[]
+      ? Loose<Item>[] & { push(...items: Unstructured[string][]): number; unshift(...items: Unstructured[string][]): number }
       : T extends object
         ? { -readonly [K in keyof T as ApiName<K>]: Loose<T[K]> } & (string extends keyof T ? unknown : OtherFields)
         : T

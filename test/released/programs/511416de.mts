@@ -198,3 +198,23 @@ const double: Context = { ...values, running: () => [], monitor: () => ({ cancel
 use<Context>({ ...double, faults: { of: () => [], onChange: () => ({ cancel() {} }), hit() {} } })
 use((own: sim.OwnScenario, real: sim.ScenarioContext) => own.run?.({ ...real, context: double }))
 use((behaviour: Parameters<sim.ScenarioContext['join']>[1]) => behaviour.init(double, undefined, undefined))
+
+// A variable that holds the result for a typed object takes any other result.
+let reused = await client.get(site)
+reused = await client.get('site/home')
+reused = await client.patch('configmap/a', {})
+reused = await client.patch(siteList, {})
+reused = await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
+reused = await cluster.waitFor('deployment/web', 'Available')
+reused = await cluster.waitFor('site/home', (one) => one.status.undeclared === 1)
+;[reused] = await cluster.apply('site.yaml')
+let maybe: typeof reused | undefined
+maybe = await client.get('site/home')
+let several = [reused, maybe]
+several = await client.list('sites')
+let typedItems = await cluster.apply([site, site])
+typedItems = await cluster.apply('more.yaml')
+let typedItem = await cluster.apply(site)
+typedItem = await cluster.apply('more.yaml')
+use([several, typedItems, typedItem])
+reused.spec.routes.push({ weight: 1 })
