@@ -44,7 +44,7 @@ t.test('publint and Are the Types Wrong accept the tarball', { timeout: 1_200_00
   t.match(await lint('attw', tarball(), '--ignore-rules', 'cjs-resolves-to-esm', '--entrypoints', ...esmOnly), 'No problems found')
 })
 
-const skip = !otherNode && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/node24/bin/node'
+const skip = !otherNode && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/bin/node'
 t.test('each Node runs what the other built', { skip, timeout: 1_200_000 }, async (t) => {
   await assertUsable(t, otherNode, fromGit)
   await assertUsable(t, process.execPath, fromTarball)
