@@ -1,11 +1,11 @@
-/** Every command, flag, exported value and control method of 0.2.0 and 0.3.0 still exists. */
+/** Every command, flag, exported value and control method of the releases since 0.2.0 still exists. */
 import type { Command } from 'commander'
 import t from 'tap'
 import { buildProgram } from '../../src/cli/program/program.js'
 import { factsOf, type Method, optionsOf } from '../../src/cluster/control/methods.js'
 import { unpack } from './unpack.js'
 
-const surfaces = [unpack('86567b78-surface'), unpack('511416de-surface')]
+const surfaces = [unpack('86567b78-surface'), unpack('511416de-surface'), unpack('acc79a6f-surface')]
 const released = (file: string) => surfaces.flatMap(({ json }) => Object.entries<string[]>(json(file)))
 const missing = (old: string[], now: readonly string[]) => old.filter((name) => !now.includes(name))
 
