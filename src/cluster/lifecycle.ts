@@ -24,9 +24,10 @@ import { leave, untilReady } from './readiness.js'
 import { shutDownNodes } from './shutdown.js'
 import type { RunningStandIns } from './stand-ins/types.js'
 import { watchForLoss } from './store/lost-store.js'
+import { recordInStore } from './store/own-keys.js'
 import { withRestoredReplicas } from './store/restored.js'
 import { type ScheduledBackups, startBackups } from './store/scheduled-backups.js'
-import { chooseVersion, recordVersion, recordVersionInStore, storedVersion } from './store/stored-version.js'
+import { chooseVersion, recordVersion, storedVersion, versionKey } from './store/stored-version.js'
 import { entryOf } from './topology/entries.js'
 import { handOver } from './topology/leader-election.js'
 import { earlySparesOf } from './topology/placement.js'
@@ -158,14 +159,22 @@ export class Lifecycle {
       onSupervisionEvent: (event) => this.#onSupervisionEvent(event),
     })
     this.#actors = actors
-    const time = new AdvancedTime({ ...actors, dataDir, replicas: replicaNames(settings.replicas), signal })
+    const replicas = replicaNames(settings.replicas)
+    const time = new AdvancedTime({ ...actors, dataDir, replicas, signal })
     await time.resumeFromDirectory()
     await this.#startActors(actors, prepared)
     this.#spares.release()
     if (!this.#isFounding) await time.resumeFromStore()
-    if (isVersionRecorded && !settings.externalEtcd)
-      await recordVersionInStore(actors.context, replicaNames(settings.replicas), kubernetesVersion)
-    const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
+    if (isVersionRecorded && !settings.externalEtcd) await recordInStore(actors.context, replicas, versionKey, kubernetesVersion)
+    if (!dataDir.ephemeral && !settings.externalEtcd) {
+      const { publishLocation } = await import('./store/drivers/published-location.js')
+      await publishLocation({ ...actors, replicas }, dataDir.path, this.#isFounding).catch((error: unknown) =>
+        warn(
+          `Cannot record the data directory's path in the store, so a restore or a joined node may miss the volumes: ${messageOf(error)}`,
+        ),
+      )
+    }
+    const store = createClusterStore(() => actors.context, replicas)
     // An existing store may hold the objects of add-ons that are now off.
     if (options.addons || !this.#isFounding) await (await import('./topology/addons.js')).installAddons(actors, options, signal)
     if (options.chaos) await actors.chaos.install()

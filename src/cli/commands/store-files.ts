@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
 import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
+import { restoreVolumes } from '../../cluster/store/drivers/restored-volumes.js'
 import { stateOfSnapshot } from '../../cluster/store/restored.js'
 import { mostUpToDate, type ReplicaCopy, readReplica, replay, type StateCopy, snapshotBytes } from '../../store/backup/replica-copy.js'
 import { skipLaterRevisions, stateAt } from '../../store/backup/rewind.js'
@@ -223,7 +224,10 @@ export async function restoreFile(file: string, { dataDir, replicas, revision, s
       await opened.writeState(state)
       throw error
     })
-    const first = (key: string) => copy.state.keyspace.range({ key, end: `${key}\x7f`, limit: 1 }).items[0]?.value
+    const { keyspace } = copy.state
+    const itemsUnder = (key: string) => keyspace.range({ key, end: `${key}\x7f` }).items
+    await restoreVolumes(opened, itemsUnder, (line) => process.stderr.write(`${line}\n`))
+    const first = (key: string) => keyspace.range({ key, end: `${key}\x7f`, limit: 1 }).items[0]?.value
     await opened.writeState({ ...state, ...stateOfSnapshot(first, replicas), ...(startsNext && { restored: id }) })
   } finally {
     await opened.release()

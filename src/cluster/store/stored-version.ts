@@ -4,8 +4,6 @@
  */
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, isKubernetesVersion, type KubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
-import type { Context } from '../../kernel/context.js'
-import type { StoreProtocol } from '../../store/protocol.js'
 import type { DataDir } from '../drivers/data-dir.js'
 
 export const unrecordedVersion = '1.36'
@@ -33,19 +31,4 @@ export async function recordVersion(dataDir: DataDir, kubernetesVersion: Kuberne
   if ((recorded ?? unrecordedVersion) === kubernetesVersion) return recorded !== undefined
   await dataDir.writeState({ ...state, kubernetesVersion })
   return true
-}
-
-/** Tries the replicas in order, because one may be down. */
-export async function recordVersionInStore(context: Context, replicas: readonly string[], version: KubernetesVersion): Promise<void> {
-  const put = { type: 'put', key: versionKey, value: new TextEncoder().encode(version) } as const
-  for (const name of replicas)
-    try {
-      const replica = context.actor<StoreProtocol>(name)
-      // Reads first, so that a store that is out of space still starts.
-      const [item] = (await replica.call('range', { key: versionKey })).items
-      if (new TextDecoder().decode(item?.value) !== version) await replica.call('txn', { compare: [], success: [put], failure: [] })
-      return
-    } catch (error) {
-      if (name === replicas.at(-1)) throw error
-    }
 }
