@@ -30,6 +30,7 @@ import { type Doubt, Findings } from './findings.js'
 import { LoadMeter } from './load.js'
 import { Observation, observationMsOf, rolesOf, signsOf } from './observation.js'
 import { checkPlan, type PlanSafety } from './plan/check-plan.js'
+import { hostCommandsOf } from './plan/host-commands.js'
 import { cutsPower, type Plan, type ProbePhase } from './plan/plan.js'
 import { resolvePlan } from './plan/resolve-plan.js'
 import { planWarnings } from './plan/warnings.js'
@@ -65,7 +66,9 @@ export interface OwnRunOptions extends RunOptions {
 export async function runPlan(cluster: FaultTarget, given: Plan, options: OwnRunOptions = {}): Promise<ChaosResult> {
   const plan = await resolvePlan(cluster, given)
   const safety = checkPlan(plan, cluster.name, cluster.actors())
-  return new Run(cluster, plan, safety, options).execute()
+  const commands = hostCommandsOf(plan)
+  const warnings = commands.length > 0 ? await cluster.checkCommands?.(commands) : undefined
+  return new Run(cluster, plan, safety, options).execute(warnings ?? [])
 }
 
 /** Reading back the writes, and each `after` probe, gets at least this long. */
@@ -130,7 +133,9 @@ class Run {
     this.#steps = new StepRunner(plan, { ...context, phase: this.#phase, log: this.#log, random: this.#random })
   }
 
-  execute(): Promise<ChaosResult> {
+  /** The result repeats `warnings`. */
+  execute(warnings: readonly string[]): Promise<ChaosResult> {
+    this.#findings.warnings.push(...warnings)
     return this.#execute().finally(() => this.#recorder?.stop())
   }
 

@@ -9,7 +9,7 @@ export async function publish(
   entry: Pick<Registration, 'name' | 'ephemeral' | 'startedAt'>,
   down: (graceMs?: number) => void,
   options?: StartOptions,
-): Promise<{ registration: Registration; withdraw(): Promise<void> }> {
+): Promise<{ registration: Registration; wasUsed(): boolean; withdraw(): Promise<void> }> {
   const socket = await commandSocket(cluster.name)
   const commands = await serveCommands(socket, cluster, entry.startedAt, down)
   const { server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
@@ -29,5 +29,5 @@ export async function publish(
     await commands.close()
     throw error
   })
-  return { registration, withdraw: () => unregister(entry.name).then(commands.close) }
+  return { registration, wasUsed: commands.wasUsed, withdraw: () => unregister(entry.name).then(commands.close) }
 }

@@ -23,7 +23,7 @@ import type { Prepared } from './environment.js'
 import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
 import { openHealedFile } from './handle/drivers/healed-file.js'
 import { createPodAccess, type ServiceRoute } from './handle/drivers/pod-access.js'
-import { httpStatus, runCommand } from './handle/drivers/probes.js'
+import { createHostCommands, httpStatus } from './handle/drivers/probes.js'
 import { Journal } from './handle/journal.js'
 import { KubeletLogs } from './handle/kubelet-logs.js'
 import { LiveNodes } from './handle/node-control.js'
@@ -118,7 +118,6 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const transport = createActorTransport(context)
   const { caCertificate: ca, adminCertificate: cert, adminKey: key } = environment.pki
   const https = createHttpTransport({ server, ca, cert, key })
-  const env = { ...process.env, KUBECONFIG: `${environment.directory}/kubeconfig` }
   const hostCommands: ActorSystem['hostCommands'] = { prefix: [] }
   const nodeControl = new LiveNodes(context, settings.runtime, environment.runtimeSocket, signal, powerLossObstacle(settings, environment))
   const localLogs = new KubeletLogs(host, supervisor)
@@ -135,7 +134,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     transport,
     https,
     http: httpStatus,
-    command: (command, control) => runCommand([...hostCommands.prefix, ...command], control, env),
+    ...createHostCommands(`${environment.directory}/kubeconfig`, () => hostCommands.prefix),
     crashes: () => journal.crashes.list(),
     signal,
   })

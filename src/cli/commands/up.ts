@@ -16,7 +16,9 @@ import { checkRanges } from '../../cluster/config/options.js'
 import { describePorts } from '../../cluster/config/published-ports.js'
 import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
+import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
 import { spawnCommand, spawnProblem } from '../../machine/spawn-command.js'
+import { countCertificateRequests } from '../certificate-requests.js'
 import type { Config } from '../config.js'
 import type { ContainerCluster } from '../container/cluster.js'
 import { containerBanner, containerOf } from '../container/record.js'
@@ -297,13 +299,18 @@ async function detach(options: UpOptions, configText: string | undefined): Promi
   return exitCodes.ok
 }
 
+const warn = (message: string): void => void process.stderr.write(`Warning: ${message}\n`)
+
 /** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */
-async function runCommand(options: UpOptions, [program = '', ...args]: readonly string[]): Promise<number> {
+async function runCommand(options: UpOptions, command: readonly string[]): Promise<number> {
   const given = { '--data-dir': options.cluster.dataDir, '--detach': options.detach, '--json': options.json, '--forget': options.forget }
   const unused = Object.entries(given).flatMap(([flag, value]) => (value ? [flag] : []))
   // Not an error, because a released version accepted them.
-  if (unused.length > 0)
-    process.stderr.write(`Warning: a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}\n`)
+  if (unused.length > 0) warn(`a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}`)
+  const env = withoutOtherClusters(process.env)
+  // The trials run while the cluster starts.
+  const guarding = new CommandGuard({ env, code: 'CommandFailed', warn }).check(command)
+  guarding.catch(() => {})
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
   if (isReduced(cluster.runtime) && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
   // Unique, so that several can run at once, also beside a cluster of the same name.
@@ -315,10 +322,14 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
     )
     return undefined
   })
+  const countRequests = async (): Promise<number | undefined> =>
+    options.quiet || 'container' in cluster ? undefined : countCertificateRequests(cluster)
   try {
+    const [program = '', ...args] = (await guarding)(cluster.kubeconfigPath)
+    const requestsBefore = await countRequests()
     const child = spawnCommand(program, args, {
       stdio: 'inherit',
-      env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
+      env: { ...env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
     })
     const ended = new Promise<number>((resolve, reject) => {
       child.once('error', (error) => reject(new CodedError('CommandFailed', `Cannot run "${program}": ${spawnProblem(program, error)}`)))
@@ -328,7 +339,12 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
       child.kill('SIGTERM')
       return code
     })
-    return await Promise.race([ended, interrupted])
+    const checked = ended.then(async (code) => {
+      if (requestsBefore !== undefined && !published?.wasUsed() && (await countRequests()) === requestsBefore)
+        warn('the command sent no request to this cluster. If it used Kubernetes, it did not follow KUBECONFIG, so check your own cluster.')
+      return code
+    })
+    return await Promise.race([checked, interrupted])
   } finally {
     await published?.withdraw()
     await stop(cluster)

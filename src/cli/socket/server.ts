@@ -8,13 +8,19 @@ import type { JoinedNode } from '../../join/types.js'
 import type { Routes } from './handler.js'
 import { downRoute, routesOf } from './routes.js'
 
+export interface CommandServer {
+  /** Whether a request has arrived. */
+  wasUsed(): boolean
+  close(): Promise<void>
+}
+
 /** Resolves when the socket listens. POST /down calls `down`. */
 export function serveCommands(
   path: string,
   cluster: Cluster | JoinedNode | { routes(startedAt: number): Routes },
   startedAt: number,
   down: (graceMs?: number) => void,
-): Promise<{ close(): Promise<void> }> {
+): Promise<CommandServer> {
   if ('routes' in cluster) return serveRoutes(path, { ...downRoute(down), ...cluster.routes(startedAt) })
   const nodeRefusal = () => new CodedError('InvalidOption', `"${cluster.name}" is a joined node. Run this command on a control-plane host.`)
   return serveRoutes(path, routesOf(cluster, startedAt, down), 'store' in cluster ? undefined : nodeRefusal)
@@ -25,9 +31,11 @@ export async function serveRoutes(
   path: string,
   routes: Routes,
   unknownRoute = (route: string): CodedError => new CodedError('NotFound', `Cannot ${route}: no such command`),
-): Promise<{ close(): Promise<void> }> {
+): Promise<CommandServer> {
+  let wasUsed = false
   // An image archive can take longer to arrive than Node's limit of five minutes.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
+    wasUsed = true
     dispatch(routes, request, response, unknownRoute).catch((error: unknown) => sendError(response, error))
   })
   // A named pipe is not a file. By default only its creator and administrators can write to it.
@@ -36,6 +44,7 @@ export async function serveRoutes(
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve))
   if (isFile) await chmod(path, 0o600)
   return {
+    wasUsed: () => wasUsed,
     async close() {
       server.closeAllConnections()
       await new Promise((resolve) => server.close(resolve))

@@ -101,6 +101,7 @@ export interface ThreadTargetOptions {
   readonly https: Transport
   readonly http: NonNullable<FaultTarget['http']>
   readonly command: NonNullable<FaultTarget['command']>
+  readonly checkCommands: NonNullable<FaultTarget['checkCommands']>
   readonly crashes: NonNullable<FaultTarget['crashes']>
   readonly signal: AbortSignal
 }
@@ -155,6 +156,7 @@ export function createThreadTarget(options: ThreadTargetOptions): ThreadTarget {
     https,
     http,
     command,
+    checkCommands: options.checkCommands,
     signal,
     actors: () => actorsOf(supervisor()?.tree()),
     async leader() {

@@ -208,7 +208,7 @@ reused = await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { 
 reused = await cluster.waitFor('deployment/web', 'Available')
 reused = await cluster.waitFor('site/home', (one) => one.status.undeclared === 1)
 ;[reused] = await cluster.apply('site.yaml')
-let maybe: typeof reused | undefined
+let maybe = reused.spec.replicas ? reused : undefined
 maybe = await client.get('site/home')
 let several = [reused, maybe]
 several = await client.list('sites')

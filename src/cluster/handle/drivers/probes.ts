@@ -48,7 +48,7 @@ const killedCode = 128
 const drainMs = 200
 
 /** The program gets its own process group, so that the signal also ends its children. */
-export function runCommand(
+function runCommand(
   [program = '', ...args]: readonly string[],
   { signal, onOutput, closeStdin }: ProgramOptions,
   env: NodeJS.ProcessEnv,
